@@ -266,6 +266,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     next = mesh_earlier(next, edge_listener_tick(s->listener, now.mono));
     next = mesh_earlier(next, edge_ws_tick(s->ws, now));
     next = mesh_earlier(next, edge_media_conns_tick(s->files, now.mono));
+    next = mesh_earlier(next, edge_media_tick(s->media, now.mono));
     next = mesh_earlier(next, edge_media_gc_turn(s->media_gc, now));
     next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
     if (s->state == SERVE_DRAIN) {

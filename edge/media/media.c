@@ -15,7 +15,9 @@
 
 #define MIB (1024u * 1024)
 #define DAY_MS ((mesh_ms)24 * 3600 * 1000)
-#define KEY_FILE_MAX 1024
+#define KEY_FILE_MAX (EDGE_MEDIA_S3_TOKEN_MAX + 1024)
+#define KEY_CHECK_MS 1000 /* interval between checks of media.s3_key_file */
+#define REF_KEY_MIN 32
 
 struct edge_media {
     uint64_t size_max;
@@ -26,6 +28,11 @@ struct edge_media {
     edge_media_s3 s3;
     edge_media_s3_gc *bucket;
     uint8_t key[EDGE_MEDIA_MAC];
+    bool has_ref_key;     /* `key` comes from media.s3_ref_key_file, not from the secret key */
+    const char *key_file; /* media.s3_key_file; borrowed from the config */
+    mesh_file_stamp key_stamp;
+    bool key_changed; /* the last check saw a change to key_file, which is not loaded yet */
+    mesh_ms check_at;
 };
 
 /* ---- configuration ---- */
@@ -36,10 +43,57 @@ static mesh_err refuse(const char *setting, const char *why)
     return MESH_MALFORMED;
 }
 
-static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
+static void derive_key(edge_media *media, mesh_slice secret)
 {
     static const char purpose[] = "parley references";
+    edge_media_mac(secret, purpose, sizeof purpose - 1, media->key);
+}
+
+static mesh_err read_ref_key(const char *path, edge_media *media)
+{
     mesh_buf text = { 0 };
+    if (mesh_file_read(path, KEY_FILE_MAX, &text) == MESH_OK && text.size > 0) {
+        size_t size = text.size;
+        while (size > 0 && isspace(text.data[size - 1])) {
+            size--;
+        }
+        media->has_ref_key = size >= REF_KEY_MIN;
+        derive_key(media, (mesh_slice){ text.data, size });
+        sodium_memzero(text.data, text.size);
+    }
+    mesh_buf_fini(&text);
+    return media->has_ref_key ? MESH_OK
+                              : refuse("media.s3_ref_key_file", "must be a readable file of at least 32 bytes");
+}
+
+/* Loads media.s3_key_file. On failure, logs the reason and keeps the current credentials. */
+static mesh_err read_credentials(edge_media *media)
+{
+    mesh_buf text = { 0 };
+    edge_media_s3 s3 = media->s3;
+    mesh_err err = mesh_file_read(media->key_file, KEY_FILE_MAX, &text);
+    if (err == MESH_OK) {
+        err = edge_media_s3_read_key(mesh_buf_slice(&text), &s3);
+        sodium_memzero(text.data, text.size);
+    }
+    mesh_buf_fini(&text);
+    if (err == MESH_OK) {
+        media->s3 = s3;
+    }
+    sodium_memzero(&s3, sizeof s3);
+    if (err != MESH_OK) {
+        return refuse("media.s3_key_file",
+                      "must have the access key ID, the secret key and optionally a session token, one per line");
+    }
+    if (!media->has_ref_key) {
+        derive_key(media, (mesh_slice){ (uint8_t *)media->s3.secret, strlen(media->s3.secret) });
+    }
+    return MESH_OK;
+}
+
+static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
+{
+    const char *ref_key_file = mesh_conf_str(conf, "media.s3_ref_key_file");
     const char *region = mesh_conf_str(conf, "media.s3_region");
     media->s3.url = mesh_conf_str(conf, "media.s3_url");
     if (!edge_media_s3_url_valid(media->s3.url)) {
@@ -49,17 +103,16 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
         return refuse("media.s3_region", "must have 1 to 32 characters");
     }
     snprintf(media->s3.region, sizeof media->s3.region, "%s", region);
-    mesh_err err = mesh_file_read(mesh_conf_str(conf, "media.s3_key_file"), KEY_FILE_MAX, &text);
-    if (err == MESH_OK) {
-        err = edge_media_s3_read_key(mesh_buf_slice(&text), &media->s3);
-        sodium_memzero(text.data, text.size);
+    media->key_file = mesh_conf_str(conf, "media.s3_key_file");
+    (void)mesh_file_changed(media->key_file, &media->key_stamp);
+    if ((ref_key_file[0] != '\0' && read_ref_key(ref_key_file, media) != MESH_OK) ||
+        read_credentials(media) != MESH_OK) {
+        return MESH_MALFORMED;
     }
-    mesh_buf_fini(&text);
-    if (err != MESH_OK) {
-        return refuse("media.s3_key_file", "must have two lines: the access key ID and the secret key");
+    if (media->s3.token[0] != '\0' && !media->has_ref_key) {
+        mesh_log(MESH_WARN, "media_refs_unstable", "advice=%s",
+                 "renewing the temporary credentials invalidates unsent uploads; set media.s3_ref_key_file");
     }
-    edge_media_mac((mesh_slice){ (uint8_t *)media->s3.secret, strlen(media->s3.secret) }, purpose, sizeof purpose - 1,
-                   media->key);
     media->write_once = mesh_conf_int(conf, "media.s3_write_once") != 0;
     if (!media->write_once) {
         mesh_log(MESH_WARN, "media_overwritable", "advice=%s",
@@ -117,6 +170,23 @@ void edge_media_destroy(edge_media **media_p)
         free(media);
         *media_p = NULL;
     }
+}
+
+mesh_ms edge_media_tick(edge_media *media, mesh_ms now)
+{
+    if (media == NULL || !media->in_bucket) {
+        return MESH_NEVER;
+    }
+    if (now >= media->check_at) {
+        /* Wait until the file has stayed the same for one interval, so that a partly written file is not loaded. */
+        bool changed = mesh_file_changed(media->key_file, &media->key_stamp);
+        if (media->key_changed && !changed && read_credentials(media) == MESH_OK) {
+            edge_media_s3_gc_set_credentials(media->bucket, &media->s3);
+        }
+        media->key_changed = changed;
+        media->check_at = now + KEY_CHECK_MS;
+    }
+    return media->check_at;
 }
 
 const edge_media_dir *edge_media_get_dir(const edge_media *media)

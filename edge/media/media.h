@@ -20,6 +20,8 @@ typedef struct edge_media_s3_gc edge_media_s3_gc;
  * MESH_NO_SPACE. */
 MESH_MUST mesh_err edge_media_new(const mesh_conf *conf, edge_media **media_p);
 void edge_media_destroy(edge_media **media_p);
+/* Reloads the credentials of a bucket if their file has changed. Returns the next deadline. media may be NULL. */
+mesh_ms edge_media_tick(edge_media *media, mesh_ms now);
 const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL unless the backend is a directory */
 edge_media_s3_gc *edge_media_get_bucket(const edge_media *media);  /* NULL unless the backend is a bucket */
 /* true for a bucket with garbage collection (`media.s3_clean`) */

@@ -6,6 +6,8 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <pthread.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +19,8 @@
 #define SIGNATURE_S 300 /* lifetime of a request signature in seconds, allowing for clock skew */
 
 struct edge_media_s3_gc {
-    const edge_media_s3 *s3;
+    pthread_mutex_t lock; /* protects s3 */
+    edge_media_s3 s3;
     bool is_cleaned;
     mesh_ms keep_ms;
     atomic_bool give_up;
@@ -29,17 +32,14 @@ struct edge_media_s3_gc {
 
 /* ---- requests ---- */
 
-static void put_url(const edge_media_s3_gc *b, const char *method, const char *name, const char *list,
-                    const char *after, mesh_buf *url)
+static void put_url(edge_media_s3_gc *b, edge_media_s3_request request, mesh_buf *url)
 {
-    const edge_media_s3_request request = { .method = method,
-                                            .name = name,
-                                            .wall = mesh_clock_now().wall,
-                                            .seconds = SIGNATURE_S,
-                                            .list = list,
-                                            .list_after = after };
+    request.wall = mesh_clock_now().wall;
+    request.seconds = SIGNATURE_S;
     mesh_buf_clear(url);
-    edge_media_s3_put_url(b->s3, &request, url);
+    pthread_mutex_lock(&b->lock);
+    edge_media_s3_put_url(&b->s3, &request, url);
+    pthread_mutex_unlock(&b->lock);
     mesh_buf_put(url, "", 1);
 }
 
@@ -49,7 +49,7 @@ static long send_request(edge_media_s3_gc *b, edge_media_call *call, const char 
 {
     call->method = method;
     call->body = body;
-    put_url(b, method, name, NULL, NULL, &call->url);
+    put_url(b, (edge_media_s3_request){ .method = method, .name = name }, &call->url);
     edge_media_s3_client_run(b->sweeps, call, 1);
     if (call->status / 100 != 2 && call->status != 404) {
         b->status = call->status;
@@ -73,14 +73,57 @@ static bool drop(edge_media_s3_gc *b, const char *name)
     return status / 100 == 2 || status == 404;
 }
 
-/* Lists the objects that start with `prefix` and sort after `after` into call->answer. Returns false on failure. */
-static bool list(edge_media_s3_gc *b, const char *prefix, const char *after, edge_media_call *call)
+/* ---- listings ---- */
+
+/* Iterates over object names. A page may have any number of names, even none; only IsTruncated says whether more
+ * follow. Set `prefix` and optionally `name`, and free `call` afterwards. */
+typedef struct listing {
+    const char *prefix;
+    char name[EDGE_MEDIA_OBJECT_SIZE]; /* the current object; the listing continues after it */
+    bool failed;                       /* the listing ended early, so more objects may exist */
+    bool is_last_page;
+    int n_pages;
+    char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE];
+    edge_media_call call;
+    mesh_slice rest; /* unread part of the page */
+} listing;
+
+static bool fetch_page(edge_media_s3_gc *b, listing *l)
 {
-    call->method = "GET";
-    put_url(b, "GET", "", prefix, after, &call->url);
-    edge_media_s3_client_run(b->sweeps, call, 1);
-    b->status = call->status == 200 ? b->status : call->status;
-    return call->status == 200;
+    const edge_media_s3_request request = {
+        .method = "GET", .name = "", .list = l->prefix, .list_after = l->name, .list_token = l->token
+    };
+    l->call.method = "GET";
+    l->call.status = 0;
+    mesh_buf_clear(&l->call.response);
+    if (l->n_pages++ < EDGE_MEDIA_S3_GC_PAGES) {
+        put_url(b, request, &l->call.url);
+        edge_media_s3_client_run(b->sweeps, &l->call, 1);
+    }
+    mesh_slice page = mesh_buf_slice(&l->call.response);
+    if (l->call.status != 200 || !edge_media_s3_list_is_complete(page)) {
+        b->status = l->call.status == 200 ? 0 : l->call.status;
+        return false;
+    }
+    l->rest = page;
+    l->is_last_page = !edge_media_s3_list_is_truncated(page);
+    edge_media_s3_list_token(page, l->token);
+    return true;
+}
+
+/* Advances l->name to the next object. Returns false at the end of the listing or on failure. */
+static bool next_object(edge_media_s3_gc *b, listing *l)
+{
+    while (!edge_media_s3_list_next(&l->rest, l->name)) {
+        if (l->is_last_page) {
+            return false;
+        }
+        if (!fetch_page(b, l)) {
+            l->failed = true;
+            return false;
+        }
+    }
+    return true;
 }
 
 /* ---- recording references ---- */
@@ -93,7 +136,7 @@ void edge_media_s3_gc_mark(edge_media_s3_gc *b, const edge_media_named *named, s
         edge_media_s3_list_put_use(&named[i].use, name);
         calls[i].method = "PUT";
         calls[i].body = "";
-        put_url(b, "PUT", name, NULL, NULL, &calls[i].url);
+        put_url(b, (edge_media_s3_request){ .method = "PUT", .name = name }, &calls[i].url);
     }
     edge_media_s3_client_run(b->marks, calls, n);
     for (size_t i = 0; i < n; i++) {
@@ -111,64 +154,58 @@ static edge_media_retention decide_retention(const edge_media_s3_gc *b, const ed
     return is_noted ? edge_media_retention_classify(file, b->keep_ms, wall) : EDGE_MEDIA_RETENTION_KEEP;
 }
 
-/* Lists the objects of one file. Returns false if the request fails or finds none. */
-static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_call *call, edge_media_metadata *file)
+/* Reads a file's metadata from a listing, up to one batch of references. Returns false if the listing fails. */
+static bool read_file(edge_media_s3_gc *b, listing *l, edge_media_metadata *file)
 {
-    char name[EDGE_MEDIA_OBJECT_SIZE];
     *file = (edge_media_metadata){ 0 };
-    if (!list(b, id, "", call)) {
-        return false;
+    while (file->n_uses < EDGE_MEDIA_USES && next_object(b, l)) {
+        (void)edge_media_s3_list_add(file, l->name);
     }
-    for (mesh_slice xml = mesh_buf_slice(&call->response); edge_media_s3_list_next(&xml, name);) {
-        (void)edge_media_s3_list_add(file, name);
-    }
-    return file->id[0] != '\0';
+    edge_media_call_fini(&l->call);
+    return !l->failed;
+}
+
+/* Lists the objects of one file. Returns false if the listing fails or finds none. */
+static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_metadata *file)
+{
+    listing l = { .prefix = id };
+    return read_file(b, &l, file) && file->id[0] != '\0';
 }
 
 /* Deletes the objects of the file `id` whose names start with the ID followed by `note`. An empty `note` deletes the
- * file and all its marker objects. `listing` is the bucket's listing of the file's objects, starting with the file
- * itself. */
-static bool drop_all(edge_media_s3_gc *b, edge_media_call *listing, const char *id, const char *note)
+ * file and then all its marker objects. */
+static bool drop_all(edge_media_s3_gc *b, const char *id, const char *note)
 {
-    char name[EDGE_MEDIA_OBJECT_SIZE] = "";
+    char prefix[EDGE_MEDIA_ID + 8];
+    snprintf(prefix, sizeof prefix, "%s%s", id, note);
+    listing l = { .prefix = prefix };
     edge_media_metadata own = { 0 }; /* used to check that each listed object really belongs to this file */
     bool good = edge_media_s3_list_add(&own, id);
-    for (bool has_more = true; good && has_more;) {
-        mesh_slice xml = mesh_buf_slice(&listing->response);
-        has_more = edge_media_s3_list_is_truncated(xml);
-        while (good && edge_media_s3_list_next(&xml, name)) {
-            if (edge_media_s3_list_add(&own, name) && strncmp(name + EDGE_MEDIA_ID, note, strlen(note)) == 0) {
-                good = drop(b, name);
-            }
+    while (good && next_object(b, &l)) {
+        if (edge_media_s3_list_add(&own, l.name) && strncmp(l.name, prefix, strlen(prefix)) == 0) {
+            good = drop(b, l.name);
         }
-        mesh_buf_clear(&listing->response);
-        good = good && (!has_more || list(b, id, name, listing));
     }
-    return good;
+    edge_media_call_fini(&l.call);
+    return good && !l.failed;
 }
 
 static bool delete_if_expired(edge_media_s3_gc *b, const char *id, mesh_ms wall)
 {
-    edge_media_call call = { 0 };
     edge_media_metadata file;
-    bool gone = list_file(b, id, &call, &file) && decide_retention(b, &file, wall) == EDGE_MEDIA_RETENTION_DELETE &&
-                drop_all(b, &call, id, "") && file.exists;
-    edge_media_call_fini(&call);
-    return gone;
+    return list_file(b, id, &file) && decide_retention(b, &file, wall) == EDGE_MEDIA_RETENTION_DELETE &&
+           drop_all(b, id, "") && file.exists;
 }
 
 void edge_media_s3_gc_read(edge_media_s3_gc *b, const edge_media_use *last, edge_media_metadata *file)
 {
-    edge_media_call call = { 0 };
-    char prefix[EDGE_MEDIA_ID + 8], name[EDGE_MEDIA_OBJECT_SIZE];
+    char prefix[EDGE_MEDIA_ID + 8];
     snprintf(prefix, sizeof prefix, "%s.named.", last->id);
-    edge_media_s3_list_put_use(last, name);
-    *file = (edge_media_metadata){ 0 };
-    file->is_unreadable = !list(b, prefix, name, &call);
-    for (mesh_slice xml = mesh_buf_slice(&call.response); edge_media_s3_list_next(&xml, name);) {
-        (void)edge_media_s3_list_add(file, name);
+    listing l = { .prefix = prefix };
+    edge_media_s3_list_put_use(last, l.name);
+    if (!read_file(b, &l, file)) {
+        file->is_unreadable = true;
     }
-    edge_media_call_fini(&call);
 }
 
 bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, mesh_ms wall)
@@ -176,23 +213,21 @@ bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, 
     if (is_used && (b->gone.size == 0 || memmem(b->gone.data, b->gone.size, id, EDGE_MEDIA_ID + 1) == NULL)) {
         return false; /* the file is in use and has no ".gone" marker to remove */
     }
-    edge_media_call call = { 0 };
     edge_media_metadata file;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     bool deleted = false;
     /* if the file is missing, another edge is deleting it */
-    bool known = list_file(b, id, &call, &file) && file.exists;
+    bool known = list_file(b, id, &file) && file.exists;
     edge_media_found found =
         known ? edge_media_retention_decide(file.unreferenced_at, is_used, wall) : EDGE_MEDIA_UNCHANGED;
     if (found == EDGE_MEDIA_FORGET_GONE) {
-        (void)drop_all(b, &call, id, ".gone.");
+        (void)drop_all(b, id, ".gone.");
     } else if (found == EDGE_MEDIA_NOTE_GONE) {
         edge_media_s3_list_put_gone(id, wall, name);
         (void)put(b, name, "");
     } else if (found == EDGE_MEDIA_DELETE) {
-        deleted = drop_all(b, &call, id, "");
+        deleted = drop_all(b, id, "");
     }
-    edge_media_call_fini(&call);
     return deleted;
 }
 
@@ -246,59 +281,53 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
     return true;
 }
 
-/* Processes one page of the bucket listing. The objects of the last file on the page may continue on the next page, so
- * the cursor stops before that file, unless its objects fill the whole page. Returns false if the sweep should stop. */
-static bool scan_page(sweep *s, mesh_slice xml)
+/* Scans the objects after the cursor. A file is processed only when its objects are complete, or when it has a whole
+ * batch of references. The cursor never stops within a file. Returns false if the listing failed before the first file;
+ * saving that empty cursor would mark the scan as complete. */
+static bool scan(sweep *s)
 {
+    listing l = { .prefix = "" };
     edge_media_metadata file = { 0 };
-    char name[EDGE_MEDIA_OBJECT_SIZE], last[EDGE_MEDIA_OBJECT_SIZE] = "";
-    const bool has_more = edge_media_s3_list_is_truncated(xml);
-    bool has_ended = false; /* the page has all remaining objects of at least one file */
-    while (edge_media_s3_list_next(&xml, name)) {
-        if (!edge_media_s3_list_add(&file, name)) {
-            if (!scan_file(s, &file)) {
-                return false;
+    char last[EDGE_MEDIA_OBJECT_SIZE];
+    bool stopped = false;
+    memcpy(l.name, s->after, sizeof l.name);
+    memcpy(last, s->after, sizeof last);
+    for (size_t n = 0; !stopped && next_object(s->b, &l); n++) {
+        if (!edge_media_s3_list_add(&file, l.name)) { /* the object belongs to the next file, or to none */
+            bool scanned = scan_file(s, &file);
+            if (scanned) {
+                memcpy(s->after, last, sizeof last);
             }
-            has_ended = true;
-            memcpy(s->after, last, sizeof last);
+            stopped = !scanned || n >= EDGE_MEDIA_S3_GC_OBJECTS;
             file = (edge_media_metadata){ 0 };
-            (void)edge_media_s3_list_add(&file, name);
+            (void)edge_media_s3_list_add(&file, l.name);
+        } else if (n >= EDGE_MEDIA_S3_GC_OBJECTS && file.n_uses == EDGE_MEDIA_USES) {
+            if (scan_file(s, &file)) {
+                snprintf(s->after, sizeof s->after, "%s~", file.id); /* sorts after all markers of the file */
+            }
+            stopped = true;
         }
-        memcpy(last, name, sizeof last);
+        memcpy(last, l.name, sizeof last);
     }
-    if ((!has_more || !has_ended) && !scan_file(s, &file)) {
-        return false;
-    }
-    if (!has_more) {
+    if (!stopped && !l.failed && scan_file(s, &file)) {
         s->after[0] = '\0';
-    } else if (!has_ended) {
-        snprintf(s->after, sizeof s->after, "%s~", file.id);
     }
-    return has_more;
+    edge_media_call_fini(&l.call);
+    return !l.failed || s->after[0] != '\0';
 }
 
 size_t edge_media_s3_gc_sweep(edge_media_s3_gc *b, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
                               long *status)
 {
     sweep s = { .b = b, .wall = wall, .uses = uses, .max = max };
-    edge_media_call call = { 0 };
     b->status = 200;
     mesh_buf_clear(&b->gone);
-    bool has_more = read_cursor(&s) && (s.after[0] != '\0' || wall - s.begun >= EDGE_MEDIA_CHECK_MS);
-    if (has_more) {
-        bool listed = false;
+    if (read_cursor(&s) && (s.after[0] != '\0' || wall - s.begun >= EDGE_MEDIA_CHECK_MS)) {
         s.begun = s.after[0] == '\0' ? wall : s.begun;
-        for (int i = 0; i < EDGE_MEDIA_S3_GC_PAGES && has_more; i++) {
-            mesh_buf_clear(&call.response);
-            has_more = list(b, "", s.after, &call);
-            listed = listed || has_more;
-            has_more = has_more && scan_page(&s, mesh_buf_slice(&call.response));
-        }
-        if (listed) {
+        if (scan(&s)) {
             save_cursor(&s);
         }
     }
-    edge_media_call_fini(&call);
     *deleted = s.deleted;
     *status = b->status;
     return s.n_uses;
@@ -309,12 +338,21 @@ size_t edge_media_s3_gc_sweep(edge_media_s3_gc *b, mesh_ms wall, edge_media_use 
 edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms)
 {
     edge_media_s3_gc *b = mesh_alloc(sizeof *b);
-    b->s3 = s3;
+    int rc = pthread_mutex_init(&b->lock, NULL);
+    assert(rc == 0);
+    b->s3 = *s3;
     b->is_cleaned = is_cleaned;
     b->keep_ms = keep_ms;
     b->marks = edge_media_s3_client_new(&b->give_up);
     b->sweeps = edge_media_s3_client_new(&b->give_up);
     return b;
+}
+
+void edge_media_s3_gc_set_credentials(edge_media_s3_gc *b, const edge_media_s3 *s3)
+{
+    pthread_mutex_lock(&b->lock);
+    b->s3 = *s3;
+    pthread_mutex_unlock(&b->lock);
 }
 
 void edge_media_s3_gc_abort(edge_media_s3_gc *b)
@@ -334,6 +372,8 @@ void edge_media_s3_gc_destroy(edge_media_s3_gc **b_p)
         edge_media_s3_client_destroy(&b->marks);
         edge_media_s3_client_destroy(&b->sweeps);
         mesh_buf_fini(&b->gone);
+        pthread_mutex_destroy(&b->lock);
+        sodium_memzero(&b->s3, sizeof b->s3);
         free(b);
         *b_p = NULL;
     }

@@ -20,14 +20,17 @@
 #include "edge/media/media_usage.h"
 
 #define EDGE_MEDIA_S3_GC_CURSOR "parley.sweep"
-#define EDGE_MEDIA_S3_GC_PAGES 8 /* list requests per sweep, enough for 11 million objects a day */
+#define EDGE_MEDIA_S3_GC_OBJECTS 8000 /* objects per sweep, enough for 11 million a day */
+#define EDGE_MEDIA_S3_GC_PAGES 1000   /* requests per listing; a longer listing counts as failed */
 
 typedef struct edge_media_s3_gc edge_media_s3_gc;
 
-/* Creates the garbage collector for a bucket. s3 must outlive it. is_cleaned is the setting `media.s3_clean`. keep_ms
+/* Creates the garbage collector for a bucket. It copies s3. is_cleaned is the setting `media.s3_clean`. keep_ms
  * is the retention period, or 0 for unlimited. */
 edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms);
 void edge_media_s3_gc_destroy(edge_media_s3_gc **bucket_p);
+/* Replaces the credentials with a copy of s3. Safe to call while the other threads send requests. */
+void edge_media_s3_gc_set_credentials(edge_media_s3_gc *bucket, const edge_media_s3 *s3);
 void edge_media_s3_gc_abort(edge_media_s3_gc *bucket); /* aborts current and future requests */
 bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 

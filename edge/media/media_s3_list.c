@@ -47,23 +47,21 @@ static size_t decode(const char *text, size_t size, char **to)
     return (size_t)(end + 1 - number);
 }
 
-/* Even the names of objects that parley does not own must be decoded exactly, because the last name on a page is the
- * cursor for the next page. */
-bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
+/* Consumes the next element with these tags and decodes its text. Text that does not fit is truncated. */
+static bool read_element(mesh_slice *xml, const char *begin, const char *end, char *text, size_t size)
 {
-    static const char begin[] = "<Key>", end[] = "</Key>";
     const char *from = find(*xml, begin);
     if (from == NULL) {
         return false;
     }
-    from += sizeof begin - 1;
+    from += strlen(begin);
     mesh_slice rest = { (const uint8_t *)from, xml->size - (size_t)(from - (const char *)xml->data) };
     const char *to = find(rest, end);
     if (to == NULL) {
         return false;
     }
-    char *put = name;
-    while (from < to && put - name < EDGE_MEDIA_OBJECT_SIZE - 4) { /* a character has up to 4 bytes */
+    char *put = text;
+    while (from < to && (size_t)(put - text) < size - 4) { /* a character has up to 4 bytes */
         size_t n = *from == '&' ? decode(from + 1, (size_t)(to - from) - 1, &put) : 0;
         if (n == 0) {
             *put++ = *from;
@@ -73,6 +71,25 @@ bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
     *put = '\0';
     *xml = (mesh_slice){ (const uint8_t *)to, rest.size - (size_t)(to - (const char *)rest.data) };
     return true;
+}
+
+/* Even the names of objects that parley does not own must be decoded exactly, because any name can become the cursor of
+ * a scan. */
+bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
+{
+    return read_element(xml, "<Key>", "</Key>", name, EDGE_MEDIA_OBJECT_SIZE);
+}
+
+void edge_media_s3_list_token(mesh_slice xml, char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE])
+{
+    token[0] = '\0';
+    (void)read_element(&xml, "<NextContinuationToken>", "</NextContinuationToken>", token,
+                       EDGE_MEDIA_S3_LIST_TOKEN_SIZE);
+}
+
+bool edge_media_s3_list_is_complete(mesh_slice xml)
+{
+    return find(xml, "</ListBucket") != NULL; /* the root is ListBucketResult, or ListBucketV2Result in some services */
 }
 
 bool edge_media_s3_list_is_truncated(mesh_slice xml)

@@ -17,11 +17,16 @@
 
 #include "edge/media/media_retention.h"
 
-#define EDGE_MEDIA_OBJECT_SIZE 1025 /* buffer size for an object name, including the NUL */
+#define EDGE_MEDIA_OBJECT_SIZE 1025        /* buffer size for an object name, including the NUL */
+#define EDGE_MEDIA_S3_LIST_TOKEN_SIZE 4096 /* buffer size for a continuation token */
 
 /* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE]);
 bool edge_media_s3_list_is_truncated(mesh_slice xml); /* true if more pages follow */
+/* Reads the continuation token for the next page, or an empty string if the response has none. */
+void edge_media_s3_list_token(mesh_slice xml, char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE]);
+/* Returns true if the response is a whole listing. S3 can send status 200 with an error or with incomplete XML. */
+bool edge_media_s3_list_is_complete(mesh_slice xml);
 
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE]);
 void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE]);

@@ -1,6 +1,7 @@
 /* AWS Signature Version 4 for presigned S3 URLs. */
 #include "edge/media/media_s3_presign.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -36,15 +37,17 @@ static bool next_word(mesh_slice *text, char *to, size_t size)
 
 mesh_err edge_media_s3_read_key(mesh_slice text, edge_media_s3 *s3)
 {
-    char more[2];
     mesh_slice rest = text;
     if (!next_word(&rest, s3->id, sizeof s3->id) || !next_word(&rest, s3->secret, sizeof s3->secret)) {
         return MESH_MALFORMED;
     }
+    if (!next_word(&rest, s3->token, sizeof s3->token)) {
+        s3->token[0] = '\0';
+    }
     while (rest.size > 0 && rest.data[0] <= ' ') {
         rest = (mesh_slice){ rest.data + 1, rest.size - 1 };
     }
-    return rest.size > 0 || next_word(&rest, more, sizeof more) ? MESH_MALFORMED : MESH_OK;
+    return rest.size > 0 ? MESH_MALFORMED : MESH_OK;
 }
 
 /* Returns the part after http:// or https://, or NULL if the URL has neither scheme. */
@@ -89,16 +92,25 @@ static void put_query(const edge_media_s3 *s3, const edge_media_s3_request *r, s
 {
     char credential[EDGE_MEDIA_S3_ID_MAX + SCOPE_MAX + 2];
     char seconds[12];
+    const bool continues = r->list_token != NULL && r->list_token[0] != '\0';
     snprintf(credential, sizeof credential, "%s/%s", s3->id, s->scope);
     snprintf(seconds, sizeof seconds, "%u", r->seconds);
     put_argument(&s->query, "X-Amz-Algorithm", "AWS4-HMAC-SHA256");
     put_argument(&s->query, "X-Amz-Credential", credential);
     put_argument(&s->query, "X-Amz-Date", s->time);
     put_argument(&s->query, "X-Amz-Expires", seconds);
+    if (s3->token[0] != '\0') {
+        put_argument(&s->query, "X-Amz-Security-Token", s3->token);
+    }
     put_argument(&s->query, "X-Amz-SignedHeaders", signed_headers(r));
+    if (continues) {
+        put_argument(&s->query, "continuation-token", r->list_token);
+    }
     if (r->list != NULL) {
         put_argument(&s->query, "list-type", "2");
         put_argument(&s->query, "prefix", r->list);
+    }
+    if (r->list != NULL && !continues) {
         put_argument(&s->query, "start-after", r->list_after);
     }
     if (r->as_disposition != NULL) {
@@ -109,12 +121,31 @@ static void put_query(const edge_media_s3 *s3, const edge_media_s3_request *r, s
     }
 }
 
+/* Appends the host as clients send it in the Host header: in lower case, and without the default port. */
+static void put_host(const char *url, mesh_buf *out)
+{
+    const char *host = host_of(url);
+    const char *port = strncmp(url, "https:", 6) == 0 ? ":443" : ":80";
+    size_t size = strcspn(host, "/"), n = strlen(port);
+    if (size > n && memcmp(host + size - n, port, n) == 0) {
+        size -= n;
+    }
+    for (size_t i = 0; i < size; i++) {
+        *mesh_buf_grow(out, 1) = (uint8_t)tolower((unsigned char)host[i]);
+    }
+}
+
+/* Returns the path of a bucket URL, which may be empty. */
+static const char *path_of(const char *url)
+{
+    const char *host = host_of(url);
+    return host + strcspn(host, "/");
+}
+
 static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_request *r, const signing *s,
                                   mesh_buf *out)
 {
-    const char *host = host_of(s3->url);
-    size_t host_size = strcspn(host, "/");
-    mesh_buf_printf(out, "%s\n%s/", r->method, host + host_size);
+    mesh_buf_printf(out, "%s\n%s/", r->method, path_of(s3->url));
     edge_media_put_escaped(r->name, out);
     mesh_buf_puts(out, "\n");
     mesh_buf_put(out, s->query.data, s->query.size);
@@ -122,8 +153,9 @@ static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_r
     if (r->type != NULL) {
         mesh_buf_printf(out, "content-length:%" PRIu64 "\ncontent-type:%s\n", r->size, r->type);
     }
-    mesh_buf_printf(out, "host:%.*s\n%s\n%s\nUNSIGNED-PAYLOAD", (int)host_size, host,
-                    r->write_once ? "if-none-match:*\n" : "", signed_headers(r));
+    mesh_buf_puts(out, "host:");
+    put_host(s3->url, out);
+    mesh_buf_printf(out, "\n%s\n%s\nUNSIGNED-PAYLOAD", r->write_once ? "if-none-match:*\n" : "", signed_headers(r));
 }
 
 static void put_string_to_sign(const signing *s, const mesh_buf *canonical, mesh_buf *out)
@@ -165,7 +197,9 @@ void edge_media_s3_put_url(const edge_media_s3 *s3, const edge_media_s3_request 
     put_canonical_request(s3, r, &s, &canonical);
     put_string_to_sign(&s, &canonical, &text);
     sign(s3, &s, &text, signature);
-    mesh_buf_printf(out, "%s/", s3->url);
+    mesh_buf_put(out, s3->url, (size_t)(host_of(s3->url) - s3->url));
+    put_host(s3->url, out);
+    mesh_buf_printf(out, "%s/", path_of(s3->url));
     edge_media_put_escaped(r->name, out);
     mesh_buf_puts(out, "?");
     mesh_buf_put(out, s.query.data, s.query.size);

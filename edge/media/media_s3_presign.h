@@ -13,6 +13,7 @@
 
 #define EDGE_MEDIA_S3_ID_MAX 128
 #define EDGE_MEDIA_S3_SECRET_MAX 128
+#define EDGE_MEDIA_S3_TOKEN_MAX 8192
 #define EDGE_MEDIA_S3_REGION_MAX 32
 
 typedef struct edge_media_s3 {
@@ -20,6 +21,7 @@ typedef struct edge_media_s3 {
     char region[EDGE_MEDIA_S3_REGION_MAX + 1];
     char id[EDGE_MEDIA_S3_ID_MAX + 1]; /* access key ID */
     char secret[EDGE_MEDIA_S3_SECRET_MAX + 1];
+    char token[EDGE_MEDIA_S3_TOKEN_MAX + 1]; /* session token of temporary credentials; otherwise empty */
 } edge_media_s3;
 
 typedef struct edge_media_s3_request {
@@ -34,9 +36,11 @@ typedef struct edge_media_s3_request {
     const char *as_disposition;
     const char *list;       /* GET on the bucket: prefix to list; NULL for other requests */
     const char *list_after; /* list only the names after this one */
+    const char *list_token; /* continuation token, which replaces list_after; NULL or empty for none */
 } edge_media_s3_request;
 
-/* Parses an access key ID and a secret key, separated by spaces or a newline. Errors: MESH_MALFORMED. */
+/* Parses an access key ID, a secret key and an optional session token, separated by spaces or a newline. Errors:
+ * MESH_MALFORMED. */
 MESH_MUST mesh_err edge_media_s3_read_key(mesh_slice text, edge_media_s3 *s3);
 bool edge_media_s3_url_valid(const char *url);
 void edge_media_s3_put_url(const edge_media_s3 *s3, const edge_media_s3_request *request, mesh_buf *out);

@@ -93,7 +93,8 @@ static const mesh_setting settings[] = {
          "File with a JWK Set of additional keys for verifying tokens (HS256, RS256, ES256, EdDSA). Empty means no "
          "file."),
     TEXT("edge.token_jwks_url", "",
-         "HTTPS URL of a JWK Set (JWKS) for verifying tokens, fetched every 5 minutes. Empty disables fetching."),
+         "HTTPS URL of a JWK Set (JWKS) for verifying tokens, fetched every 5 minutes and when a token matches no key. "
+         "Empty disables fetching."),
     { "edge.token_jwks_allow", MESH_SETTING_RANGES, "", 0, 0,
       "Space-separated non-public IP addresses or CIDR ranges (10.1.0.0/16) that edge.token_jwks_url may resolve to. "
       "Empty allows only public addresses." },
@@ -200,6 +201,9 @@ static const mesh_setting settings[] = {
          "URL of the APNs sandbox service, used for development builds of apps."),
     PATH("push.fcm_account_file", "",
          "JSON file with the Firebase service account. Empty disables push notifications through FCM."),
+    INT("push.fcm_data_only", "0", 0, 1,
+        "1 sends FCM data messages, which wake an Android app so that it displays the notification itself; 0 lets "
+        "Android display it."),
     TEXT("push.fcm_url", "https://fcm.googleapis.com", "URL of the Firebase Cloud Messaging (FCM) service."),
     PATH("push.web_key_file", "",
          "File with the Web Push (VAPID) keys created by `parley push keys`, newest first. Empty disables push "
@@ -243,8 +247,11 @@ static const mesh_setting settings[] = {
         "1 prevents an S3 upload URL from overwriting a file; clients must then send If-None-Match. 0 allows "
         "overwriting."),
     PATH("media.s3_key_file", "",
-         "File with the credentials for media.s3_url: the access key ID on the first line and the secret key on the "
-         "second."),
+         "File with the credentials for media.s3_url, one per line: the access key ID, the secret key and, for "
+         "temporary credentials, the session token. The edge reloads it when it changes."),
+    PATH("media.s3_ref_key_file", "",
+         "File with a secret of at least 32 bytes that signs file references, the same on all edges. Empty derives the "
+         "secret from the secret key in media.s3_key_file."),
     { "log.level", MESH_SETTING_LEVEL, "info", 0, 0, "Minimum level of log messages: debug, info, warn or error." },
 };
 #define SETTINGS (sizeof settings / sizeof *settings)

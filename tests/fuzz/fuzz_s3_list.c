@@ -35,6 +35,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_slice xml = { data, size };
     edge_media_metadata file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE];
+    char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE];
+    edge_media_s3_list_token(xml, token);
+    (void)edge_media_s3_list_is_complete(xml);
     (void)edge_media_s3_list_is_truncated(xml);
     for (size_t before = xml.size; edge_media_s3_list_next(&xml, name); before = xml.size) {
         assert(xml.size < before && xml.data + xml.size == data + size);

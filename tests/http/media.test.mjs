@@ -444,6 +444,7 @@ async function checkCleanup(bucket) {
 
 test('cleanup removes unreferenced and expired files from a bucket', async (t) => {
   const bucket = await standIn();
+  bucket.shortPages = true;
   t.after(() => bucket.stop());
   await checkCleanup(bucket);
 });
@@ -487,6 +488,42 @@ test('while S3 is down, a message with an attachment is not acknowledged and not
   const sent = await call(server, 'ann', 'send', message);
   assert.equal(sent.type, 'ack');
   assert.ok((await bucket.names()).some((name) => name.endsWith(`.named.0.default~${sent.chat}~default~ann~again`)));
+});
+
+test('temporary S3 credentials are reloaded, and references stay valid', async (t) => {
+  const bucket = await standIn();
+  t.after(() => bucket.stop());
+  const dir = tempDir('s3-keys');
+  const renew = () => {
+    const [secretAccessKey, sessionToken] = [30, 1501].map((size) => randomBytes(size).toString('base64'));
+    bucket.key = { accessKeyId: 'ASIAEXAMPLE', secretAccessKey, sessionToken };
+    writeFileSync(join(dir, 's3.key'), Object.values(bucket.key).join('\n'));
+  };
+  renew();
+  writeFileSync(join(dir, 'ref.key'), randomBytes(32).toString('hex'));
+  const server = await serveBucket(bucket, {
+    MEDIA_S3_KEY_FILE: join(dir, 's3.key'),
+    MEDIA_S3_REF_KEY_FILE: join(dir, 'ref.key'),
+    MEDIA_S3_CLEAN: '1',
+  });
+  const file = { content_type: 'image/png', size: 3 };
+  const up = await call(server, 'ann', 'upload', { to: 'bob', ...file });
+  const put = await fetch(up.url, { method: 'PUT', body: 'cat', headers: { 'Content-Type': 'image/png' } });
+  assert.equal(put.status, 200);
+  renew();
+  let sent;
+  await server.until('the reference marker is written with the new credentials', async () => {
+    await sleep(200); // stays below the rate limit
+    sent = await call(server, 'ann', 'send', {
+      to: 'bob',
+      client_msg_id: 'a',
+      attachments: [{ ref: up.ref, ...file }],
+    });
+    return sent.name !== 'unavailable';
+  });
+  assert.equal(sent.type, 'ack', JSON.stringify(sent));
+  const url = await link(server, 'bob', { chat: sent.chat, seq: sent.seq, ref: up.ref });
+  assert.equal(await (await fetch(url)).text(), 'cat');
 });
 
 async function checkWriteOnce(bucket) {

@@ -23,7 +23,7 @@ class Bucket {
   ask(method, path, body) {
     const signed = aws4.sign(
       { service: 's3', region, method, host: `127.0.0.1:${this.port}`, path: `/files${path}`, body },
-      key,
+      this.key,
     );
     return fetch(`http://127.0.0.1:${this.port}${signed.path}`, { method, body, headers: signed.headers });
   }
@@ -51,7 +51,9 @@ class Bucket {
 }
 
 // Verifies the SigV4 signature of a request. Tests send the signature in a header, and parley sends it in the URL.
-function isSigned(request, url) {
+function isSigned(request, url, key) {
+  const token = request.headers['x-amz-security-token'] ?? url.searchParams.get('X-Amz-Security-Token') ?? undefined;
+  if (token !== key.sessionToken) return false;
   const header = /SignedHeaders=([^,]+), Signature=(\w+)/.exec(request.headers.authorization);
   const [names, signature] = header
     ? [header[1].split(';'), header[2]]
@@ -70,16 +72,23 @@ function isSigned(request, url) {
 
 const PAGE = 7; // names per list response; small, so that tests cover pagination
 
-function list(objects, query) {
-  const after = query.get('start-after') ?? '';
+// S3 may return fewer names than requested, or none, although more follow. With `short`, the pages of a listing have
+// one name and no name in turn.
+function list(objects, query, short) {
+  const token = query.get('continuation-token');
+  const [page, after] = token ? JSON.parse(atob(token)) : [0, query.get('start-after') ?? ''];
   const names = [...objects.keys()].filter((name) => name.startsWith(query.get('prefix') ?? '') && name > after).sort();
-  const contents = names
-    .slice(0, PAGE)
-    .map((name) => `<Contents><Key>${escapeXml(name)}</Key><Size>${objects.get(name).length}</Size></Contents>`);
-  return `<ListBucketResult><IsTruncated>${names.length > PAGE}</IsTruncated>${contents.join('')}</ListBucketResult>`;
+  const shown = names.slice(0, short ? 1 - (page % 2) : PAGE);
+  const contents = shown.map(
+    (name) => `<Contents><Key>${escapeXml(name)}</Key><Size>${objects.get(name).length}</Size></Contents>`,
+  );
+  const truncated = names.length > shown.length;
+  const next = `<NextContinuationToken>${btoa(JSON.stringify([page + 1, shown.at(-1) ?? after]))}</NextContinuationToken>`;
+  return `<ListBucketResult><IsTruncated>${truncated}</IsTruncated>${contents.join('')}${truncated ? next : ''}</ListBucketResult>`;
 }
 
-// Starts the fake S3 server. While bucket.down is true, it responds to every request with 503.
+// Starts the fake S3 server. While bucket.down is true, it responds to every request with 503. While
+// bucket.shortPages is true, parley gets short listing pages. Assign bucket.key to change the valid credentials.
 export async function standIn() {
   const objects = new Map();
   let bucket;
@@ -92,13 +101,14 @@ export async function standIn() {
       const { searchParams: query } = new URL(request.url, 'http://x');
       const name = decodeURIComponent(url.pathname.slice('/files/'.length));
       if (bucket.down) return response.writeHead(503).end();
-      if (!isSigned(request, url)) return response.writeHead(403).end();
+      if (!isSigned(request, url, bucket.key)) return response.writeHead(403).end();
       if (request.method === 'PUT' && request.headers['if-none-match'] === '*' && objects.has(name))
         return response.writeHead(412).end();
       if (request.method === 'PUT') objects.set(name, Buffer.concat(pieces));
       if (request.method === 'DELETE') return response.writeHead(objects.delete(name) ? 204 : 404).end();
       if (request.method === 'PUT') return response.end();
-      if (query.has('list-type')) return response.end(list(objects, query));
+      if (query.has('list-type'))
+        return response.end(list(objects, query, bucket.shortPages && !request.headers.authorization));
       const type = query.get('response-content-type');
       response.writeHead(
         objects.has(name) ? 200 : 404,

@@ -165,10 +165,28 @@ TEST(presigned_url_matches_the_aws_example)
     mesh_buf_fini(&url);
 }
 
+TEST(host_is_signed_as_clients_send_it)
+{
+    static const char *const urls[][2] = { { "https://S3.example:443/Files", "https://s3.example/Files" },
+                                           { "http://[::1]:80", "http://[::1]" },
+                                           { "http://s3.example:443", "http://s3.example:443" },
+                                           { "https://s3.example:8443", "https://s3.example:8443" } };
+    const edge_media_s3_request request = { .method = "GET", .name = "a", .seconds = 1 };
+    for (size_t i = 0; i < sizeof urls / sizeof *urls; i++) {
+        mesh_buf got = { 0 }, expected = { 0 };
+        edge_media_s3_put_url(&(edge_media_s3){ .url = urls[i][0] }, &request, &got);
+        edge_media_s3_put_url(&(edge_media_s3){ .url = urls[i][1] }, &request, &expected);
+        assert_memory_equal(got.data, urls[i][1], strlen(urls[i][1]));
+        assert_string_equal(to_string(&got), to_string(&expected));
+        mesh_buf_fini(&got);
+        mesh_buf_fini(&expected);
+    }
+}
+
 TEST(bucket_settings_are_validated)
 {
     edge_media_s3 s3;
-    static const char *const keys[] = { "", "id", "id secret more", " \n", "id \x01" };
+    static const char *const keys[] = { "", "id", "id secret token more", " \n", "id \x01" };
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         assert_int_equal(edge_media_s3_read_key(text(keys[i]), &s3), MESH_MALFORMED);
     }
