@@ -98,6 +98,7 @@ const char *push_fcm_request(push_fcm *fcm, const push_order *order, bool dry, m
     }
     push_payload note = order->payload;
     note.ttl = mesh_earlier(note.ttl, PUSH_FCM_TTL_MAX);
+    note.data_only = mesh_conf_int(fcm->conf, "push.fcm_data_only") != 0;
     request->token_at = fcm->access_at;
     mesh_buf_printf(&request->url, "%s/v1/projects/%s/messages:send", mesh_conf_str(fcm->conf, "push.fcm_url"),
                     fcm->account.project);

@@ -48,7 +48,15 @@ static void read_firebase(const json_t *error, push_json_answer *answer)
         field = found ? found : field;
     }
     const char *status = json_string_value(json_object_get(error, "status"));
-    set_code(answer, field ? field : code ? code : status);
+    code = code ? code : status;
+    /* FCM often reports a malformed token without naming the field. Only the message then distinguishes it from an
+     * invalid payload, which has the same code. */
+    const char *message = json_string_value(json_object_get(error, "message"));
+    if (!field && code && strcmp(code, "INVALID_ARGUMENT") == 0 && message &&
+        strcasestr(message, "registration token")) {
+        field = "message.token";
+    }
+    set_code(answer, field ? field : code);
 }
 
 void push_json_read_answer(mesh_slice body, push_json_answer *answer)
@@ -172,13 +180,29 @@ static json_t *message_with(const push_payload *note, const char *ttl, const cha
                      badge, "android", android, "apns", apple);
 }
 
+/* Builds a message without `notification`, which wakes an Android app so that it can display the text itself. iOS
+ * throttles such messages, so Apple devices still get an alert. */
+static json_t *data_message(const push_payload *note, const char *ttl, const char *badge)
+{
+    json_t *data = alert(note);
+    json_object_set_new(data, "tag", json_string(note->tag));
+    json_object_set_new(data, "chat", json_string(note->chat));
+    json_object_set_new(data, "badge", json_string(badge));
+    json_t *android = json_pack("{s:s, s:s, s:s}", "priority", "high", "ttl", ttl, "collapse_key", note->tag);
+    json_t *apple = json_pack("{s:{s:s, s:s, s:s}, s:{s:o}}", "headers", "apns-push-type", "alert", "apns-priority",
+                              "10", "apns-collapse-id", note->tag, "payload", "aps", aps(note, alert(note)));
+    return json_pack("{s:o, s:o, s:o}", "data", data, "android", android, "apns", apple);
+}
+
 void push_json_fcm(const push_payload *note, const char *token, bool dry, mesh_buf *out)
 {
     char ttl[32], badge[16];
     snprintf(ttl, sizeof ttl, "%" PRId64 "s", note->ttl / 1000);
     snprintf(badge, sizeof badge, "%u", note->badge);
     bool installation = strlen(token) == FID_SIZE && !strchr(token, ':');
-    json_t *message = note->silent ? silent_message(note, ttl, badge) : message_with(note, ttl, badge);
+    json_t *message = note->silent      ? silent_message(note, ttl, badge)
+                      : note->data_only ? data_message(note, ttl, badge)
+                                        : message_with(note, ttl, badge);
     json_object_set_new(message, installation ? "fid" : "token", json_string(token));
     json_t *root = json_pack("{s:o}", "message", message);
     if (dry) {

@@ -25,6 +25,7 @@ typedef struct push_payload {
     char tag[PUSH_PAYLOAD_HASH + 1];  /* collapse key; constant for a user and device */
     char chat[PUSH_PAYLOAD_HASH + 1]; /* hash of the chat with the newest message; empty for a test */
     bool silent;                      /* shows nothing; tells the app that the messages were read */
+    bool data_only;                   /* FCM: the Android app displays the notification, not the system */
     uint32_t badge;                   /* total unread count */
     mesh_ms ttl;                      /* how long the push service may keep the notification */
 } push_payload;

@@ -13,7 +13,13 @@ const access = { status: 200, body: { access_token: 'good', expires_in: 3599 } }
 const badDevice = { status: 400, body: { reason: 'BadDeviceToken' } };
 const badToken = {
   status: 400,
-  body: { error: { status: 'INVALID_ARGUMENT', details: [{ fieldViolations: [{ field: 'message.token' }] }] } },
+  body: {
+    error: {
+      message: 'The registration token is not a valid FCM registration token',
+      status: 'INVALID_ARGUMENT',
+      details: [{ errorCode: 'INVALID_ARGUMENT' }],
+    },
+  },
 };
 
 async function check(respond, more) {

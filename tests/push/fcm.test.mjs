@@ -58,6 +58,19 @@ test('concurrent notifications share one access token and have the expected payl
   gateway.close();
 });
 
+test('with fcm_data_only Android gets a high-priority data message and iOS gets an alert', async () => {
+  const gateway = await Gateway.open(() => ({ status: 200, body: { access_token: 'good', expires_in: 3599 } }));
+  const node = new Node({ ...fcm(gateway), fcm_data_only: 1 });
+  assert.equal((await node.notify({ platform: 'fcm', token }, { badge: 3 })).verdict, 'sent');
+  const { notification, android, apns, data } = JSON.parse(gateway.requests.at(-1).body).message;
+  assert.deepEqual([notification, android.notification, android.priority], [undefined, undefined, 'high']);
+  assert.deepEqual(data, { body: 'New message', tag: android.collapse_key, chat: data.chat, badge: '3' });
+  assert.match(data.chat, /^[0-9a-f]{32}$/);
+  assert.deepEqual(apns.payload.aps.alert, { body: 'New message' });
+  assert.equal(await node.stop(), 0, node.log);
+  gateway.close();
+});
+
 for (const [status, body, reason] of [
   [400, { error: 'invalid_grant', error_description: 'Invalid JWT Signature.' }, /invalid_grant/],
   [401, { error: 'disabled_client' }, /disabled_client/],
