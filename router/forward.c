@@ -50,7 +50,10 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
         return NULL;
     }
     const Mesh__Entry *entry = response->page->entries[0];
-    return entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->deleted ? entry : NULL;
+    /* A store below level 6 does not set `withheld`, but an edit never leaves a message empty. */
+    bool withheld = entry->withheld || (entry->edited_seq > 0 && entry->body.len == 0 && entry->n_attachments == 0);
+    bool is_message = entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
+    return is_message && !entry->deleted && !withheld ? entry : NULL;
 }
 
 /* Sends the client's request on to the store even if the original message can no longer be read. The request may be a

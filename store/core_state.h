@@ -70,6 +70,7 @@ struct store_core {
     bool ring_pending;   /* a RingSet is in the log but not applied yet */
     /* The time since which a delivered outbox row has been waiting for deletion; MESH_NEVER if none. */
     mesh_ms done_since;
+    mesh_ms sweep_due; /* when the next no-op for background work is due; 0 if there is no such work */
     store_batch *batch;
     store_outbox *outbox;
     store_slot_move *slot_move;

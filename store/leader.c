@@ -22,6 +22,7 @@
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
 
 /* How long the deletion of delivered outbox rows waits for a log entry that it can share with other writes. */
@@ -375,6 +376,23 @@ static mesh_ms log_expired(store_core *core)
     return next;
 }
 
+/* Background work runs at the start of log entries (store/apply/user/inbox_sweep.h). Logs no-ops while work remains, so
+ * that it also finishes on an idle shard. */
+static mesh_ms log_sweep(store_core *core)
+{
+    if (!store_inbox_sweep_pending(core->fsm) || store_kv_full(core->kv)) {
+        core->sweep_due = 0;
+        return MESH_NEVER;
+    }
+    if (core->now.mono >= core->sweep_due) {
+        if (core->sweep_due != 0 && store_batch_empty(core->batch)) {
+            store_leader_log_noop(core);
+        }
+        core->sweep_due = core->now.mono + STORE_INBOX_SWEEP_MS + 1;
+    }
+    return core->sweep_due;
+}
+
 /* Logs the deletion of fully delivered outbox rows, together with the next entry or, after DONE_WAIT_MS, on its own. */
 static void log_done(store_core *core)
 {
@@ -452,6 +470,7 @@ mesh_ms store_leader_turn(store_core *core)
         next = mesh_earlier(next, store_core_push_turn(core));
         next = mesh_earlier(next, store_core_webhooks_turn(core));
         next = mesh_earlier(next, log_expired(core));
+        next = mesh_earlier(next, log_sweep(core));
         if (core->done_since != MESH_NEVER) {
             next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);
         }

@@ -5,12 +5,14 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/slot_rows.h"
-#include "store/apply/user/inbox_rewrite.h"
+#include "store/apply/user/inbox_legacy.h"
+#include "store/apply/user/inbox_row.h"
 #include "store/kv/kv_rows.h"
 
 /* Limit on the bytes of chat entries that one SlotGone copies for the inboxes that still reference them. Danger: this
@@ -48,36 +50,29 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-/* Returns true if an inbox row on this shard may reference this entry instead of containing its body. */
-static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
-{
-    ProtobufCMessage *message;
-    if (value.size > STORE_INBOX_INLINE || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
-        return value.size > STORE_INBOX_INLINE;
-    }
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &message) != MESH_OK) {
-        return false;
-    }
-    const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    bool was_long = entry->deleted || entry->edited_seq > 0; /* the original text may have been long */
-    /* An ENTRY_EDITED is delivered with the message's full text, so it may be long too. */
-    return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
-}
-
-/* Keeps a copy of an entry whose row is being deleted, because inboxes on this shard may still reference it. */
-static void keep_copy(store_fsm *fsm, mesh_slice key, mesh_slice value)
-{
-    store_key copy;
-    memcpy(copy.data, key.data, key.size);
-    copy.size = key.size;
-    copy.data[0] = 'x';
-    store_rows_put(fsm->rows, &copy, value, STORE_ROW_ONLY);
-}
-
 typedef struct gone { /* work done by one SlotGone */
     size_t rows;      /* rows deleted */
-    size_t copied;    /* bytes of long entries copied */
+    size_t copied;    /* bytes of entries copied */
 } gone;
+
+/* Keeps what this shard's inboxes still need of an entry whose row is being deleted. Returns true if the entry may have
+ * been copied. */
+static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    ProtobufCMessage *entry;
+    const char *chat = store_key_numbered_id(key);
+    bool kept = store_fsm_has_legacy_inboxes(fsm) && store_inbox_legacy_keep_entry(fsm, store_key_slice(key), value);
+    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES || chat == NULL) {
+        return kept;
+    }
+    mesh_arena_reset(fsm->row_arena);
+    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), (const Mesh__Entry *)entry, 0);
+    return true;
+}
 
 static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
 {
@@ -86,15 +81,16 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
     for (store_kv_iter_first(it); store_kv_iter_valid(it) && g->rows < STORE_SLOT_GONE_ROWS && g->copied < GONE_BYTES;
          store_kv_iter_next(it)) {
-        mesh_slice k = store_kv_iter_key(it);
         mesh_slice value = store_kv_iter_value(it);
-        if (table == 'm' && may_be_referenced(fsm, value)) {
-            keep_copy(fsm, k, value);
+        store_key_from(&key, store_kv_iter_key(it));
+        if (table == 'm' && keep_entry(fsm, &key, value)) {
             g->copied += value.size;
+        } else if (table == 'i') {
+            store_inbox_row_release(fsm, &key);
         }
-        memcpy(key.data, k.data, k.size);
-        key.size = k.size;
-        store_rows_delete(fsm->rows, &key);
+        /* A second SlotGone in this log entry must not find the row and release its references again. */
+        bool counted = table == 'i' && fsm->has_copies;
+        (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
         g->rows++;
     }
     mesh_err err = store_kv_iter_status(it);
@@ -148,14 +144,32 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
     answer->slot_taken = t;
 }
 
+/* Stores a row that arrives with its slot. An inbox row arrives as a whole entry and becomes a reference. A chat entry
+ * replaces this shard's copy. */
+static void put_row(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    ProtobufCMessage *entry;
+    bool references = fsm->level >= STORE_GROUP_LEVEL_REFERENCES;
+    const char *chat = references && key->data[0] == 'm' ? store_key_numbered_id(key) : NULL;
+    mesh_arena_reset(fsm->row_arena);
+    if (references && key->data[0] == 'i' &&
+        mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) == MESH_OK) {
+        store_inbox_row_put(fsm, key, (const Mesh__Entry *)entry);
+        return;
+    }
+    store_rows_put(fsm->rows, key, value, chat != NULL ? STORE_ROW_ENTRY : STORE_ROW_ONLY);
+    if (chat != NULL) {
+        store_copy_strip(fsm, chat, store_key_number(store_key_slice(key)));
+    }
+}
+
 static void put_rows(store_fsm *fsm, store_slot *s, mesh_slice rows)
 {
     mesh_slice key, value;
     store_key copy;
     while (store_kv_rows_next(&rows, &key, &value) == MESH_OK) {
-        memcpy(copy.data, key.data, key.size);
-        copy.size = key.size;
-        store_rows_put(fsm->rows, &copy, value, STORE_ROW_ONLY);
+        store_key_from(&copy, key);
+        put_row(fsm, &copy, value);
         mesh_buf_clear(&s->after);
         mesh_buf_put(&s->after, key.data, key.size);
     }
@@ -243,28 +257,6 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     respond_taken(fsm, part, part->last, answer);
 }
 
-/* If the entry edits or deletes a message, updates the copies of that message in this shard's inboxes. The slot's
- * previous shard applied the edit or deletion, but could not update inboxes on this shard. */
-static mesh_err rewrite_inbox_copies(store_fsm *fsm, const Mesh__Entry *entry)
-{
-    bool edited = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
-    store_chat *chat;
-    if ((!edited && (entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED || entry->n_users > 0)) ||
-        fsm->level < STORE_GROUP_LEVEL_APPS) {
-        return MESH_OK;
-    }
-    mesh_err err = store_chats_get(fsm->chats, entry->chat, &chat);
-    if (err != MESH_OK) {
-        return err == MESH_NOT_FOUND ? MESH_OK : err;
-    }
-    store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, entry, chat->n_members);
-    for (size_t i = 0; i < chat->n_members && err == MESH_OK; i++) {
-        err = edited && !store_member_present(chat->members[i]) ? MESH_OK
-                                                                : store_inbox_rewrite_inbox(&w, chat->members[i]->user);
-    }
-    return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
-}
-
 /* Adds the pending deliveries that moved here with a slot (one 'w' row) to the outbox items of the current log
  * entry. */
 static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
@@ -283,7 +275,7 @@ static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
             store_entry_log_missing(fsm, item->chat, item->seq);
             continue;
         }
-        if (err != MESH_OK || rewrite_inbox_copies(fsm, entry) != MESH_OK) {
+        if (err != MESH_OK || (fsm->level < STORE_GROUP_LEVEL_REFERENCES && store_inbox_legacy_adopted(fsm, entry) != MESH_OK)) {
             return MESH_CORRUPT;
         }
         fsm->pending[fsm->n_pending++] = (store_pending_entry){ .entry = entry };

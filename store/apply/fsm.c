@@ -25,6 +25,7 @@
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/inbox_sweep.h"
 #include "store/apply/user/push.h"
 
 /* ---- rows written for each log entry ---- */
@@ -176,7 +177,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     }
     fsm->stamp = (uint64_t)mesh_get_u32le(payload.data + 4) << 32 | mesh_get_u32le(payload.data);
     mesh_slice frame = { payload.data + STORE_STAMP_SIZE, payload.size - STORE_STAMP_SIZE };
-    mesh_err err = apply_frame(fsm, frame, answered, arg);
+    store_inbox_sweep_step(fsm);
+    mesh_err err = fsm->error == MESH_OK ? apply_frame(fsm, frame, answered, arg) : fsm->error;
     if (err == MESH_OK) {
         store_erase_chat_settle(fsm);
         store_apply_inboxes(fsm);

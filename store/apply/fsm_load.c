@@ -11,6 +11,7 @@
 #include "store/apply/fsm.h"
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/slot_rows.h"
+#include "store/apply/user/inbox_sweep.h"
 
 /* Reads one row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,
@@ -123,6 +124,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->sharded = mesh_conf_shards(conf) > 1;
     fsm->arena = mesh_arena_new();
     fsm->row_arena = mesh_arena_new();
+    fsm->copy_arena = mesh_arena_new();
     fsm->pending = mesh_alloc((STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS) * sizeof *fsm->pending);
 
     snprintf(why, why_size, "a row of the shard does not read back");
@@ -141,6 +143,9 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     }
     if (err == MESH_OK) {
         err = store_webhook_queue_load(fsm);
+    }
+    if (err == MESH_OK) {
+        err = store_inbox_sweep_load(fsm);
     }
     if (err != MESH_OK) {
         store_fsm_destroy(&fsm);
@@ -162,6 +167,7 @@ void store_fsm_destroy(store_fsm **fsm_p)
     mesh_ring_destroy(&fsm->ring);
     mesh_arena_destroy(&fsm->arena);
     mesh_arena_destroy(&fsm->row_arena);
+    mesh_arena_destroy(&fsm->copy_arena);
     mesh_buf_fini(&fsm->scratch);
     for (size_t i = 0; i < MESH_SLOTS; i++) {
         mesh_buf_fini(&fsm->slots[i].after);

@@ -83,6 +83,11 @@ static uint32_t inbox_ack_level(const Mesh__Msg *msg)
 
 static uint32_t append_level(const Mesh__Msg *msg)
 {
+    for (size_t i = 0; i < msg->append->n_users; i++) {
+        if (msg->append->users[i]->update_only) {
+            return STORE_GROUP_LEVEL_REFERENCES;
+        }
+    }
     return msg->append->entry != NULL && msg->append->entry->n_marks > 0 ? STORE_GROUP_LEVEL_CONVERSATION : 0;
 }
 

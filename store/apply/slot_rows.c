@@ -7,9 +7,12 @@
 
 #include "mesh/array.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/retention_rules.h"
 #include "store/apply/model/fsm_state.h"
+#include "store/apply/user/inbox_row.h"
 #include "store/kv/kv_rows.h"
 
 /* ---- the slot row ---- */
@@ -206,33 +209,35 @@ void store_slot_evict(store_fsm *fsm)
 
 /* ---- batches of rows for the new shard ---- */
 
-/* Builds a self-contained copy of a row for transfer to the new shard. An inbox row can be a mere reference to a long
- * entry, which the new shard may not have, so the full entry is inlined. The entry is also sanitized, because an entry
- * that was committed without content checks may be too large to send. `id` is the user or chat that owns the row. */
+/* Replaces an inbox row with its whole entry, which the new shard may not have. Below STORE_GROUP_LEVEL_REFERENCES the
+ * new shard serves the row as it is, so text is withheld here. */
+static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
+{
+    bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;
+    mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
+    if (err == MESH_NOT_FOUND) { /* send the row without a body */
+        store_entry_log_missing(fsm, (*entry_p)->chat, (*entry_p)->seq);
+        (*entry_p)->body_elsewhere = (*entry_p)->body_elsewhere && !legacy;
+        if (store_retention_rules_is_expired(fsm, (*entry_p)->chat, (*entry_p)->seq)) {
+            store_retention_rules_tombstone(*entry_p);
+        }
+        return MESH_OK;
+    }
+    return err == MESH_OK && legacy ? store_entry_resolve_inbox(fsm, arena, user, *entry_p) : err;
+}
+
+/* Builds a self-contained copy of a row for transfer to the new shard. The entry is sanitized, because an entry that
+ * was committed without content checks may be too large to send. `id` is the user or chat that owns the row. */
 static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
 {
     ProtobufCMessage *message;
-    Mesh__Entry *entry;
     if (mesh_wire_unpack(&mesh__entry__descriptor, value, arena, &message) != MESH_OK) {
         return MESH_CORRUPT;
     }
-    entry = (Mesh__Entry *)message;
-    uint64_t before = entry->before;
-    if (entry->body_elsewhere) {
-        mesh_err err = store_entry_read_referenced(fsm, arena, entry->chat, entry->seq, &entry);
-        if (err == MESH_OK) {
-            err = store_entry_resolve_inbox(fsm, arena, id, entry);
-        }
-        if (err == MESH_NOT_FOUND) {
-            store_entry_log_missing(fsm, entry->chat, entry->seq);
-            entry->body_elsewhere = false; /* send the row without a body */
-        } else if (err != MESH_OK) {
-            return MESH_CORRUPT;
-        }
-    }
-    if (entry->chat[0] != '\0') { /* only inbox rows contain the chat ID */
-        entry->shared = entry->noted = false;
-        entry->before = before;
+    Mesh__Entry *entry = (Mesh__Entry *)message;
+    /* only inbox rows contain the chat ID */
+    if (entry->chat[0] != '\0' && expand_inbox_row(fsm, arena, id, &entry) != MESH_OK) {
+        return MESH_CORRUPT;
     }
     mesh_content_repair(entry, arena);
     mesh_buf_clear(whole);

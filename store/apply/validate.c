@@ -187,6 +187,11 @@ static bool check_notices(const Mesh__Append *m)
     return m->n_users == m->entry->n_marks && i == m->n_users;
 }
 
+static bool check_position(const Mesh__Recipient *to, const Mesh__Entry *entry)
+{
+    return (to->update_only ? to->span_end : to->prev) < entry->seq;
+}
+
 bool store_validate_append(const Mesh__Msg *msg)
 {
     const Mesh__Append *m = msg->append;
@@ -198,7 +203,7 @@ bool store_validate_append(const Mesh__Msg *msg)
     }
     for (size_t i = 0; i < m->n_users; i++) {
         /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): check_entry rejects NULL */
-        if (!mesh_qid_valid(m->users[i]->user) || m->users[i]->prev >= m->entry->seq) {
+        if (!mesh_qid_valid(m->users[i]->user) || !check_position(m->users[i], m->entry)) {
             return false;
         }
     }

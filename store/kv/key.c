@@ -206,9 +206,48 @@ void store_key_moved_delivery(store_key *key, mesh_slot slot, uint64_t number)
     put_number(key, number);
 }
 
-void store_key_copied(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
+void store_key_legacy_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
     numbered(key, 'x', slot, chat, seq);
+}
+
+void store_key_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
+{
+    numbered(key, 'X', slot, chat, seq);
+}
+
+void store_key_copy_long(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
+{
+    numbered(key, 'Y', slot, chat, seq);
+}
+
+void store_key_copies(store_key *key)
+{
+    start(key, 'X');
+}
+
+void store_key_erase_name(store_key *key, mesh_slot slot, const char *chat, const char *user)
+{
+    prefix(key, 'E', slot, chat);
+    put_id(key, user);
+}
+
+void store_key_erase_names(store_key *key)
+{
+    start(key, 'E');
+}
+
+void store_key_sweep(store_key *key)
+{
+    start(key, 'V');
+}
+
+void store_key_from(store_key *key, mesh_slice bytes)
+{
+    key->size = 0;
+    if (bytes.size > 0) {
+        put_bytes(key, bytes.data, bytes.size);
+    }
 }
 
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
@@ -323,4 +362,12 @@ mesh_slice store_key_rest(mesh_slice key, const store_key *before)
 {
     assert(key.size >= before->size);
     return (mesh_slice){ key.data + before->size, key.size - before->size };
+}
+
+const char *store_key_numbered_id(const store_key *key)
+{
+    const size_t tail = 1 + sizeof(uint64_t);
+    const char *id = (const char *)key->data + STORE_KEY_SLOT;
+    bool ends = key->size > STORE_KEY_SLOT + tail && key->data[key->size - tail] == '\0';
+    return ends && mesh_qid_valid(id) ? id : NULL;
 }

@@ -21,6 +21,7 @@ typedef struct store_key {
 } store_key;
 
 mesh_slice store_key_slice(const store_key *key); /* borrowed from key */
+void store_key_from(store_key *key, mesh_slice bytes); /* copies a key of at most STORE_KEY_MAX bytes */
 
 void store_key_applied(store_key *key);
 void store_key_shard(store_key *key);
@@ -49,7 +50,13 @@ void store_key_slot(store_key *key, mesh_slot slot);
 void store_key_slots(store_key *key);
 void store_key_slot_rows(store_key *key, char table, mesh_slot slot); /* the prefix of a slot's rows in a table */
 void store_key_moved_delivery(store_key *key, mesh_slot slot, uint64_t number);
-void store_key_copied(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
+void store_key_legacy_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
+void store_key_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
+void store_key_copy_long(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
+void store_key_copies(store_key *key);
+void store_key_erase_name(store_key *key, mesh_slot slot, const char *chat, const char *user);
+void store_key_erase_names(store_key *key);
+void store_key_sweep(store_key *key);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_reports(store_key *key);
 void store_key_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
@@ -75,6 +82,9 @@ void store_key_outboxes(store_key *key);
 
 /* Returns the number stored in the last 8 bytes of a key. */
 uint64_t store_key_number(mesh_slice key);
+/* Returns the ID in a key that consists of a table, a slot, an ID and a number. Returns NULL if the key has another
+ * form. The result is borrowed from key. */
+const char *store_key_numbered_id(const store_key *key);
 /* Returns the part of key that follows prefix. */
 mesh_slice store_key_rest(mesh_slice key, const store_key *prefix);
 

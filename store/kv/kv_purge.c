@@ -23,7 +23,7 @@
 #include "store/kv/kv_leveldb.h"
 
 /* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-format.md). */
-#define TEXT_TABLES "Hchikmopqxz"
+#define TEXT_TABLES "HXYchikmopqxz"
 #define OUTBOX 'o' /* outbox keys have no slot; their prefix looks like slot 0 */
 
 /* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the

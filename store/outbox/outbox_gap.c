@@ -102,7 +102,8 @@ static bool fill(store_outbox *ob, const store_delivery *d, lagging *who, size_t
         bytes += fill_one(ob, d, seq, who, n, out);
     }
     for (size_t i = 0; i < n; i++) {
-        who[i].recipient->prev = who[i].have;
+        Mesh__Recipient *to = who[i].recipient;
+        *(to->update_only ? &to->span_end : &to->prev) = who[i].have;
     }
     return lowest_next(who, n, d->seq) == d->seq;
 }

@@ -6,6 +6,8 @@
 #include "mesh/alloc.h"
 #include "mesh/array.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
+#include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/outbox/outbox_state.h"
@@ -117,6 +119,41 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
 
 /* ---- recipients ---- */
 
+/* Returns the lowest seq whose copies are outdated by entry `seq`, or UINT64_MAX if former members need no update. An
+ * erased user's name can be in any entry. */
+static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
+{
+    Mesh__Entry *entry;
+    if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) < STORE_GROUP_LEVEL_REFERENCES) {
+        return UINT64_MAX;
+    }
+    mesh_arena_reset(ob->fsm->row_arena);
+    mesh_err err = store_entry_read_row(ob->fsm, ob->fsm->row_arena, chat, seq, &entry);
+    if (err != MESH_OK) {
+        ob->fsm->error = err == MESH_NOT_FOUND ? ob->fsm->error : MESH_CORRUPT;
+        return UINT64_MAX;
+    }
+    return entry->erased ? 1 : store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
+}
+
+/* Adds a former member as an update-only recipient. An inbox on this shard references the chat's own rows, so it needs
+ * no update once it has all its entries. */
+static void add_former(store_outbox *ob, const char *chat, const char *user, uint64_t seq, uint64_t span_end)
+{
+    uint64_t last = 0, ignored;
+    mesh_slot slot = mesh_ring_slot(ob->fsm->ring, user);
+    mesh_arena_reset(ob->fsm->row_arena);
+    if (store_fsm_owns(ob->fsm, slot) &&
+        store_entry_position(ob->fsm, ob->fsm->row_arena, slot, user, chat, &last, &ignored) != MESH_OK) {
+        ob->fsm->error = MESH_CORRUPT;
+    }
+    Mesh__Recipient *to = last < span_end ? store_split_add(ob->split, user, seq, 0) : NULL;
+    if (to != NULL) {
+        to->update_only = true;
+        to->span_end = span_end;
+    }
+}
+
 store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t seq, size_t only,
                                 const uint64_t *inbox_seqs, size_t *n_p)
 {
@@ -126,11 +163,18 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
         ob->fsm->error = MESH_CORRUPT;
         return store_split_end(ob->split, n_p);
     }
+    uint64_t affected = 0; /* read only if the chat has a former member */
     for (size_t i = 0; i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
         if (store_member_entitled(member, seq)) {
             store_split_add(ob->split, member->user, store_member_prev(member, seq),
                             inbox_seqs != NULL ? inbox_seqs[i] : 0);
+            continue;
+        }
+        uint64_t end = store_member_end(member, seq);
+        affected = affected == 0 && end > 0 ? first_affected(ob, chat_id, seq) : affected;
+        if (end > 0 && end >= affected) {
+            add_former(ob, chat_id, member->user, seq, end);
         }
     }
     store_share *shares = store_split_end(ob->split, n_p);
@@ -146,7 +190,7 @@ static bool needs_delivery(store_outbox *ob, const char *chat, uint64_t seq, Mes
 {
     uint64_t last, inbox_seq;
     mesh_slot slot = mesh_ring_slot(ob->fsm->ring, user->user);
-    if (!store_fsm_owns(ob->fsm, slot)) {
+    if (user->update_only || !store_fsm_owns(ob->fsm, slot)) {
         return true;
     }
     if (store_entry_position(ob->fsm, ob->arena, slot, user->user, chat, &last, &inbox_seq) != MESH_OK) {

@@ -1,6 +1,7 @@
 /* Sends deliveries to routers and handles their responses. A delivery that times out or is temporarily rejected is
  * retried with exponential backoff. Its recipients are recomputed for each attempt, because a ring change may have
  * moved some of them, and those who have a later entry of the chat no longer need it. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -84,6 +85,23 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 
 /* ---- sending ---- */
 
+/* Selects the recipients for the next attempt of d. If none follows the confirmed page any more, the last one is
+ * repeated, because a Deliver needs a recipient. */
+static void select_page(store_delivery *d, const store_share *share, Mesh__Deliver *deliver)
+{
+    size_t first = 0;
+    while (first + 1 < share->n_users && strcmp(share->users[first]->user, d->page_after.s) <= 0) {
+        first++;
+    }
+    deliver->users = share->users + first;
+    deliver->n_users = share->n_users - first;
+    d->page_end.s[0] = '\0';
+    if (d->seq != 0 && deliver->n_users > MESH_GROUP_MAX + 1) {
+        deliver->n_users = MESH_GROUP_MAX + 1;
+        snprintf(d->page_end.s, sizeof d->page_end.s, "%s", deliver->users[MESH_GROUP_MAX]->user);
+    }
+}
+
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,
                       mesh_out *out)
 {
@@ -92,8 +110,7 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     deliver.item = d->key.item;
     deliver.parcel = (uint32_t)d->key.number;
     deliver.entry = entry;
-    deliver.n_users = share->n_users;
-    deliver.users = share->users;
+    select_page(d, share, &deliver);
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
@@ -187,8 +204,24 @@ static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d
     return next != NULL && next->gap ? next : NULL;
 }
 
+/* Each page has its own delivery number, so that a repeated response to one page cannot confirm the next. */
+static void send_next_page(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out)
+{
+    mesh_table_remove(ob->deliveries, key_of(d));
+    d->key.number = ++ob->last_number;
+    mesh_table_put(ob->deliveries, key_of(d), d);
+    d->page_after = d->page_end;
+    d->timeout = d->retry = 0;
+    store_outbox_progress(ob, d->route, now);
+    store_outbox_send_again(ob, d, now, out);
+}
+
 static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out)
 {
+    if (d->page_end.s[0] != '\0') {
+        send_next_page(ob, d, now, out);
+        return;
+    }
     store_delivery *next = waits_for(ob, d);
     store_outbox_progress(ob, d->route, now);
     store_outbox_confirm(ob, d);

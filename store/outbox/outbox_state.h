@@ -36,6 +36,9 @@ struct store_delivery {
     uint64_t reached;
     bool gap;    /* the last response reported a gap */
     bool filled; /* the last attempt was preceded by the missing entries */
+    /* With former members, the recipients can exceed the limit of one append. They are then sent in pages, in ID order. */
+    mesh_qid page_after; /* the last recipient of the last confirmed page; empty at first */
+    mesh_qid page_end;   /* the last recipient of the page in flight; empty if no page follows */
     char chat[];
 };
 
@@ -105,7 +108,8 @@ const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
 /* Returns the recipients of an entry grouped by route, for all routes (STORE_SPLIT_ALL) or for route `only`. inbox_seqs
- * is NULL or parallel to the chat's members. */
+ * is NULL or parallel to the chat's members. An edit or deletion also goes to the former members who may have a copy of
+ * the message (Recipient.update_only). */
 store_share *store_outbox_share(store_outbox *ob, const char *chat, uint64_t seq, size_t only,
                                 const uint64_t *inbox_seqs, size_t *n_p);
 /* Returns one route's recipients for a delayed or repeated delivery. It omits users whose inbox already has a later

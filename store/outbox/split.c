@@ -89,12 +89,12 @@ static store_share *share_at(store_split *split, size_t route)
     return &split->shares[split->share_of[route] - 1];
 }
 
-void store_split_add(store_split *split, const char *user, uint64_t prev, uint64_t inbox_seq)
+Mesh__Recipient *store_split_add(store_split *split, const char *user, uint64_t prev, uint64_t inbox_seq)
 {
     mesh_slot slot = mesh_ring_slot(split->ring, user);
     size_t route = store_split_route_of(split, slot);
     if (split->only != STORE_SPLIT_ALL && split->only != route) {
-        return;
+        return NULL;
     }
     reserve(split, route);
     address *a = &split->addresses[split->n++];
@@ -105,6 +105,7 @@ void store_split_add(store_split *split, const char *user, uint64_t prev, uint64
     a->recipient.inbox_seq = inbox_seq;
     a->recipient.era = inbox_seq != 0 ? split->eras[slot] : 0;
     share_at(split, route)->n_users++;
+    return &a->recipient;
 }
 
 store_share *store_split_end(store_split *split, size_t *n_p)

@@ -13,7 +13,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
-#include "store/apply/user/inbox_rewrite.h"
+#include "store/apply/user/inbox_legacy.h"
 
 static char empty[] = "";
 
@@ -25,7 +25,7 @@ typedef struct change {
     Mesh__Entry *message; /* the target message, as stored */
     Mesh__Entry *entry;   /* the new entry that announces the change to the members */
     bool changed;         /* false if the request had no effect */
-    size_t copies;        /* inbox rows read while updating copies of the message */
+    size_t copies;        /* legacy inbox rows read to update the message */
 } change;
 
 /* ---- permissions ---- */
@@ -73,34 +73,16 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
 
 /* ---- operations ---- */
 
-/* Writes the edited or deleted message to its row and to the copies in this shard's inboxes. Former members keep the
- * text from before an edit, but deleted text is removed for everyone. */
+/* Writes the edited or deleted message to its row, which the inboxes on this shard reference. */
 static void rewrite_message(store_fsm *fsm, change *c)
 {
-    store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, c->entry, c->chat->n_members);
-    store_entry_resolve_update_copy(fsm->arena, c->message, &w.now);
+    const Mesh__Entry now = store_entry_resolve_changed(c->entry);
+    fsm->needs_purge = true;
+    store_entry_resolve_update_copy(fsm->arena, c->message, &now);
     store_entry_save(fsm, c->chat, c->message);
-    store_inbox_rewrite_pending(&w, c->chat);
-    for (size_t i = 0; i < c->chat->n_members && !c->message->shared && fsm->error == MESH_OK; i++) {
-        const store_member *member = c->chat->members[i];
-        bool follows = w.now.deleted || store_member_present(member);
-        if (follows && store_inbox_rewrite_inbox(&w, member->user) != MESH_OK) {
-            fsm->error = MESH_CORRUPT;
-        }
-    }
-    /* If the chat was once on another shard, this shard may still hold its own copy of the message. */
-    if (fsm->error == MESH_OK && store_inbox_rewrite_copies(&w) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-    }
-    c->copies = STORE_INBOX_REWRITE_ALL - w.rows;
-}
-
-/* Copies the message's `count` to the entry, so that each member's shard can tell whether the message is unread. */
-static void put_ref_count(const store_fsm *fsm, change *c)
-{
-    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && c->message->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
-        c->entry->ref_count = c->message->count;
-        c->entry->ref_imported = c->message->count == 0;
+    store_entry_resolve_pending(fsm, c->chat, &now);
+    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
+        c->copies = store_inbox_legacy_changed(fsm, c->chat, c->entry, c->message->shared);
     }
 }
 

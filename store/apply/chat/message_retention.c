@@ -236,7 +236,7 @@ static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
 {
     store_key key;
     size_t n = 0;
-    store_key_copied(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, ask->from);
+    store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, ask->from);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof ask->from });
     store_kv_iter_seek(it, store_key_slice(&key));
     for (; store_kv_iter_valid(it) && n < STORE_MESSAGE_RETENTION_ROWS; store_kv_iter_next(it), n++) {
@@ -250,7 +250,7 @@ static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
                                                 ask->keep_days)) {
             break;
         }
-        store_key_copied(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, store_key_number(store_kv_iter_key(it)));
+        store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, store_key_number(store_kv_iter_key(it)));
         drop_row(fsm, &key, 0);
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;

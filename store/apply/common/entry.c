@@ -117,6 +117,23 @@ static mesh_err confirm_absent(store_fsm *fsm, const store_key *key)
     return err;
 }
 
+mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t seq)
+{
+    mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
+    store_key keys[3];
+    mesh_err err = MESH_OK;
+    store_key_entry(&keys[0], slot, chat, seq);
+    store_key_legacy_copy(&keys[1], slot, chat, seq);
+    store_key_copy(&keys[2], slot, chat, seq);
+    for (size_t i = 0; i < 3 && err == MESH_OK; i++) {
+        store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&keys[i]));
+        store_kv_iter_first(it);
+        err = store_kv_iter_status(it);
+        store_kv_iter_destroy(&it);
+    }
+    return err == MESH_OK ? MESH_NOT_FOUND : MESH_CORRUPT;
+}
+
 void store_entry_log_missing(store_fsm *fsm, const char *chat, uint64_t seq)
 {
     if (store_retention_rules_is_expired(fsm, chat, seq)) {
@@ -181,7 +198,7 @@ static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
     ProtobufCMessage *message;
     mesh_slice value;
     store_key key;
-    store_key_copied(&key, slot, chat, seq);
+    store_key_legacy_copy(&key, slot, chat, seq);
     mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
     if (err == MESH_OK && mesh_wire_unpack(&mesh__entry__descriptor, value, arena, &message) != MESH_OK) {
         err = MESH_CORRUPT;
@@ -203,16 +220,11 @@ mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *cha
 mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                      Mesh__Entry **entry_p)
 {
-    mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
     mesh_err err = store_entry_read_row(fsm, arena, chat, seq, entry_p);
     if (err == MESH_OK) {
         err = store_entry_resolve_fill(fsm, arena, *entry_p);
     } else if (err == MESH_NOT_FOUND) {
-        store_key key;
-        store_key_copied(&key, slot, chat, seq);
-        err = confirm_absent(fsm, &key);
-        store_key_entry(&key, slot, chat, seq);
-        err = err == MESH_NOT_FOUND ? confirm_absent(fsm, &key) : err;
+        err = store_entry_confirm_absent(fsm, chat, seq);
     }
     return err;
 }

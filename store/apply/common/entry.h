@@ -54,15 +54,19 @@ void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user,
 MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                                     Mesh__Entry **entry_p);
 
-/* Like store_entry_read, for an inbox row that only references its entry. If the chat is not on this shard, reads the
- * local copy of the entry. */
+/* Like store_entry_read, for a legacy inbox row without a body. If the chat is not on this shard, reads the
+ * legacy copy of the entry. */
 MESH_MUST mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                                Mesh__Entry **entry_p);
 
-/* Reads an entry exactly as stored, from the chat's row or else from the local copy. Errors: MESH_NOT_FOUND, which a
+/* Reads an entry exactly as stored, from the chat's row or else from the legacy copy. Errors: MESH_NOT_FOUND, which a
  * missing database file also causes; MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                         Mesh__Entry **entry_p);
+
+/* Call when neither an entry nor a copy of it was found. Returns MESH_CORRUPT if the cause is a missing database file,
+ * and MESH_NOT_FOUND otherwise. */
+MESH_MUST mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t seq);
 
 /* Rewrites the row of an existing entry. */
 void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);

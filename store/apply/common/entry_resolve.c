@@ -76,14 +76,23 @@ static void clear_names(Mesh__Entry *copy, const Mesh__Entry *now)
     }
 }
 
+bool store_entry_resolve_erase_name(Mesh__Entry *copy, const char *user)
+{
+    Mesh__Entry now = MESH__ENTRY__INIT;
+    now.sender = (char *)(uintptr_t)user;
+    now.erased = true;
+    bool named = names_erased(copy, &now);
+    clear_names(copy, &now);
+    return named;
+}
+
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now)
 {
     return names_erased(copy, now) || copy->seq == now->seq || is_edit_of(copy, now) ||
            (copy->quote != NULL && copy->quote->seq == now->seq);
 }
 
-/* Copies the fields that an edit can change. */
-static void copy_text(Mesh__Entry *copy, const Mesh__Entry *now)
+void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now)
 {
     copy->body = now->body;
     copy->n_mentions = now->n_mentions;
@@ -127,6 +136,7 @@ void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_
 
 void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end)
 {
+    entry->withheld = entry->edited_seq > end;
     store_entry_resolve_withhold(arena, entry, end);
     store_entry_resolve_hide_edit_time(entry, end);
     entry->n_reactions = 0;
@@ -144,6 +154,7 @@ mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char
     mesh_err err = store_entry_position(fsm, arena, slot, user, entry->chat, &last, &ignored);
     if (err == MESH_OK) {
         store_entry_resolve_withhold(arena, entry, last);
+        store_entry_resolve_hide_edit_time(entry, last);
     }
     return err;
 }
@@ -182,7 +193,7 @@ void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const
     if (now->deleted) {
         mark_deleted(copy);
     } else {
-        copy_text(copy, now);
+        store_entry_resolve_copy_text(copy, now);
     }
 }
 
@@ -207,8 +218,7 @@ Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote
     return row;
 }
 
-/* Fills in the names of the users that the entry is about, if the chat is on this shard. */
-static mesh_err fill_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
 {
     store_chat *chat;
     if (entry->n_users == 0 || !store_fsm_owns_id(fsm, entry->chat)) {
@@ -226,19 +236,36 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry
     bool edit = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
     Mesh__Entry *of;
     if (!edit && (entry->quote == NULL || entry->quote->closed)) {
-        return fill_names(fsm, arena, entry);
+        return store_entry_resolve_names(fsm, arena, entry);
     }
     mesh_err err = store_entry_read_row(fsm, arena, entry->chat, edit ? entry->ref_seq : entry->quote->seq, &of);
-    if (err == MESH_NOT_FOUND) {
+    if (err == MESH_OK || err == MESH_NOT_FOUND) {
+        store_entry_resolve_target(entry, err == MESH_OK ? of : NULL);
+    }
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target)
+{
+    bool edit = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
+    if (target == NULL) {
         entry->off = entry->off || edit;
-        return MESH_OK;
+    } else if (edit) {
+        store_entry_resolve_copy_text(entry, target);
+    } else {
+        fill_quote(entry->quote, target);
     }
-    if (err == MESH_OK && edit) {
-        copy_text(entry, of);
-    } else if (err == MESH_OK) {
-        fill_quote(entry->quote, of);
+}
+
+void store_entry_resolve_pending(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *now)
+{
+    for (size_t i = 0; i < fsm->n_pending; i++) {
+        Mesh__Entry *entry = fsm->pending[i].entry;
+        if (strcmp(entry->chat, now->chat) == 0 && store_entry_resolve_concerns(entry, now)) {
+            store_entry_resolve_update_copy(fsm->arena, entry, now);
+            store_entry_resolve_send(fsm->arena, chat, entry);
+        }
     }
-    return err;
 }
 
 void store_entry_resolve_hide_edit_time(Mesh__Entry *entry, uint64_t end)

@@ -3,7 +3,7 @@
  * state when the entry is read. A message's text is therefore stored in only one row of its chat. Deleting the text
  * from that row also removes it from the chat's quotes and edits.
  *
- * Inbox rows are copies with all references resolved. store/apply/user/inbox_rewrite.h keeps them up to date. */
+ * Copies on other shards have the same form (store/apply/common/copy.h). */
 #ifndef STORE_ENTRY_RESOLVE_H
 #define STORE_ENTRY_RESOLVE_H
 
@@ -17,6 +17,10 @@
  * not be stored on this shard. In that case a quote gets no text, and an edit gets its `off` flag set, which tells the
  * client to fetch the message. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
+/* Fills in the text of an edit, or the quote of a reply, from the target message. `target` is NULL if it is missing. */
+void store_entry_resolve_target(Mesh__Entry *entry, const Mesh__Entry *target);
+/* Fills in the names of the users that the entry is about, if the chat is on this shard. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 /* Returns the entry in its stored form, without resolved references. The result may point to *quote, which the caller
  * provides. */
 Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote);
@@ -45,6 +49,12 @@ bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *no
 /* Updates a copy for which store_entry_resolve_concerns is true: sets the message's current text, or marks it as
  * deleted. The copy borrows from `now` and arena. */
 void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now);
+/* Applies the new state of a message to the entries that the current log entry created and that are not sent yet. */
+void store_entry_resolve_pending(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *now);
+/* Copies the fields that an edit can change. */
+void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now);
+/* Removes the user's display name from the entry. Returns true if the entry contained it. */
+bool store_entry_resolve_erase_name(Mesh__Entry *copy, const char *user);
 
 /* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */
 void store_entry_resolve_hide_edit_time(Mesh__Entry *entry, uint64_t end);

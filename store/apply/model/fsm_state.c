@@ -28,3 +28,19 @@ void store_fsm_evict(store_fsm *fsm)
     store_chats_evict(fsm->chats);
     store_users_evict(fsm->users);
 }
+
+bool store_fsm_has_legacy_inboxes(const store_fsm *fsm)
+{
+    return fsm->sweep.phase == STORE_SWEEP_INBOXES;
+}
+
+bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left)
+{
+    return fsm->error == MESH_OK && left->rows > 0 && left->bytes > 0;
+}
+
+void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes)
+{
+    left->rows -= left->rows > 0 ? 1 : 0;
+    left->bytes -= bytes < left->bytes ? bytes : left->bytes;
+}

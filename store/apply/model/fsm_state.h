@@ -82,6 +82,26 @@ typedef struct store_retention_clock {
     uint64_t untrusted_since_ms; /* when the leader's clock became untrusted; 0 while it is trusted */
 } store_retention_clock;
 
+/* Phases of the conversion of legacy inbox rows. Danger: these values are stored on disk. */
+typedef enum store_sweep_phase {
+    STORE_SWEEP_INBOXES = 0,
+    STORE_SWEEP_LEGACY_COPIES = 1,
+    STORE_SWEEP_UNUSED_COPIES = 2,
+    STORE_SWEEP_DONE = 3
+} store_sweep_phase;
+
+/* Progress of the background work on inboxes and copies; see store/apply/user/inbox_sweep.h. */
+typedef struct store_sweep {
+    store_sweep_phase phase;
+    store_key next;     /* the key at which the phase continues; empty at its start */
+    uint64_t step_ms;   /* stamp of the last step */
+    bool has_name_jobs; /* false only if no names are waiting to be erased */
+} store_sweep;
+
+typedef struct store_sweep_budget { /* what a step may still read */
+    size_t rows, bytes;
+} store_sweep_budget;
+
 typedef struct store_fsm {
     const mesh_conf *conf; /* conf, kv and stats are borrowed */
     const mesh_hash_key *hash_key;
@@ -108,6 +128,8 @@ typedef struct store_fsm {
     size_t n_hooks;
     bool sharded; /* the cluster has several shards; otherwise every slot is stored here */
     mesh_ring *ring;
+    bool has_copies; /* false only if table 'X' is empty, which saves lookups (store/apply/common/copy.h) */
+    store_sweep sweep;
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     mesh_arena *arena;
     uint64_t stamp;
@@ -140,6 +162,7 @@ typedef struct store_fsm {
     size_t n_notices, cap_notices;
     size_t notice_work, notice_bytes; /* notice budget used by this entry */
     mesh_arena *row_arena;            /* scratch space for one row at a time */
+    mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
     uint64_t ticket;                  /* identifies the last applied entry's write batch (store_kv_write) */
     mesh_err error;
     mesh_buf scratch;
@@ -155,6 +178,13 @@ bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot);
 bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
 /* Returns the era of the inboxes in the slot. */
 uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot);
+
+/* Returns true until all inbox rows from before STORE_GROUP_LEVEL_REFERENCES are converted. */
+bool store_fsm_has_legacy_inboxes(const store_fsm *fsm);
+/* Returns true if a background step has budget left and no error has occurred. */
+bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left);
+/* Charges one row of this size to the budget. */
+void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes);
 
 /* Applies one message of a log entry and fills in `answer`. store/apply/fsm.c calls it with validated fields. */
 typedef void store_fsm_handler(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);

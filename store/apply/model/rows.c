@@ -12,6 +12,7 @@
 
 typedef struct row {
     bool hot;
+    bool removed; /* deleted by the current log entry */
     bool dirty; /* listed in store_rows.dirty */
     mesh_buf value;
     size_t key_size;
@@ -87,7 +88,7 @@ mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_s
     row *r = row_find(rows, key);
     if (r != NULL) {
         *value = mesh_buf_slice(&r->value);
-        return MESH_OK;
+        return r->removed ? MESH_NOT_FOUND : MESH_OK;
     }
     mesh_err err = store_kv_get(rows->kv, store_key_slice(key), &rows->scratch);
     if (err != MESH_OK) {
@@ -122,6 +123,7 @@ static void remember(store_rows *rows, const store_key *key, mesh_slice value, s
         r = row_add(rows, key);
     }
     r->hot = use == STORE_ROW_HOT;
+    r->removed = false;
     mesh_buf_clear(&r->value);
     mesh_buf_put(&r->value, value.data, value.size);
     row_dirty(rows, r);
@@ -149,6 +151,16 @@ void store_rows_pack(store_rows *rows, const store_key *key, const void *message
 void store_rows_delete(store_rows *rows, const store_key *key)
 {
     store_kv_batch_delete(rows->batch, store_key_slice(key));
+}
+
+void store_rows_remove(store_rows *rows, const store_key *key)
+{
+    row *r = row_find(rows, key);
+    r = r != NULL ? r : row_add(rows, key);
+    r->hot = false;
+    r->removed = true;
+    row_dirty(rows, r);
+    store_rows_delete(rows, key);
 }
 
 void store_rows_needs_purge(store_rows *rows)

@@ -33,6 +33,8 @@ void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, st
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use);
 void store_rows_delete(store_rows *rows, const store_key *key); /* only for rows written as STORE_ROW_ONLY */
 void store_rows_needs_purge(store_rows *rows);                  /* see store_kv_batch_needs_purge */
+/* Deletes a row so that later messages of this log entry no longer find it. */
+void store_rows_remove(store_rows *rows, const store_key *key);
 /* Queues all writes as one batch, without syncing. Returns its ticket, or 0 if nothing was written. */
 uint64_t store_rows_commit(store_rows *rows);
 /* Evicts the hot rows of a slot. Call only between log entries. */

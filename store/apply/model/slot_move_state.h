@@ -15,7 +15,7 @@
  *      shard retries MapSet until its own ring shows the change. After that, the new shard resends it if the map
  *      ever assigns the slot elsewhere.
  *   4. SlotGone, on the old shard, once its own log contains that map. It is repeated until all rows are deleted.
- *      Inboxes on this shard may reference long entries of the slot, so copies of those are kept in 'x' rows.
+ *      Entries that this shard's inboxes still reference are kept as copies (store/apply/common/copy.h).
  *   5. SlotOwed, on the new shard. The outbox takes over the 'w' rows. An inbox that already has one of these
  *      entries responds with DUP.
  *

@@ -16,6 +16,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/user/inbox_row.h"
 #include "store/apply/user/unread.h"
 
 static size_t clamp(uint32_t limit, size_t fallback, size_t max)
@@ -208,41 +209,6 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
 
 /* ---- inbox_read ---- */
 
-/* If the inbox row only references a long entry, replaces it with the full entry. */
-static mesh_err fill_entry(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
-{
-    Mesh__Entry *whole;
-    if (!(*entry_p)->body_elsewhere) {
-        return MESH_OK;
-    }
-    mesh_err err = store_entry_read_referenced(fsm, arena, (*entry_p)->chat, (*entry_p)->seq, &whole);
-    if (err == MESH_OK) {
-        *entry_p = whole;
-        err = store_entry_resolve_inbox(fsm, arena, user, whole);
-    } else if (err == MESH_NOT_FOUND) {
-        store_entry_log_missing(fsm, (*entry_p)->chat, (*entry_p)->seq);
-        (*entry_p)->body_elsewhere = false; /* omit the body so that the reader can continue */
-        (*entry_p)->deleted =
-            (*entry_p)->deleted || store_retention_rules_is_expired(fsm, (*entry_p)->chat, (*entry_p)->seq);
-        err = MESH_OK;
-    }
-    return err;
-}
-
-/* If the text of an edited message is withheld from the user, so is the time of the edit. */
-static mesh_err hide_edit_time(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry)
-{
-    uint64_t last, ignored;
-    if (entry->edited_seq == 0 || entry->body.len > 0) {
-        return MESH_OK;
-    }
-    mesh_err err = store_entry_position(fsm, arena, fsm->slot, user, entry->chat, &last, &ignored);
-    if (err == MESH_OK) {
-        store_entry_resolve_hide_edit_time(entry, last);
-    }
-    return err;
-}
-
 static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRead *ask, size_t limit,
                           Mesh__InboxPage *page)
 {
@@ -262,15 +228,12 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
             break;
         }
         Mesh__Entry *entry = (Mesh__Entry *)message;
-        bool elsewhere = entry->body_elsewhere;
-        err = fill_entry(fsm, arena, ask->user, &entry);
-        err = err == MESH_OK ? hide_edit_time(fsm, arena, ask->user, entry) : err;
-        entry->before = 0;
+        err = store_inbox_row_read(fsm, arena, ask->user, &entry);
         if (err != MESH_OK) {
             break;
         }
         mesh_content_repair(entry, arena);
-        bytes += elsewhere ? mesh_wire_size(entry) : value.size;
+        bytes += mesh_wire_size(entry);
         elements += store_read_elements(entry);
         if (page->n_entries > 0 && (bytes > STORE_PAGE_BYTES || elements > STORE_PAGE_ELEMENTS)) {
             break;

@@ -10,6 +10,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/user/inbox_row.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
 
@@ -34,7 +35,7 @@ typedef struct builder {
     uint64_t now_ms;
     bool previews;
     size_t n_unseen, n_chats;
-    size_t named; /* referenced entries (body_elsewhere) read so far */
+    size_t named; /* long entries read so far */
     unseen_message *unseen;
     unseen_chat *chats; /* ordered by their newest message */
 } builder;
@@ -97,28 +98,33 @@ static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
     return load_chat(m, w, entry->chat);
 }
 
-mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
+/* Sets *size_p to the size of the message's text. */
+static mesh_err is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p, size_t *size_p)
 {
-    Mesh__Entry *entry;
-    *gone_p = row->deleted;
-    if (row->deleted || !row->body_elsewhere) {
-        return MESH_OK;
-    }
+    Mesh__Entry copy = *row, *entry = &copy;
+    copy.quote = NULL; /* not needed, and expanding the row would change it */
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = store_entry_read_row(fsm, fsm->row_arena, row->chat, row->seq, &entry);
-    *gone_p = err == MESH_NOT_FOUND || (err == MESH_OK && entry->deleted);
+    mesh_err err = row->deleted ? MESH_OK : store_inbox_row_expand(fsm, fsm->row_arena, &entry);
+    *gone_p = err == MESH_NOT_FOUND || entry->deleted;
+    *size_p = entry->body.len;
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Like store_read_push_is_deleted, but looks up at most STORE_PUSH_REFERENCED referenced entries per job. Further ones
- * are assumed not to be deleted. */
+mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
+{
+    size_t ignored;
+    return is_deleted(fsm, row, gone_p, &ignored);
+}
+
+/* Like store_read_push_is_deleted, but stops looking up entries after STORE_PUSH_REFERENCED long ones per job. Further
+ * entries are assumed not to be deleted. */
 static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
+    size_t size = 0;
     *gone_p = false;
-    if (row->body_elsewhere && m->named++ >= STORE_PUSH_REFERENCED) {
-        return MESH_OK;
-    }
-    return store_read_push_is_deleted(m->fsm, row, gone_p);
+    mesh_err err = m->named < STORE_PUSH_REFERENCED ? is_deleted(m->fsm, row, gone_p, &size) : MESH_OK;
+    m->named += size > STORE_INBOX_INLINE ? 1 : 0;
+    return err;
 }
 
 static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
@@ -221,16 +227,6 @@ static bool may_preview(const builder *m, const Mesh__Entry *entry)
     return m->previews && (entry->content_type[0] == '\0' || strcmp(entry->content_type, "text/plain") == 0);
 }
 
-/* Returns the message's text, reading the full entry if the row only references it. */
-static ProtobufCBinaryData text_of(const builder *m, const Mesh__Entry *row)
-{
-    Mesh__Entry *entry;
-    bool whole = row->body_elsewhere &&
-                 store_entry_read_row(m->fsm, m->arena, row->chat, row->seq, &entry) == MESH_OK &&
-                 store_entry_resolve_inbox(m->fsm, m->arena, m->user->id, entry) == MESH_OK;
-    return whole ? entry->body : row->body; /* notify even if the preview cannot be read */
-}
-
 /* Reduces the chat's last message to what a notification needs. Text leaves the store only if both the server and the
  * user enable previews. */
 static void strip_entry(const builder *m, Mesh__PushChat *chat)
@@ -244,7 +240,7 @@ static void strip_entry(const builder *m, Mesh__PushChat *chat)
     entry->sender_name = chat->last->sender_name;
     entry->content_type = chat->last->content_type;
     if (may_preview(m, chat->last)) {
-        const ProtobufCBinaryData text = text_of(m, chat->last);
+        const ProtobufCBinaryData text = chat->last->body;
         entry->body = text;
         entry->body.len = mesh_min(entry->body.len, STORE_PUSH_PREVIEW);
         while (entry->body.len > 0 && entry->body.len < text.len &&
@@ -270,6 +266,9 @@ static void put_chats(builder *m, Mesh__PushJob *job)
     job->chats = mesh_arena_alloc(m->arena, STORE_PUSH_CHATS * sizeof *job->chats);
     for (size_t i = 0; i < m->n_chats && job->n_chats < STORE_PUSH_CHATS; i++) {
         if (m->chats[i].newest > 0) {
+            if (store_inbox_row_read(m->fsm, m->arena, m->user->id, &m->chats[i].chat->last) != MESH_OK) {
+                m->chats[i].chat->last->body.len = 0; /* notify even if the preview cannot be read */
+            }
             put_name(m, m->chats[i].chat);
             strip_entry(m, m->chats[i].chat);
             job->chats[job->n_chats++] = m->chats[i].chat;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/retention_clock.h"
@@ -14,7 +15,8 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/import_order.h"
 #include "store/apply/user/inbox_retention.h"
-#include "store/apply/user/inbox_rewrite.h"
+#include "store/apply/user/inbox_legacy.h"
+#include "store/apply/user/inbox_row.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
@@ -72,6 +74,7 @@ static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t befo
     for (uint64_t seq = user->trimmed + 1; seq <= upto; seq++) {
         store_key key;
         store_key_inbox(&key, user->slot, user->id, seq);
+        store_inbox_row_release(fsm, &key);
         store_rows_delete(fsm->rows, &key);
     }
     user->trimmed = upto;
@@ -103,6 +106,13 @@ static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *
     return (Mesh__Entry *)message;
 }
 
+static void tombstone_head(store_fsm *fsm, const store_key *key, Mesh__Entry *row)
+{
+    store_inbox_row_release(fsm, key);
+    store_retention_rules_tombstone(row);
+    store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
+}
+
 /* Removes the content of the head row. */
 static void blank_head(store_fsm *fsm, const store_user *user)
 {
@@ -110,6 +120,10 @@ static void blank_head(store_fsm *fsm, const store_user *user)
     store_key key;
     Mesh__Entry *row = head_row(fsm, user, &key);
     if (row == NULL) {
+        return;
+    }
+    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
+        tombstone_head(fsm, &key, row);
         return;
     }
     row->body = (ProtobufCBinaryData){ 0 };
@@ -142,86 +156,39 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before, uint6
     Mesh__Entry *row = user->head > 0 && user->trimmed == user->head - 1 ? head_row(fsm, user, &key) : NULL;
     if (row != NULL && row->ts_ms < before && store_retention_rules_has_content(row)) {
         fsm->needs_purge = true;
-        store_retention_rules_tombstone(row);
-        store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
+        tombstone_head(fsm, &key, row);
     }
 }
 
 /* ---- append ---- */
 
-/* Returns true if the entry is stored on this shard. */
-static bool is_here(store_fsm *fsm, const Mesh__Entry *entry)
+/* The delivery of one entry to inboxes on this shard. */
+typedef struct delivery {
+    const Mesh__Entry *entry;
+    mesh_buf *row; /* the serialized inbox row */
+    store_row_use use;
+    uint64_t rows; /* inbox rows written so far */
+    bool accepted; /* at least one recipient was neither rejected nor missing earlier entries */
+} delivery;
+
+static delivery begin_delivery(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, store_row_use use)
 {
-    store_key key;
-    mesh_slice value;
-    mesh_slot slot = mesh_id_slot(fsm->hash_key, entry->chat);
-    store_key_entry(&key, slot, entry->chat, entry->seq);
-    mesh_err err = store_fsm_owns(fsm, slot) ? store_rows_get(fsm->rows, &key, false, &value) : MESH_NOT_FOUND;
-    if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        fsm->error = MESH_CORRUPT; /* treating an unreadable row as missing would make replicas diverge */
+    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
+        store_inbox_legacy_pack(fsm, entry, inboxes, &fsm->scratch);
+    } else {
+        store_inbox_row_pack(entry, &fsm->scratch);
+        /* This log entry may still trim the row, and must then read it to release its references. */
+        use = fsm->sharded ? STORE_ROW_ENTRY : use;
     }
-    return err == MESH_OK;
+    return (delivery){ .entry = entry, .row = &fsm->scratch, .use = use };
 }
 
-/* Stores one shared copy of an entry from another shard, if it goes to enough inboxes. Returns false if each inbox must
- * store the full entry instead. */
-static bool keep_copy(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes)
+/* Updates the copies once for all recipients. */
+static void end_delivery(store_fsm *fsm, const delivery *d)
 {
-    static char none[] = "";
-    if (inboxes < STORE_COPY_USERS || fsm->level < STORE_GROUP_LEVEL_SPARSE) {
-        return false;
-    }
-    Mesh__Entry copy = *entry;
-    store_key key;
-    mesh_slice old;
-    mesh_buf packed = { 0 };
-    copy.chat = none; /* the key contains the chat ID */
-    copy.before = 0;
-    mesh_wire_pack(&copy, &packed);
-    store_key_copied(&key, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, entry->seq);
-    /* An edit calls this function once per inbox, so skip the write if the copy is unchanged. */
-    bool same = store_rows_get(fsm->rows, &key, false, &old) == MESH_OK && old.size == packed.size &&
-                memcmp(old.data, packed.data, old.size) == 0;
-    if (!same) {
-        store_rows_put(fsm->rows, &key, mesh_buf_slice(&packed), STORE_ROW_ENTRY);
-    }
-    mesh_buf_fini(&packed);
-    return true;
-}
-
-/* An inbox row is normally the full entry. If the entry is long or shared and this shard stores it, the row only
- * references it (body_elsewhere). */
-void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out)
-{
-    Mesh__Entry row = *entry;
-    row.shared = row.noted = false;
-    row.plain = 0;
-    row.quote = NULL; /* exclude quote and names when deciding whether the entry is long */
-    row.n_user_names = 0;
-    bool is_long = mesh_wire_size(&row) > 2 * STORE_INBOX_INLINE || row.body.len > STORE_INBOX_INLINE;
-    row.quote = entry->quote;
-    row.n_user_names = entry->n_user_names;
-    if ((is_long || entry->shared) && (is_here(fsm, entry) || (is_long && keep_copy(fsm, entry, inboxes)))) {
-        row.body = (ProtobufCBinaryData){ 0 };
-        row.n_attachments = 0;
-        row.n_users = 0;
-        row.n_user_names = 0;
-        row.n_mentions = 0;
-        row.quote = NULL;
-        row.body_elsewhere = true;
-    }
-    /* nonzero, so that the field is packed and store_inbox_link can overwrite it */
-    row.before = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? 1 : 0;
-    mesh_buf_clear(out);
-    mesh_wire_pack(&row, out);
-}
-
-void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before)
-{
-    if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        uint8_t *at = row->data + row->size - 8; /* `before` is the last field, a little-endian fixed64 */
-        mesh_put_u32le(at, (uint32_t)before);
-        mesh_put_u32le(at + 4, (uint32_t)(before >> 32));
+    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && d->accepted) {
+        fsm->needs_purge = fsm->needs_purge || store_copy_merge_is_change(d->entry);
+        store_inbox_row_hold(fsm, d->entry, d->rows);
     }
 }
 
@@ -230,9 +197,9 @@ void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before)
  * exactly-once delivery:
  * - If the inbox already has the entry, the result is DUP.
  * - If the last entry is not `prev`, the result is GAP, and the outbox sends the missing entries. */
-static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user *user, uint64_t prev, mesh_buf *row,
-                           store_row_use use, Mesh__AppendResult *result)
+static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64_t prev, Mesh__AppendResult *result)
 {
+    const Mesh__Entry *entry = d->entry;
     Store__UserChatRow position;
     store_key key;
     store_key_user_chat(&key, user->slot, user->id, entry->chat);
@@ -240,6 +207,7 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     if (err != MESH_OK) {
         return err;
     }
+    d->accepted = d->accepted || position.last_seq >= entry->seq || position.last_seq == prev;
     if (position.last_seq >= entry->seq) {
         result->state = MESH__APPEND_STATE__APPEND_DUP;
         result->inbox_seq = user->head;
@@ -289,8 +257,11 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
         return fsm->error;
     }
     store_key_inbox(&key, user->slot, user->id, user->head);
-    store_inbox_link(fsm, row, before);
-    store_rows_add(fsm->rows, &key, mesh_buf_slice(row), use);
+    if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
+        store_inbox_row_link(d->row, before);
+    }
+    store_rows_add(fsm->rows, &key, mesh_buf_slice(d->row), d->use);
+    d->rows++;
     if (user->head % TRIM_EVERY == 0) {
         /* Nothing else trims the inbox of a user who never acks. */
         trim(fsm, user, 0, expiry_cutoff(fsm), TRIM_ROWS_OLD);
@@ -298,8 +269,27 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     return fsm->error;
 }
 
-static mesh_err append_unless_fenced(store_fsm *fsm, const Mesh__Entry *entry, const Mesh__Recipient *to,
-                                     uint64_t epoch, mesh_buf *row, Mesh__AppendResult *result)
+/* Accepts an edit or deletion for a former member, who gets no inbox row. The inbox must first have all entries that
+ * the member is entitled to. Otherwise one of them could arrive later and create a copy with the old text. Success is
+ * reported as DUP, so that the router does not look for a new inbox entry. */
+static mesh_err update_one(store_fsm *fsm, delivery *d, const store_user *user, uint64_t span_end,
+                           Mesh__AppendResult *result)
+{
+    uint64_t last, ignored;
+    mesh_err err = store_entry_position(fsm, fsm->arena, user->slot, user->id, d->entry->chat, &last, &ignored);
+    if (last < span_end) {
+        result->state = MESH__APPEND_STATE__APPEND_GAP;
+        result->expected = last;
+    } else {
+        result->state = MESH__APPEND_STATE__APPEND_DUP;
+        result->inbox_seq = user->head;
+        d->accepted = true;
+    }
+    return err;
+}
+
+static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Recipient *to, uint64_t epoch,
+                                     Mesh__AppendResult *result)
 {
     store_user *user;
     mesh_err err = store_users_get(fsm->users, to->user, &user);
@@ -318,26 +308,9 @@ static mesh_err append_unless_fenced(store_fsm *fsm, const Mesh__Entry *entry, c
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
     }
-    /* Keep the inbox row cached (STORE_ROW_ENTRY), because a later message of this log entry may need to edit or delete
-     * its text. */
-    err = append_one(fsm, entry, user, to->prev, row, STORE_ROW_ENTRY, result);
+    err = to->update_only ? update_one(fsm, d, user, to->span_end, result) : append_one(fsm, d, user, to->prev, result);
     mesh_stats_add(fsm->stats, STORE_M_APPEND_GAPS, result->state == MESH__APPEND_STATE__APPEND_GAP ? 1 : 0);
     return err;
-}
-
-/* If the appended entry is an edit or deletion, updates the inboxes' copies of the message. */
-static mesh_err rewrite_appended(store_fsm *fsm, const Mesh__Append *append)
-{
-    mesh_err err = MESH_OK;
-    if (append->entry->kind != MESH__ENTRY_KIND__ENTRY_EDITED &&
-        (append->entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED || append->entry->n_users > 0)) {
-        return MESH_OK;
-    }
-    store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, append->entry, append->n_users);
-    for (size_t i = 0; i < append->n_users && err == MESH_OK; i++) {
-        err = store_inbox_rewrite_inbox(&w, append->users[i]->user);
-    }
-    return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
 /* Applies notices that arrive in an append, which has one recipient per notice. The epoch is not checked: no session
@@ -362,7 +335,8 @@ static void apply_notices(store_fsm *fsm, const Mesh__Append *append, Mesh__Appe
 void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Append *append = msg->append;
-    store_inbox_pack(fsm, append->entry, append->n_users, &fsm->scratch);
+    /* Keep the inbox rows cached, because a later message of this log entry may need to change them. */
+    delivery d = begin_delivery(fsm, append->entry, append->n_users, STORE_ROW_ENTRY);
     Mesh__Appended *appended = mesh_arena_alloc(fsm->arena, sizeof *appended);
     Mesh__AppendResult *results = mesh_arena_alloc(fsm->arena, append->n_users * sizeof *results);
     mesh__appended__init(appended);
@@ -377,13 +351,13 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         apply_notices(fsm, append, appended);
     }
     for (size_t i = 0; i < append->n_users && append->entry->n_marks == 0; i++) {
-        if (append_unless_fenced(fsm, append->entry, append->users[i], msg->epoch, &fsm->scratch, &results[i]) !=
-            MESH_OK) {
+        if (append_unless_fenced(fsm, &d, append->users[i], msg->epoch, &results[i]) != MESH_OK) {
             store_entry_respond_corrupt(fsm, fsm->arena, answer);
             return;
         }
     }
-    if (rewrite_appended(fsm, append) != MESH_OK) {
+    end_delivery(fsm, &d);
+    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES && store_inbox_legacy_appended(fsm, append) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
@@ -401,7 +375,7 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
  * outbox. */
 static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const store_chat *chat)
 {
-    store_inbox_pack(fsm, owed->entry, chat->n_members, &fsm->scratch);
+    delivery d = begin_delivery(fsm, owed->entry, chat->n_members, STORE_ROW_ONLY);
     owed->inbox_seqs = mesh_arena_alloc(fsm->arena, chat->n_members * sizeof *owed->inbox_seqs);
     memset(owed->inbox_seqs, 0, chat->n_members * sizeof *owed->inbox_seqs);
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -413,8 +387,7 @@ static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const stor
         }
         mesh_err err = store_users_get(fsm->users, member->user, &user);
         if (err == MESH_OK && store_fsm_owns(fsm, user->slot) && mesh_ring_shard(fsm->ring, user->slot) == fsm->shard) {
-            err = append_one(fsm, owed->entry, user, store_member_prev(member, owed->entry->seq), &fsm->scratch,
-                             STORE_ROW_ONLY, &result);
+            err = append_one(fsm, &d, user, store_member_prev(member, owed->entry->seq), &result);
         }
         if (err != MESH_OK) {
             return err;
@@ -425,6 +398,7 @@ static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const stor
         }
         owed->inbox_seqs[i] = result.state == MESH__APPEND_STATE__APPEND_DONE ? result.inbox_seq : 0;
     }
+    end_delivery(fsm, &d);
     return MESH_OK;
 }
 

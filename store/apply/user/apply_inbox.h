@@ -22,11 +22,4 @@ bool store_inbox_drop(store_fsm *fsm, store_user *user, uint64_t rows);
 /* Deletes at most `rows` inbox rows that are older than before_ms. An expired head row becomes a tombstone. */
 void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before_ms, uint64_t rows);
 
-/* Serializes the inbox row for an entry that goes to `inboxes` inboxes. */
-void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
-
-/* Sets the `before` field in a row from store_inbox_pack: the inbox_seq of the chat's previous entry in the inbox that
- * gets the row. */
-void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before);
-
 #endif

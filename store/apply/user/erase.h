@@ -17,7 +17,7 @@
  * - The user's name and mentions of the user are removed.
  *
  * The following remain: the user's ID in entries, roles and reactions; messages forwarded to chats that the user was
- * never in; and the copies that can outlast any deletion (store/apply/user/inbox_rewrite.h). */
+ * never in. */
 #ifndef STORE_ERASE_H
 #define STORE_ERASE_H
 

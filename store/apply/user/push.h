@@ -36,7 +36,7 @@
 
 #define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
 #define STORE_PUSH_BEHIND 100                /* entries by which notified_upto may lag when there is nothing to send */
-#define STORE_PUSH_REFERENCED 100            /* referenced entries (body_elsewhere) read per job */
+#define STORE_PUSH_REFERENCED 100            /* long entries read per job */
 #define STORE_PUSH_CHATS 20                  /* chats per job, those with the newest messages */
 #define STORE_PUSH_BADGE_CHATS 1000          /* chats counted for the badge */
 #define STORE_PUSH_CLEAR_MS (30 * 60 * 1000) /* minimum interval between clearing pushes to a device */

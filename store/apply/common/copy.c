@@ -1,0 +1,264 @@
+/* Reads, writes and counts the shard's copies of chat entries. */
+#include "store/apply/common/copy.h"
+
+#include "mesh/num.h"
+#include "store/apply/common/copy_merge.h"
+#include "store/apply/common/entry_resolve.h"
+
+/* A longer entry gets its own row. Danger: this value affects how log entries are applied. To change it, follow rule 6
+ * in proto/README.md. */
+#define INLINE_BYTES 1024
+
+typedef struct copy {
+    store_fsm *fsm;
+    mesh_arena *arena;
+    const char *chat;
+    mesh_slot slot;
+    uint64_t seq;
+    bool exists;
+    Store__CopyRow row;
+} copy;
+
+/* ---- rows ---- */
+
+static mesh_err get(const copy *c, const store_key *key, const ProtobufCMessageDescriptor *desc, void *row_p)
+{
+    mesh_slice value;
+    mesh_err err = store_rows_get(c->fsm->rows, key, false, &value);
+    if (err == MESH_OK) {
+        err = mesh_wire_unpack(desc, value, c->arena, row_p) == MESH_OK ? MESH_OK : MESH_CORRUPT;
+    }
+    return err == MESH_OK || err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
+}
+
+static copy locate(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq)
+{
+    return (copy){ fsm, arena, chat, mesh_id_slot(fsm->hash_key, chat), seq, false, STORE__COPY_ROW__INIT };
+}
+
+/* Loads the count row. A missing row is not an error. */
+static mesh_err load(copy *c)
+{
+    ProtobufCMessage *row;
+    store_key key;
+    store_key_copy(&key, c->slot, c->chat, c->seq);
+    mesh_err err = c->fsm->has_copies ? get(c, &key, &store__copy_row__descriptor, &row) : MESH_NOT_FOUND;
+    c->exists = err == MESH_OK;
+    if (c->exists) {
+        c->row = *(const Store__CopyRow *)row;
+    }
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+/* Loads a copy in order to change it. Returns false on failure. */
+static bool load_for_write(copy *c)
+{
+    mesh_arena_reset(c->arena);
+    c->fsm->error = load(c) == MESH_OK ? c->fsm->error : MESH_CORRUPT;
+    return c->fsm->error == MESH_OK;
+}
+
+static bool has_entry(const copy *c)
+{
+    return c->row.is_long || c->row.entry.len > 0;
+}
+
+/* Errors: MESH_NOT_FOUND if the copy has only a count; MESH_CORRUPT. */
+static mesh_err load_entry(const copy *c, Mesh__Entry **entry_p)
+{
+    ProtobufCMessage *entry = NULL;
+    store_key key;
+    mesh_err err;
+    if (!has_entry(c)) {
+        return MESH_NOT_FOUND;
+    }
+    if (c->row.is_long) {
+        store_key_copy_long(&key, c->slot, c->chat, c->seq);
+        err = get(c, &key, &mesh__entry__descriptor, &entry);
+    } else {
+        err = mesh_wire_unpack(&mesh__entry__descriptor, (mesh_slice){ c->row.entry.data, c->row.entry.len }, c->arena,
+                               &entry);
+    }
+    *entry_p = (Mesh__Entry *)entry;
+    return err == MESH_OK ? MESH_OK : MESH_CORRUPT;
+}
+
+static void clear_entry(copy *c)
+{
+    store_key key;
+    if (c->row.is_long) {
+        store_key_copy_long(&key, c->slot, c->chat, c->seq);
+        store_rows_remove(c->fsm->rows, &key);
+    }
+    c->row.is_long = false;
+    c->row.entry = (ProtobufCBinaryData){ 0 };
+}
+
+static void set_entry(copy *c, const Mesh__Entry *entry)
+{
+    static char none[] = "";
+    Mesh__Entry stored = *entry;
+    stored.chat = none; /* the key contains the chat ID */
+    stored.shared = stored.noted = false;
+    stored.plain = stored.before = 0;
+    size_t size = mesh_wire_size(&stored);
+    if (size > INLINE_BYTES) {
+        store_key key;
+        store_key_copy_long(&key, c->slot, c->chat, c->seq);
+        store_rows_pack(c->fsm->rows, &key, &stored, STORE_ROW_ENTRY);
+        c->row.is_long = true;
+        c->row.entry = (ProtobufCBinaryData){ 0 };
+    } else {
+        clear_entry(c);
+        c->row.entry = (ProtobufCBinaryData){ size, mesh_arena_alloc_uninit(c->arena, size + 1) };
+        mesh_wire_pack_to(&stored, c->row.entry.data, size);
+    }
+}
+
+/* Inbox rows that are not converted yet hold no references, but they need the changes that the copies record. Until the
+ * conversion ends, a copy is therefore kept even without references (store/apply/user/inbox_sweep.h). */
+static void save(copy *c)
+{
+    store_key key;
+    store_key_copy(&key, c->slot, c->chat, c->seq);
+    if (c->row.refs > 0 || (has_entry(c) && store_fsm_has_legacy_inboxes(c->fsm))) {
+        size_t size = mesh_wire_size(&c->row);
+        uint8_t *packed = mesh_arena_alloc_uninit(c->arena, size);
+        mesh_wire_pack_to(&c->row, packed, size);
+        (c->exists ? store_rows_put : store_rows_add)(c->fsm->rows, &key, (mesh_slice){ packed, size }, STORE_ROW_ENTRY);
+        c->fsm->has_copies = true;
+    } else {
+        clear_entry(c);
+        store_rows_remove(c->fsm->rows, &key);
+    }
+}
+
+/* ---- originals ---- */
+
+/* Returns true if the originals on this shard are current. Those of a leaving slot are not, because the new shard may
+ * have changed them. */
+static bool originals_are_current(const copy *c)
+{
+    return store_fsm_owns(c->fsm, c->slot) || c->fsm->slots[c->slot].state == STORE_SLOT_ARRIVING;
+}
+
+static bool has_original(const copy *c)
+{
+    store_key key;
+    mesh_slice value;
+    store_key_entry(&key, c->slot, c->chat, c->seq);
+    mesh_err err = originals_are_current(c) ? store_rows_get(c->fsm->rows, &key, false, &value) : MESH_NOT_FOUND;
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        c->fsm->error = MESH_CORRUPT; /* treating an unreadable row as missing would make replicas diverge */
+    }
+    return err == MESH_OK;
+}
+
+/* ---- changes ---- */
+
+/* Returns true if the copy changed. */
+static bool merge(copy *c, const Mesh__Entry *from)
+{
+    Mesh__Entry *entry;
+    mesh_err err = load_entry(c, &entry);
+    if (err == MESH_NOT_FOUND) {
+        set_entry(c, from);
+        return true;
+    }
+    if (err != MESH_OK) {
+        c->fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    if (!store_copy_merge(c->arena, entry, from)) {
+        return false;
+    }
+    c->fsm->needs_purge = c->fsm->needs_purge || from->deleted || from->edited_seq > 0;
+    set_entry(c, entry);
+    return true;
+}
+
+void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Entry *from, uint64_t refs)
+{
+    copy c = locate(fsm, fsm->copy_arena, chat, seq);
+    bool local = has_original(&c);
+    if ((local && (!fsm->sharded || refs == 0)) || !load_for_write(&c)) {
+        return;
+    }
+    bool was_changed = from != NULL && (from->deleted || from->edited_seq > 0);
+    if (!c.exists && refs == 0 && !(was_changed && store_fsm_has_legacy_inboxes(fsm))) {
+        if (was_changed) {
+            save(&c); /* Deleting the key again makes the purge cover an earlier copy that is still in a file. */
+        }
+        return;
+    }
+    bool merged = !local && from != NULL && merge(&c, from);
+    c.row.refs += refs;
+    if (merged || refs > 0) {
+        save(&c);
+    }
+}
+
+void store_copy_release(store_fsm *fsm, const char *chat, uint64_t seq, uint64_t refs)
+{
+    copy c = locate(fsm, fsm->copy_arena, chat, seq);
+    if (load_for_write(&c) && c.exists && (refs > 0 || c.row.refs == 0)) {
+        c.row.refs -= mesh_min(refs, c.row.refs);
+        save(&c);
+    }
+}
+
+void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq)
+{
+    copy c = locate(fsm, fsm->copy_arena, chat, seq);
+    if (load_for_write(&c) && has_entry(&c)) {
+        fsm->needs_purge = true;
+        clear_entry(&c);
+        save(&c);
+    }
+}
+
+size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, const char *user)
+{
+    Mesh__Entry *entry;
+    copy c = locate(fsm, fsm->copy_arena, chat, seq);
+    mesh_err err = load_for_write(&c) ? load_entry(&c, &entry) : MESH_CORRUPT;
+    if (err != MESH_OK) {
+        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+        return 0;
+    }
+    if (store_entry_resolve_erase_name(entry, user)) {
+        fsm->needs_purge = true;
+        set_entry(&c, entry);
+        save(&c);
+    }
+    return mesh_wire_size(entry);
+}
+
+/* ---- reading ---- */
+
+mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
+{
+    ProtobufCMessage *original = NULL;
+    Mesh__Entry *copied = NULL;
+    store_key key;
+    copy c = locate(fsm, arena, chat, seq);
+    bool current = originals_are_current(&c);
+    mesh_err err = MESH_NOT_FOUND;
+    if (current || fsm->slots[c.slot].state == STORE_SLOT_LEAVING) {
+        store_key_entry(&key, c.slot, chat, seq);
+        err = get(&c, &key, &mesh__entry__descriptor, &original);
+    }
+    if (err == MESH_NOT_FOUND || (err == MESH_OK && !current)) {
+        err = load(&c);
+        err = err == MESH_OK ? load_entry(&c, &copied) : err;
+    }
+    if (err == MESH_CORRUPT || (original == NULL && copied == NULL)) {
+        return err;
+    }
+    if (copied != NULL && original != NULL) {
+        (void)store_copy_merge(arena, copied, (const Mesh__Entry *)original);
+    }
+    *entry_p = copied != NULL ? copied : (Mesh__Entry *)original;
+    (*entry_p)->chat = mesh_arena_strdup(arena, chat);
+    return MESH_OK;
+}

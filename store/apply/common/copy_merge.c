@@ -1,0 +1,95 @@
+/* Merges two copies of a message by version. */
+#include "store/apply/common/copy_merge.h"
+
+#include <string.h>
+
+#include "store/apply/common/entry_resolve.h"
+
+bool store_copy_merge_is_change(const Mesh__Entry *entry)
+{
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED ||
+           (entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users == 0);
+}
+
+uint64_t store_copy_merge_target_seq(const Mesh__Entry *entry)
+{
+    if (store_copy_merge_is_change(entry)) {
+        return entry->ref_seq;
+    }
+    return entry->quote != NULL && !entry->quote->closed ? entry->quote->seq : 0;
+}
+
+Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry)
+{
+    Mesh__Entry part = MESH__ENTRY__INIT;
+    part.seq = store_copy_merge_target_seq(entry);
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED) {
+        store_entry_resolve_copy_text(&part, entry);
+    } else if (entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED) {
+        part.deleted = true;
+    } else if (entry->quote != NULL) {
+        part.sender = entry->quote->sender;
+        part.sender_name = entry->quote->sender_name;
+        part.body = entry->quote->body;
+        part.deleted = entry->quote->deleted;
+        part.edited_seq = entry->quote->edited_seq;
+    }
+    return part;
+}
+
+static bool is_partial(const Mesh__Entry *copy)
+{
+    return copy->kind == MESH__ENTRY_KIND__ENTRY_NONE;
+}
+
+/* Measures how much of one version's text the copy has. A quote lacks the mentions and the time of the edit. */
+static size_t completeness(const Mesh__Entry *copy)
+{
+    return copy->body.len + copy->n_mentions + (copy->mention_all ? 1 : 0) + (copy->edited_ms != 0 ? 1 : 0);
+}
+
+static bool has_better_text(const Mesh__Entry *a, const Mesh__Entry *b)
+{
+    if (a->deleted || b->deleted) {
+        return !b->deleted;
+    }
+    return a->edited_seq != b->edited_seq ? a->edited_seq > b->edited_seq : completeness(a) > completeness(b);
+}
+
+static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other)
+{
+    bool learns = copy->sender[0] == '\0' && other->sender[0] != '\0';
+    bool erases =
+        copy->sender_name[0] != '\0' && other->sender_name[0] == '\0' && strcmp(copy->sender, other->sender) == 0;
+    if (learns || erases) {
+        copy->sender = other->sender;
+        copy->sender_name = other->sender_name;
+    }
+    return learns || erases;
+}
+
+static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other)
+{
+    bool changed = merge_sender(copy, other);
+    if (!has_better_text(other, copy)) {
+        return changed;
+    }
+    store_entry_resolve_update_copy(arena, copy, other);
+    return true;
+}
+
+bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other)
+{
+    if (is_partial(copy) && !is_partial(other)) {
+        const Mesh__Entry part = *copy;
+        *copy = *other;
+        (void)merge_fields(arena, copy, &part);
+        return true;
+    }
+    if (is_partial(other) || other->id == copy->id) {
+        return merge_fields(arena, copy, other);
+    }
+    bool later = other->id > copy->id;
+    *copy = later ? *other : *copy;
+    return later;
+}

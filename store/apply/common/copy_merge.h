@@ -1,0 +1,28 @@
+/* Combines what a shard learns about one message from its deliveries. The result does not depend on their order, so a
+ * late or repeated delivery cannot bring back old text.
+ *
+ * A copy is a chat entry in its stored form (store_entry_resolve_row). A partial copy has the kind ENTRY_NONE. It holds
+ * only what a quote, an edit or a deletion says about the message. */
+#ifndef STORE_COPY_MERGE_H
+#define STORE_COPY_MERGE_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Returns true for an edit, or for a deletion that applies to all members. */
+bool store_copy_merge_is_change(const Mesh__Entry *entry);
+
+/* Returns the seq of the entry's target, which is the message that it quotes, edits or deletes. Returns 0 if it has
+ * none. */
+uint64_t store_copy_merge_target_seq(const Mesh__Entry *entry);
+
+/* Returns the partial copy of the target that a resolved entry contains. The result borrows from entry. */
+Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry);
+
+/* Merges `other` into `copy`, which then borrows from `other` and arena. Returns true if `copy` changed.
+ * - A deletion wins over any text, and a later edit (edited_seq) wins over an earlier one.
+ * - For the same edit, the more complete text wins. A quote is truncated, and a delivery may withhold the text.
+ * - A sender's name that was removed stays removed.
+ * - Entries with different IDs are different messages, because a salvaged shard reuses seqs. The later one wins. */
+bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other);
+
+#endif

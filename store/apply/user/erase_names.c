@@ -1,0 +1,84 @@
+/* Runs the jobs that remove erased users' names from copies. */
+#include "store/apply/user/erase_names.h"
+
+#include "mesh/num.h"
+#include "store/apply/common/copy.h"
+
+/* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
+static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameRow *job)
+{
+    ProtobufCMessage *row;
+    mesh_slice value;
+    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
+    if (err == MESH_OK && mesh_wire_unpack(&store__erase_name_row__descriptor, value, fsm->arena, &row) == MESH_OK) {
+        *job = *(const Store__EraseNameRow *)row;
+        return MESH_OK;
+    }
+    fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
+}
+
+void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
+{
+    Store__EraseNameRow job = STORE__ERASE_NAME_ROW__INIT;
+    store_key key;
+    mesh_slot slot = mesh_id_slot(fsm->hash_key, entry->chat);
+    if (store_fsm_owns(fsm, slot) || !mesh_qid_valid(entry->sender)) {
+        return; /* the copies of a local chat contain no entries */
+    }
+    store_key_erase_name(&key, slot, entry->chat, entry->sender);
+    if (load_job(fsm, &key, &job) == MESH_CORRUPT) {
+        return;
+    }
+    job.chat = entry->chat;
+    job.user = entry->sender;
+    job.after = 0;
+    job.upto = mesh_max(job.upto, entry->seq);
+    store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
+    fsm->sweep.has_name_jobs = true;
+}
+
+/* Returns true if the job is finished. */
+static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *left)
+{
+    store_key key;
+    store_key_copy(&key, mesh_id_slot(fsm->hash_key, job->chat), job->chat, job->after + 1);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof job->after });
+    bool more;
+    for (store_kv_iter_seek(it, store_key_slice(&key));; store_kv_iter_next(it)) {
+        more = store_kv_iter_valid(it) && store_key_number(store_kv_iter_key(it)) <= job->upto;
+        if (!more || !store_fsm_sweep_may_continue(fsm, left)) {
+            break;
+        }
+        job->after = store_key_number(store_kv_iter_key(it));
+        store_fsm_sweep_spend(left, store_copy_erase_name(fsm, job->chat, job->after, job->user));
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    return !more;
+}
+
+bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left)
+{
+    Store__EraseNameRow job;
+    store_key key;
+    store_key_erase_names(&key);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
+    store_kv_iter_first(it);
+    bool found = store_kv_iter_valid(it);
+    for (; store_kv_iter_valid(it) && store_fsm_sweep_may_continue(fsm, left); store_kv_iter_next(it)) {
+        store_key_from(&key, store_kv_iter_key(it));
+        if (load_job(fsm, &key, &job) != MESH_OK) {
+            break;
+        }
+        if (run(fsm, &job, left)) {
+            store_rows_remove(fsm->rows, &key);
+        } else {
+            store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
+        }
+        store_fsm_sweep_spend(left, 0);
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    return found;
+}

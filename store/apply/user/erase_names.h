@@ -1,0 +1,18 @@
+/* Removes an erased user's display name from this shard's copies of a chat's entries (store/apply/common/copy.h).
+ *
+ * The name can be in any copy, so this is a background job. Table 'E' has one row per unfinished job.
+ * store/apply/user/inbox_sweep.h runs the steps. */
+#ifndef STORE_ERASE_NAMES_H
+#define STORE_ERASE_NAMES_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Starts or restarts the job for an entry that has `erased` set. It covers the entry's sender, and the chat's entries
+ * up to this one. */
+void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry);
+
+/* Continues the first job within the budget. Returns false if there is no job. Sets fsm->error if a row is
+ * unreadable. */
+bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left);
+
+#endif

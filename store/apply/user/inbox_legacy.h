@@ -1,0 +1,29 @@
+/* How log entries write inbox rows below STORE_GROUP_LEVEL_REFERENCES. Danger: old logs must always produce the same
+ * rows, so this behavior must not change. store/apply/user/inbox_row.h describes the current rows.
+ *
+ * A legacy row contains the whole entry, unless the entry is long or shared. In that case the row has no body
+ * (body_elsewhere), and the entry is read from the chat's row or from a legacy copy (table 'x'). When a message is
+ * edited or deleted, a bounded search follows the `before` links in each inbox and rewrites the rows that it finds. */
+#ifndef STORE_INBOX_LEGACY_H
+#define STORE_INBOX_LEGACY_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Serializes the row for an entry that goes to `inboxes` inboxes. */
+void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
+
+/* Call before deleting an entry of a slot that has moved away. Keeps a legacy copy if a legacy row may need it, and
+ * returns true in that case. */
+bool store_inbox_legacy_keep_entry(store_fsm *fsm, mesh_slice key, mesh_slice value);
+
+/* Rewrites the rows of a message that the entry `by` changes in a local chat. `shared` is the message's flag. Returns
+ * the number of rows read. Sets fsm->error if a row is unreadable. */
+size_t store_inbox_legacy_changed(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *by, bool shared);
+
+/* Rewrites the recipients' rows if the appended entry is an edit or deletion. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_inbox_legacy_appended(store_fsm *fsm, const Mesh__Append *append);
+
+/* The same for a pending delivery that moved here with its chat. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_inbox_legacy_adopted(store_fsm *fsm, const Mesh__Entry *entry);
+
+#endif

@@ -1,0 +1,186 @@
+/* Writes, releases and expands the inbox rows that reference chat entries. */
+#include "store/apply/user/inbox_row.h"
+
+#include "mesh/version.h"
+#include "store/apply/common/copy.h"
+#include "store/apply/common/copy_merge.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/retention_rules.h"
+#include "store/apply/user/erase_names.h"
+
+/* ---- writing ---- */
+
+static Mesh__Entry reference_to(const Mesh__Entry *entry)
+{
+    Mesh__Entry row = MESH__ENTRY__INIT;
+    row.chat = entry->chat;
+    row.seq = entry->seq;
+    row.id = entry->id;
+    row.ts_ms = entry->ts_ms;
+    row.kind = entry->kind;
+    row.sender = entry->sender;
+    row.count = entry->count;
+    row.ref_seq = store_copy_merge_target_seq(entry);
+    row.reference = true;
+    row.before = entry->before;
+    return row;
+}
+
+void store_inbox_row_pack(const Mesh__Entry *entry, mesh_buf *out)
+{
+    Mesh__Entry row = reference_to(entry);
+    row.before = 1; /* nonzero, so that the field is packed and store_inbox_row_link can overwrite it */
+    mesh_buf_clear(out);
+    mesh_wire_pack(&row, out);
+}
+
+void store_inbox_row_link(mesh_buf *row, uint64_t before)
+{
+    uint8_t *at = row->data + row->size - 8; /* `before` is the last field, a little-endian fixed64 */
+    mesh_put_u32le(at, (uint32_t)before);
+    mesh_put_u32le(at + 4, (uint32_t)(before >> 32));
+}
+
+/* An entry that is still a reference was missing when its row was expanded, so it has nothing to merge. */
+void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t rows)
+{
+    Mesh__Quote quote;
+    Mesh__Entry own = store_entry_resolve_row(entry, &quote);
+    const Mesh__Entry target = store_copy_merge_target(entry);
+    bool missing = entry->reference || entry->body_elsewhere;
+    own.n_user_names = entry->n_user_names; /* only the chat's shard can look them up */
+    store_copy_add(fsm, entry->chat, entry->seq, missing ? NULL : &own, rows);
+    if (target.seq != 0) {
+        store_copy_add(fsm, entry->chat, target.seq, missing ? NULL : &target, rows);
+    }
+    if (entry->erased) {
+        store_erase_names_schedule(fsm, entry);
+    }
+}
+
+bool store_inbox_row_is_blank(const Mesh__Entry *row)
+{
+    return !mesh_qid_valid(row->chat) || (!row->reference && row->deleted && row->sender_name[0] == '\0');
+}
+
+/* A blank row must not be merged. It may look like a deleted message although only this inbox has dropped it. */
+void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry)
+{
+    Mesh__Entry row = *entry;
+    row.reference = row.body_elsewhere = false;
+    if (!store_inbox_row_is_blank(entry)) {
+        row = reference_to(entry);
+        store_inbox_row_hold(fsm, entry, 1);
+    }
+    store_rows_pack(fsm->rows, key, &row, STORE_ROW_ENTRY);
+}
+
+void store_inbox_row_release(store_fsm *fsm, const store_key *key)
+{
+    ProtobufCMessage *message;
+    mesh_slice value;
+    mesh_err err = fsm->has_copies ? store_rows_get(fsm->rows, key, false, &value) : MESH_NOT_FOUND;
+    if (err == MESH_NOT_FOUND) {
+        return;
+    }
+    mesh_arena_reset(fsm->row_arena);
+    if (err != MESH_OK || mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
+    const Mesh__Entry *row = (const Mesh__Entry *)message;
+    if (row->reference) {
+        store_copy_release(fsm, row->chat, row->seq, 1);
+    }
+    if (row->reference && row->ref_seq != 0) {
+        store_copy_release(fsm, row->chat, row->ref_seq, 1);
+    }
+}
+
+/* ---- reading ---- */
+
+/* Reads the entry that a row references. An entry with another ID is a different message, which reuses the seq after a
+ * restore or salvage. */
+static mesh_err read_entry(store_fsm *fsm, mesh_arena *arena, const Mesh__Entry *row, Mesh__Entry **entry_p)
+{
+    mesh_err err = store_copy_read(fsm, arena, row->chat, row->seq, entry_p);
+    if (err == MESH_OK && ((*entry_p)->kind == MESH__ENTRY_KIND__ENTRY_NONE || (*entry_p)->id != row->id)) {
+        return MESH_NOT_FOUND;
+    }
+    return err == MESH_NOT_FOUND ? store_entry_confirm_absent(fsm, row->chat, row->seq) : err;
+}
+
+static mesh_err resolve(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+{
+    Mesh__Entry *target = NULL;
+    uint64_t seq = store_copy_merge_target_seq(entry);
+    if (seq == 0 || entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED) {
+        return store_entry_resolve_names(fsm, arena, entry);
+    }
+    mesh_err err = store_copy_read(fsm, arena, entry->chat, seq, &target);
+    store_entry_resolve_target(entry, err == MESH_OK ? target : NULL);
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+/* Applies to a legacy row's entry the changes that were made since the row was last rewritten. */
+static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+{
+    Mesh__Entry *current;
+    mesh_err err = store_copy_read(fsm, arena, entry->chat, entry->seq, &current);
+    if (err == MESH_OK && (current->id == entry->id || current->kind == MESH__ENTRY_KIND__ENTRY_NONE)) {
+        (void)store_copy_merge(arena, entry, current);
+    }
+    Mesh__Entry target = store_copy_merge_target(entry);
+    if (err != MESH_CORRUPT && target.seq != 0 && entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED) {
+        err = store_copy_read(fsm, arena, entry->chat, target.seq, &current);
+        if (err == MESH_OK) {
+            (void)store_copy_merge(arena, &target, current);
+            store_entry_resolve_target(entry, &target);
+        }
+    }
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, Mesh__Entry **entry_p)
+{
+    Mesh__Entry *row = *entry_p, *entry = row;
+    mesh_err err = MESH_OK;
+    bool references = fsm->level >= STORE_GROUP_LEVEL_REFERENCES;
+    if (references && store_inbox_row_is_blank(row)) {
+        row->body_elsewhere = false;
+        return MESH_OK;
+    }
+    if (row->reference) {
+        err = read_entry(fsm, arena, row, &entry);
+        err = err == MESH_OK ? resolve(fsm, arena, entry) : err;
+    } else {
+        err = row->body_elsewhere ? store_entry_read_referenced(fsm, arena, row->chat, row->seq, &entry) : MESH_OK;
+        err = err == MESH_OK && references ? refresh(fsm, arena, entry) : err;
+    }
+    if (err == MESH_OK) {
+        entry->shared = entry->noted = false;
+        entry->before = row->before;
+        *entry_p = entry;
+    }
+    return err;
+}
+
+mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
+{
+    mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
+    Mesh__Entry *entry = *entry_p;
+    entry->before = 0;
+    if (err != MESH_NOT_FOUND) {
+        return err == MESH_OK ? store_entry_resolve_inbox(fsm, arena, user, entry) : err;
+    }
+    store_entry_log_missing(fsm, entry->chat, entry->seq);
+    entry->ref_seq = entry->reference && !store_copy_merge_is_change(entry) ? 0 : entry->ref_seq;
+    entry->reference = entry->body_elsewhere = false;
+    /* Without its content, a change or a membership entry would be misread. For example, a deletion for one member
+     * would look like a deletion for all. */
+    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || store_retention_rules_is_expired(fsm, entry->chat, entry->seq)) {
+        store_retention_rules_tombstone(entry);
+    }
+    return MESH_OK;
+}

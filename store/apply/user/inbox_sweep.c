@@ -1,0 +1,159 @@
+/* Paces the background work on inboxes and copies, and converts legacy rows. */
+#include "store/apply/user/inbox_sweep.h"
+
+#include <string.h>
+
+#include "mesh/log.h"
+#include "mesh/version.h"
+#include "store/apply/common/copy.h"
+#include "store/apply/user/erase_names.h"
+#include "store/apply/user/inbox_row.h"
+
+/* ---- the conversion ---- */
+
+static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    ProtobufCMessage *message;
+    mesh_arena_reset(fsm->row_arena);
+    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return 0;
+    }
+    Mesh__Entry *entry = (Mesh__Entry *)message;
+    if (entry->reference || store_inbox_row_is_blank(entry)) {
+        return value.size;
+    }
+    if (store_inbox_row_expand(fsm, fsm->row_arena, &entry) == MESH_CORRUPT) {
+        fsm->error = MESH_CORRUPT;
+        return 0;
+    }
+    fsm->needs_purge = true; /* a later deletion purges only the chat's slot, not the slots of these rows */
+    store_inbox_row_put(fsm, key, entry);
+    return mesh_wire_size(entry);
+}
+
+static size_t delete_legacy_copy(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    fsm->needs_purge = true;
+    store_rows_delete(fsm->rows, key);
+    return value.size;
+}
+
+static size_t delete_unused_copy(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    store_copy_release(fsm, (const char *)key->data + STORE_KEY_SLOT, store_key_number(store_key_slice(key)), 0);
+    return value.size;
+}
+
+static const struct {
+    uint8_t table;
+    size_t (*visit)(store_fsm *fsm, const store_key *key, mesh_slice value); /* returns the bytes read */
+} phases[STORE_SWEEP_DONE] = {
+    [STORE_SWEEP_INBOXES] = { 'i', convert_inbox_row },
+    [STORE_SWEEP_LEGACY_COPIES] = { 'x', delete_legacy_copy },
+    [STORE_SWEEP_UNUSED_COPIES] = { 'X', delete_unused_copy },
+};
+
+/* Continues the current phase, and advances to the next one at the end of its table. */
+static void run_phase(store_fsm *fsm, store_sweep_budget *left)
+{
+    store_sweep *sweep = &fsm->sweep;
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ &phases[sweep->phase].table, 1 });
+    sweep->next.size > 0 ? store_kv_iter_seek(it, store_key_slice(&sweep->next)) : store_kv_iter_first(it);
+    for (; store_kv_iter_valid(it); store_kv_iter_next(it)) {
+        store_key_from(&sweep->next, store_kv_iter_key(it));
+        if (!store_fsm_sweep_may_continue(fsm, left)) {
+            break;
+        }
+        store_fsm_sweep_spend(left, phases[sweep->phase].visit(fsm, &sweep->next, store_kv_iter_value(it)));
+    }
+    if (!store_kv_iter_valid(it)) {
+        sweep->phase = (store_sweep_phase)(sweep->phase + 1);
+        sweep->next.size = 0;
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+}
+
+static void convert(store_fsm *fsm, store_sweep_budget *left)
+{
+    bool resumed = fsm->sweep.step_ms != 0;
+    while (fsm->sweep.phase < STORE_SWEEP_DONE && store_fsm_sweep_may_continue(fsm, left)) {
+        run_phase(fsm, left);
+    }
+    if (resumed == (fsm->sweep.phase == STORE_SWEEP_DONE)) { /* a conversion of one step is not worth reporting */
+        mesh_log(MESH_INFO, "inbox_conversion", "shard=%u state=%s", fsm->shard, resumed ? "finished" : "started");
+    }
+}
+
+/* ---- steps ---- */
+
+static void save(store_fsm *fsm)
+{
+    Store__SweepRow row = STORE__SWEEP_ROW__INIT;
+    store_key key;
+    row.phase = (uint32_t)fsm->sweep.phase;
+    row.next = (ProtobufCBinaryData){ fsm->sweep.next.size, fsm->sweep.next.data };
+    row.step_ms = fsm->sweep.step_ms;
+    store_key_sweep(&key);
+    store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
+}
+
+bool store_inbox_sweep_pending(const store_fsm *fsm)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_REFERENCES &&
+           (fsm->sweep.phase < STORE_SWEEP_DONE || fsm->sweep.has_name_jobs);
+}
+
+/* Names are removed only after the conversion, which would otherwise bring them back from legacy rows. */
+void store_inbox_sweep_step(store_fsm *fsm)
+{
+    store_sweep *sweep = &fsm->sweep;
+    store_sweep_budget left = { STORE_INBOX_SWEEP_ROWS, STORE_INBOX_SWEEP_BYTES };
+    bool too_soon = fsm->stamp >= sweep->step_ms && fsm->stamp < sweep->step_ms + STORE_INBOX_SWEEP_MS;
+    if (!store_inbox_sweep_pending(fsm) || too_soon) {
+        return;
+    }
+    if (sweep->phase < STORE_SWEEP_DONE) {
+        convert(fsm, &left);
+    } else if (!store_erase_names_step(fsm, &left)) {
+        sweep->has_name_jobs = false;
+        return;
+    }
+    sweep->step_ms = fsm->stamp;
+    save(fsm);
+}
+
+/* ---- loading ---- */
+
+static mesh_err has_rows(store_fsm *fsm, const store_key *prefix, bool *has_p)
+{
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(prefix));
+    store_kv_iter_first(it);
+    *has_p = store_kv_iter_valid(it);
+    mesh_err err = store_kv_iter_status(it);
+    store_kv_iter_destroy(&it);
+    return err;
+}
+
+mesh_err store_inbox_sweep_load(store_fsm *fsm)
+{
+    ProtobufCMessage *message;
+    store_key key;
+    store_key_sweep(&key);
+    mesh_err err = store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch);
+    if (err == MESH_OK) {
+        err = mesh_wire_unpack(&store__sweep_row__descriptor, mesh_buf_slice(&fsm->scratch), fsm->arena, &message);
+        const Store__SweepRow *row = (const Store__SweepRow *)message;
+        if (err != MESH_OK || row->phase > STORE_SWEEP_DONE || row->next.len > STORE_KEY_MAX) {
+            return MESH_CORRUPT;
+        }
+        fsm->sweep.phase = (store_sweep_phase)row->phase;
+        fsm->sweep.step_ms = row->step_ms;
+        store_key_from(&fsm->sweep.next, (mesh_slice){ row->next.data, row->next.len });
+    }
+    store_key_erase_names(&key);
+    err = err == MESH_OK || err == MESH_NOT_FOUND ? has_rows(fsm, &key, &fsm->sweep.has_name_jobs) : err;
+    store_key_copies(&key);
+    return err == MESH_OK ? has_rows(fsm, &key, &fsm->has_copies) : err;
+}
