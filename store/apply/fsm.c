@@ -200,6 +200,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     fsm->term = term;
     write_outbox_row(fsm, index);
     store_slot_settle(fsm);
+    store_inbox_sweep_settle(fsm);
     if (fsm->error != MESH_OK) {
         return fsm->error;
     }

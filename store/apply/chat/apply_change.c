@@ -86,6 +86,15 @@ static void rewrite_message(store_fsm *fsm, change *c)
     }
 }
 
+/* Copies the message's `count` to the entry, so that each member's shard can tell whether the message is unread. */
+static void put_ref_count(const store_fsm *fsm, change *c)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && c->message->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
+        c->entry->ref_count = c->message->count;
+        c->entry->ref_imported = c->message->count == 0;
+    }
+}
+
 static mesh_fault edit(store_fsm *fsm, change *c)
 {
     const Mesh__Change *request = c->request;

@@ -115,7 +115,7 @@ static void set_entry(copy *c, const Mesh__Entry *entry)
     }
 }
 
-/* Inbox rows that are not converted yet hold no references, but they need the changes that the copies record. Until the
+/* Inbox rows that are not converted yet are not counted, but they need the copies too. Until the
  * conversion ends, a copy is therefore kept even without references (store/apply/user/inbox_sweep.h). */
 static void save(copy *c)
 {
@@ -154,6 +154,15 @@ static bool has_original(const copy *c)
     return err == MESH_OK;
 }
 
+bool store_copy_is_needed(store_fsm *fsm, const char *chat, uint64_t seq)
+{
+    if (fsm->sweep.counting) {
+        return true;
+    }
+    const copy c = locate(fsm, fsm->copy_arena, chat, seq);
+    return !has_original(&c);
+}
+
 /* ---- changes ---- */
 
 /* Returns true if the copy changed. */
@@ -181,11 +190,11 @@ void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__
 {
     copy c = locate(fsm, fsm->copy_arena, chat, seq);
     bool local = has_original(&c);
-    if ((local && (!fsm->sharded || refs == 0)) || !load_for_write(&c)) {
+    if ((local && refs == 0) || !load_for_write(&c)) {
         return;
     }
     bool was_changed = from != NULL && (from->deleted || from->edited_seq > 0);
-    if (!c.exists && refs == 0 && !(was_changed && store_fsm_has_legacy_inboxes(fsm))) {
+    if (!c.exists && refs == 0 && !store_fsm_has_legacy_inboxes(fsm)) {
         if (was_changed) {
             save(&c); /* Deleting the key again makes the purge cover an earlier copy that is still in a file. */
         }

@@ -3,7 +3,8 @@
  * There is at most one copy per chat and seq, in table 'X'. The row counts the inbox rows that reference the entry, and
  * is deleted with the last of them. It contains the entry only while the chat's own row (the original) is on another
  * shard. Entries of local chats are counted too, so that a chat that moves away leaves behind exactly the entries that
- * are still needed. Chats cannot move in a cluster with one shard, so nothing is counted there.
+ * are still needed. A cluster with one shard counts nothing until it gets a second one
+ * (store/apply/user/inbox_sweep.h).
  *
  * A long entry is stored in a second row (table 'Y'), so that a change of the count does not rewrite its text.
  *
@@ -13,8 +14,11 @@
 
 #include "store/apply/model/fsm_state.h"
 
+/* Returns true if references to the entry must be counted. */
+bool store_copy_is_needed(store_fsm *fsm, const char *chat, uint64_t seq);
+
 /* Adds `refs` references to a copy, and merges `from` into it (store/apply/common/copy_merge.h). `from` may be NULL. If
- * refs is 0, only an existing copy is updated. */
+ * refs is 0, no copy is created unless inbox rows are being converted. */
 void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Entry *from, uint64_t refs);
 
 /* Removes `refs` references from a copy, and deletes it if none is left. */

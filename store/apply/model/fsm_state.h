@@ -95,6 +95,7 @@ typedef struct store_sweep {
     store_sweep_phase phase;
     store_key next;     /* the key at which the phase continues; empty at its start */
     uint64_t step_ms;   /* stamp of the last step */
+    bool counting;      /* the log shows a second shard, so references to local chats are counted too */
     bool has_name_jobs; /* false only if no names are waiting to be erased */
 } store_sweep;
 
@@ -179,7 +180,7 @@ bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
 /* Returns the era of the inboxes in the slot. */
 uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot);
 
-/* Returns true until all inbox rows from before STORE_GROUP_LEVEL_REFERENCES are converted. */
+/* Returns true while inbox rows may need copies without being counted in them (store/apply/user/inbox_sweep.h). */
 bool store_fsm_has_legacy_inboxes(const store_fsm *fsm);
 /* Returns true if a background step has budget left and no error has occurred. */
 bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left);

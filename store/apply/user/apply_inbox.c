@@ -167,26 +167,28 @@ typedef struct delivery {
     const Mesh__Entry *entry;
     mesh_buf *row; /* the serialized inbox row */
     store_row_use use;
+    bool counted;  /* the rows are counted in copies */
     uint64_t rows; /* inbox rows written so far */
     bool accepted; /* at least one recipient was neither rejected nor missing earlier entries */
 } delivery;
 
 static delivery begin_delivery(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, store_row_use use)
 {
+    delivery d = { .entry = entry, .row = &fsm->scratch };
     if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
-        store_inbox_legacy_pack(fsm, entry, inboxes, &fsm->scratch);
-    } else {
-        store_inbox_row_pack(entry, &fsm->scratch);
-        /* This log entry may still trim the row, and must then read it to release its references. */
-        use = fsm->sharded ? STORE_ROW_ENTRY : use;
+        store_inbox_legacy_pack(fsm, entry, inboxes, d.row);
+    } else if (entry->n_marks == 0) {
+        d.counted = store_inbox_row_pack(fsm, entry, d.row);
     }
-    return (delivery){ .entry = entry, .row = &fsm->scratch, .use = use };
+    /* This log entry may still trim a counted row, and must then read it to release its references. */
+    d.use = d.counted ? STORE_ROW_ENTRY : use;
+    return d;
 }
 
 /* Updates the copies once for all recipients. */
 static void end_delivery(store_fsm *fsm, const delivery *d)
 {
-    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && d->accepted) {
+    if (d->counted && d->accepted) {
         fsm->needs_purge = fsm->needs_purge || store_copy_merge_is_change(d->entry);
         store_inbox_row_hold(fsm, d->entry, d->rows);
     }

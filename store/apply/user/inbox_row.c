@@ -11,7 +11,7 @@
 
 /* ---- writing ---- */
 
-static Mesh__Entry reference_to(const Mesh__Entry *entry)
+static Mesh__Entry reference_to(store_fsm *fsm, const Mesh__Entry *entry)
 {
     Mesh__Entry row = MESH__ENTRY__INIT;
     row.chat = entry->chat;
@@ -23,16 +23,18 @@ static Mesh__Entry reference_to(const Mesh__Entry *entry)
     row.count = entry->count;
     row.ref_seq = store_copy_merge_target_seq(entry);
     row.reference = true;
+    row.counted = store_copy_is_needed(fsm, entry->chat, entry->seq);
     row.before = entry->before;
     return row;
 }
 
-void store_inbox_row_pack(const Mesh__Entry *entry, mesh_buf *out)
+bool store_inbox_row_pack(store_fsm *fsm, const Mesh__Entry *entry, mesh_buf *out)
 {
-    Mesh__Entry row = reference_to(entry);
+    Mesh__Entry row = reference_to(fsm, entry);
     row.before = 1; /* nonzero, so that the field is packed and store_inbox_row_link can overwrite it */
     mesh_buf_clear(out);
     mesh_wire_pack(&row, out);
+    return row.counted;
 }
 
 void store_inbox_row_link(mesh_buf *row, uint64_t before)
@@ -68,9 +70,11 @@ bool store_inbox_row_is_blank(const Mesh__Entry *row)
 void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry)
 {
     Mesh__Entry row = *entry;
-    row.reference = row.body_elsewhere = false;
+    row.reference = row.counted = row.body_elsewhere = false;
     if (!store_inbox_row_is_blank(entry)) {
-        row = reference_to(entry);
+        row = reference_to(fsm, entry);
+    }
+    if (row.counted) {
         store_inbox_row_hold(fsm, entry, 1);
     }
     store_rows_pack(fsm->rows, key, &row, STORE_ROW_ENTRY);
@@ -90,10 +94,11 @@ void store_inbox_row_release(store_fsm *fsm, const store_key *key)
         return;
     }
     const Mesh__Entry *row = (const Mesh__Entry *)message;
-    if (row->reference) {
-        store_copy_release(fsm, row->chat, row->seq, 1);
+    if (!row->reference || !row->counted) {
+        return;
     }
-    if (row->reference && row->ref_seq != 0) {
+    store_copy_release(fsm, row->chat, row->seq, 1);
+    if (row->ref_seq != 0) {
         store_copy_release(fsm, row->chat, row->ref_seq, 1);
     }
 }
@@ -176,7 +181,7 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
     }
     store_entry_log_missing(fsm, entry->chat, entry->seq);
     entry->ref_seq = entry->reference && !store_copy_merge_is_change(entry) ? 0 : entry->ref_seq;
-    entry->reference = entry->body_elsewhere = false;
+    entry->reference = entry->counted = entry->body_elsewhere = false;
     /* Without its content, a change or a membership entry would be misread. For example, a deletion for one member
      * would look like a deletion for all. */
     if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || store_retention_rules_is_expired(fsm, entry->chat, entry->seq)) {

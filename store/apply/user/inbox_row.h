@@ -13,8 +13,9 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Serializes the row for a resolved entry. store_inbox_row_link completes it for each inbox. */
-void store_inbox_row_pack(const Mesh__Entry *entry, mesh_buf *out);
+/* Serializes the row for a resolved entry. store_inbox_row_link completes it for each inbox. Returns true if the
+ * caller must count the rows with store_inbox_row_hold. */
+bool store_inbox_row_pack(store_fsm *fsm, const Mesh__Entry *entry, mesh_buf *out);
 
 /* Sets the `before` field of a serialized row: the inbox_seq of the chat's previous entry in the same inbox. */
 void store_inbox_row_link(mesh_buf *row, uint64_t before);
@@ -23,7 +24,7 @@ void store_inbox_row_link(mesh_buf *row, uint64_t before);
  * rows is 0, only existing copies are updated. */
 void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t rows);
 
-/* Writes one row for an entry from store_inbox_row_expand, with its references. The key must not hold references. */
+/* Writes one row for an entry from store_inbox_row_expand, with its references. It must not replace a counted row. */
 void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry);
 
 /* Releases the references of the row with this key. Call it once, before the row is deleted or replaced. Resets

@@ -20,14 +20,16 @@ static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice
         return 0;
     }
     Mesh__Entry *entry = (Mesh__Entry *)message;
-    if (entry->reference || store_inbox_row_is_blank(entry)) {
+    bool legacy = !entry->reference;
+    if ((!legacy && (entry->counted || !fsm->sweep.counting)) || store_inbox_row_is_blank(entry)) {
         return value.size;
     }
     if (store_inbox_row_expand(fsm, fsm->row_arena, &entry) == MESH_CORRUPT) {
         fsm->error = MESH_CORRUPT;
         return 0;
     }
-    fsm->needs_purge = true; /* a later deletion purges only the chat's slot, not the slots of these rows */
+    /* A later deletion purges only the chat's slot, not the slots of these rows. */
+    fsm->needs_purge = fsm->needs_purge || legacy;
     store_inbox_row_put(fsm, key, entry);
     return mesh_wire_size(entry);
 }
@@ -77,7 +79,7 @@ static void run_phase(store_fsm *fsm, store_sweep_budget *left)
 
 static void convert(store_fsm *fsm, store_sweep_budget *left)
 {
-    bool resumed = fsm->sweep.step_ms != 0;
+    bool resumed = fsm->sweep.phase != STORE_SWEEP_INBOXES || fsm->sweep.next.size > 0;
     while (fsm->sweep.phase < STORE_SWEEP_DONE && store_fsm_sweep_may_continue(fsm, left)) {
         run_phase(fsm, left);
     }
@@ -94,9 +96,33 @@ static void save(store_fsm *fsm)
     store_key key;
     row.phase = (uint32_t)fsm->sweep.phase;
     row.next = (ProtobufCBinaryData){ fsm->sweep.next.size, fsm->sweep.next.data };
+    row.counting = fsm->sweep.counting;
     row.step_ms = fsm->sweep.step_ms;
     store_key_sweep(&key);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
+}
+
+/* Danger: fsm->sharded cannot be used here. It comes from the config, which differs between replicas while a shard is
+ * being added. */
+static bool log_shows_other_shards(const store_fsm *fsm)
+{
+    bool other = fsm->shard != 0;
+    for (mesh_slot slot = 0; slot < MESH_SLOTS && !other; slot++) {
+        other = fsm->slots[slot].state != STORE_SLOT_BY_MAP || mesh_ring_shard(fsm->ring, slot) != 0;
+    }
+    return other;
+}
+
+void store_inbox_sweep_settle(store_fsm *fsm)
+{
+    store_sweep *sweep = &fsm->sweep;
+    bool may_differ = fsm->ring_changed || fsm->slots_changed || sweep->step_ms == 0;
+    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && !sweep->counting && may_differ && log_shows_other_shards(fsm)) {
+        sweep->counting = true;
+        sweep->phase = STORE_SWEEP_INBOXES;
+        sweep->next.size = 0;
+        save(fsm);
+    }
 }
 
 bool store_inbox_sweep_pending(const store_fsm *fsm)
@@ -149,6 +175,7 @@ mesh_err store_inbox_sweep_load(store_fsm *fsm)
             return MESH_CORRUPT;
         }
         fsm->sweep.phase = (store_sweep_phase)row->phase;
+        fsm->sweep.counting = row->counting;
         fsm->sweep.step_ms = row->step_ms;
         store_key_from(&fsm->sweep.next, (mesh_slice){ row->next.data, row->next.len });
     }

@@ -7,7 +7,9 @@
  *   1. Legacy inbox rows (store/apply/user/inbox_legacy.h) become references. Their text is merged by version, so an
  *      edit or deletion in any inbox corrects the rows that the legacy search missed.
  *   2. The legacy copies (table 'x') are deleted.
- *   3. The copies that only legacy rows needed are deleted (store/apply/common/copy.h). */
+ *   3. The copies that only legacy rows needed are deleted (store/apply/common/copy.h).
+ *
+ * The conversion runs once more when a cluster gets its second shard, to count the references that already exist. */
 #ifndef STORE_INBOX_SWEEP_H
 #define STORE_INBOX_SWEEP_H
 
@@ -27,5 +29,8 @@ bool store_inbox_sweep_pending(const store_fsm *fsm);
 /* Runs a step if one is due. Call it before the first message of a log entry, when iterators still see every row. Sets
  * fsm->error if a row is unreadable. */
 void store_inbox_sweep_step(store_fsm *fsm);
+
+/* Call at the end of a log entry. Restarts the conversion if the entry revealed the second shard. */
+void store_inbox_sweep_settle(store_fsm *fsm);
 
 #endif
