@@ -134,9 +134,9 @@ TEST(deletion_removes_copies_on_other_shards)
 {
     harness *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    char *chat = fixture_qualify(r, "far");
     fixture_assign_remote_slots(r, 0);
     for (unsigned of = 1; of <= 2; of++) {
+        char *chat = fixture_qualify(r, of == 1 ? "far" : "further");
         const char *users = of == 1 ? "bob" : "b1 b2 b3 b4 b5 b6 b7 b8 b9";
         char *text = of == 1 ? mesh_arena_strdup(r->arena, CANARY) : fixture_body(r, 3000);
         for (unsigned i = 1; i < 10 && of == 2; i++) {

@@ -377,7 +377,7 @@ static void pass_both(pair *p, unsigned days)
     pair_settle(p);
 }
 
-/* A long text from a group on another shard is stored once in its own row. A short text is stored in each inbox. */
+/* The copies of a long and of a short text go with the inbox rows that reference them. */
 TEST(copies_on_other_shards_also_expire)
 {
     pair *p = pair_new();
@@ -398,12 +398,9 @@ TEST(copies_on_other_shards_also_expire)
     ASSERT_KIND(fixture_post_text(p->shards[0], ann, group, text), SENT);
     ASSERT_KIND(fixture_post_text(p->shards[0], ann, group, CANARY), SENT);
     pair_settle(p);
-    assert_true(fixture_rows(p->shards[1], "x") > 0);
+    assert_int_equal(change_count_rows_with(p->shards[1], CANARY), 2);
     pass_both(p, 2);
-    /* the shared text expires a day after the inbox rows that reference it */
-    assert_true(fixture_rows(p->shards[1], "x") > 0);
-    pass_both(p, 2);
-    assert_int_equal(fixture_rows(p->shards[1], "x"), 0);
+    assert_int_equal(fixture_rows(p->shards[1], "X") + fixture_rows(p->shards[1], "Y"), 0);
     uint64_t entries = mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES);
     fixture_sleep(p->shards[1], 60000); /* the table is now empty, so no more expiry entries are logged */
     assert_int_equal(mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES), entries);
