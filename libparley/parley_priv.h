@@ -9,6 +9,7 @@
 #include "libparley/event.h"
 #include "libparley/parley.h"
 #include "libparley/pending.h"
+#include "mesh/id.h"
 #include "mesh/utf8.h"
 
 #define LIBPARLEY_ERROR_SIZE 256
@@ -51,7 +52,7 @@ struct parley {
     bool timed_out; /* the timeout of parley_next (`limit`) has expired */
     bool online;    /* a welcome was received on the current connection */
     bool offline;   /* the last connection event was PARLEY_OFFLINE */
-    char user[65];
+    char user[MESH_USER_ID_MAX + 1];
     char cursor[LIBPARLEY_CURSOR_SIZE];
     char error[MESH_UTF8_REPAIRED_MAX(LIBPARLEY_ERROR_SIZE)]; /* always valid UTF-8 */
 };

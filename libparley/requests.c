@@ -29,6 +29,15 @@ static bool is_id(parley *p, const char *what, const char *id)
     return true;
 }
 
+static bool is_user(parley *p, const char *user)
+{
+    if (!user || !mesh_id_user_valid(user)) {
+        libparley_error(p, "user must be " MESH_USER_ID_RULE);
+        return false;
+    }
+    return true;
+}
+
 static bool is_text(parley *p, const char *text)
 {
     size_t characters = 0;
@@ -72,7 +81,7 @@ uint64_t parley_send_to(parley *p, const char *user, const char *text)
 {
     uint64_t id = 0;
     mesh_err err = MESH_MALFORMED;
-    if (is_open(p) && is_id(p, "user", user) && is_text(p, text)) {
+    if (is_open(p) && is_user(p, user) && is_text(p, text)) {
         err = client_session_send(p->session, NULL, user, NULL, text, &id);
     }
     return request_id(p, err, id);

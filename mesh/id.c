@@ -58,6 +58,15 @@ bool mesh_id_valid(const char *id)
     return mesh_id_valid_n(id, strnlen(id, MESH_ID_MAX + 1));
 }
 
+bool mesh_id_user_valid(const char *id)
+{
+    size_t n = 0;
+    while (n <= MESH_USER_ID_MAX && id[n] > ' ' && id[n] <= '~') {
+        n++;
+    }
+    return n >= 1 && n <= MESH_USER_ID_MAX && id[n] == '\0';
+}
+
 bool mesh_tenant_valid(const char *tenant)
 {
     return tenant_valid_n(tenant, strnlen(tenant, MESH_TENANT_MAX + 1));
@@ -66,12 +75,17 @@ bool mesh_tenant_valid(const char *tenant)
 bool mesh_qid_valid(const char *qid)
 {
     const char *slash = memchr(qid, '/', strnlen(qid, MESH_TENANT_MAX + 1));
-    return slash != NULL && tenant_valid_n(qid, (size_t)(slash - qid)) && mesh_id_valid(slash + 1);
+    return slash != NULL && tenant_valid_n(qid, (size_t)(slash - qid)) && mesh_id_user_valid(slash + 1);
+}
+
+bool mesh_qid_chat_valid(const char *qid)
+{
+    return mesh_qid_valid(qid) && mesh_id_valid(mesh_qid_bare(qid));
 }
 
 mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out)
 {
-    if (!mesh_tenant_valid(tenant) || !mesh_id_valid(id)) {
+    if (!mesh_tenant_valid(tenant) || !mesh_id_user_valid(id)) {
         return MESH_MALFORMED;
     }
     size_t t = strlen(tenant);

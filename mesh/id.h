@@ -1,8 +1,10 @@
 /* IDs of users, chats and devices.
  *
  * Clients see bare IDs such as "alice". Inside the mesh, every ID is qualified with its tenant: "default/alice". The
- * edge adds and removes the tenant. A bare ID is 1 to 64 bytes from [A-Za-z0-9_.:-], and a tenant is 1 to 32 bytes from
- * [a-z0-9-]. */
+ * edge adds and removes the tenant. A tenant is 1 to 32 bytes from [a-z0-9-].
+ *
+ * A user ID is 1 to 255 bytes of printable ASCII without spaces. It can contain "/", so only the first slash of a
+ * qualified ID ends the tenant. Every other bare ID is 1 to 64 bytes from [A-Za-z0-9_.:-]. */
 #ifndef MESH_ID_H
 #define MESH_ID_H
 
@@ -12,9 +14,12 @@
 
 #include "mesh/err.h"
 
-#define MESH_ID_MAX 64     /* bytes of a bare ID */
-#define MESH_TENANT_MAX 32 /* bytes of a tenant name */
-#define MESH_QID_MAX (MESH_TENANT_MAX + 1 + MESH_ID_MAX)
+#define MESH_ID_MAX 64       /* bytes of a bare ID other than a user ID */
+#define MESH_USER_ID_MAX 255 /* bytes of a bare user ID */
+#define MESH_TENANT_MAX 32   /* bytes of a tenant name */
+#define MESH_QID_MAX (MESH_TENANT_MAX + 1 + MESH_USER_ID_MAX)
+#define MESH_ID_RULE "1 to 64 characters of A-Z a-z 0-9 _ . : -" /* for error messages */
+#define MESH_USER_ID_RULE "1 to 255 printable ASCII characters without spaces"
 /* The user that `parley serve` and `parley wait` use to check message delivery by messaging itself. Its messages
  * trigger no webhooks. */
 #define MESH_PROBE_USER "parley-probe"
@@ -28,12 +33,15 @@ typedef struct mesh_hash_key { /* the cluster's hash key; part of its config and
 } mesh_hash_key;
 typedef uint16_t mesh_slot; /* 0..MESH_SLOTS-1 */
 
-bool mesh_id_valid(const char *id);             /* validates a bare ID */
+bool mesh_id_valid(const char *id);             /* validates a bare ID other than a user ID */
 bool mesh_id_valid_n(const char *id, size_t n); /* like mesh_id_valid, for n bytes that may contain NUL */
+bool mesh_id_user_valid(const char *id);        /* validates a bare user ID */
 bool mesh_tenant_valid(const char *tenant);
-bool mesh_qid_valid(const char *qid);
+bool mesh_qid_valid(const char *qid); /* accepts the qualified ID of a user or a chat */
+bool mesh_qid_chat_valid(const char *qid);
 
-/* Builds "tenant/id". Errors: MESH_MALFORMED if tenant or id is invalid; out is then unchanged. */
+/* Builds "tenant/id". Errors: MESH_MALFORMED if tenant is invalid or id is not a valid user ID; out is then unchanged.
+ */
 MESH_MUST mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out);
 const char *mesh_qid_bare(const char *qid); /* the part after '/'; borrowed from qid */
 

@@ -13,6 +13,8 @@
 
 #include <protobuf-c/protobuf-c.h>
 
+#include <stdbool.h>
+
 #include "mesh.pb-c.h"
 #include "mesh/arena.h"
 #include "mesh/buf.h"
@@ -34,6 +36,12 @@ void mesh_wire_pack(const void *message, mesh_buf *out);
 size_t mesh_wire_size(const void *message);
 /* Returns the number of elements in a message, counted as mesh_wire_unpack counts them against MESH_WIRE_ELEMENTS. */
 size_t mesh_wire_elements(const void *message);
+
+/* Calls match for each string in a message and its submessages, until it returns true. Returns whether it did. `type`
+ * is the name of the message type that has the field. */
+typedef bool mesh_wire_match(void *arg, const char *type, const char *field, const char *value);
+bool mesh_wire_find_string(const void *message, mesh_wire_match *match, void *arg);
+
 void mesh_wire_pack_to(const void *message, uint8_t *to, size_t size); /* size must be mesh_wire_size(message) */
 
 /* ---- frames: u8 MESH_FRAME_VERSION, then a u32le length and a Msg for each message ----

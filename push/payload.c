@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/id.h"
+#include "mesh/media_type.h"
 #include "mesh/num.h"
 #include "mesh/utf8.h"
 #include "push/text.h"
@@ -43,7 +44,8 @@ static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
 {
     const Mesh__Entry *entry = chat->last;
     return entry && chat->muted_until_ms <= (uint64_t)wall && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT &&
-           entry->body.len > 0 && (entry->content_type[0] == '\0' || strcmp(entry->content_type, "text/plain") == 0) &&
+           entry->body.len > 0 &&
+           (entry->content_type[0] == '\0' || mesh_media_type_is(entry->content_type, "text/plain")) &&
            mesh_utf8_valid(entry->body.data, entry->body.len, NULL);
 }
 

@@ -275,7 +275,7 @@ static Mesh__Heads rows_of(const mesh_turn *turn, router_core *core, const Mesh_
     heads.chats = mesh_arena_alloc(turn->arena, MESH_CHAT_LIST_MAX * sizeof *heads.chats);
     for (size_t i = 0; i < page->n_chats; i++) {
         char *chat = page->chats[i]->chat;
-        if (heads.n_chats < MESH_CHAT_LIST_MAX && mesh_qid_valid(chat) && !has(heads.chats, heads.n_chats, chat)) {
+        if (heads.n_chats < MESH_CHAT_LIST_MAX && mesh_qid_chat_valid(chat) && !has(heads.chats, heads.n_chats, chat)) {
             heads.chats[heads.n_chats++] = page->chats[i];
         } else {
             mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);

@@ -45,7 +45,7 @@ static bool owns_all(const router_core *core, const Mesh__Deliver *deliver)
 
 static bool deliver_valid(const Mesh__Deliver *deliver)
 {
-    if (!deliver->entry || deliver->n_users == 0 || !mesh_qid_valid(deliver->entry->chat)) {
+    if (!deliver->entry || deliver->n_users == 0 || !mesh_qid_chat_valid(deliver->entry->chat)) {
         return false;
     }
     for (size_t i = 0; i < deliver->n_users; i++) {

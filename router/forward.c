@@ -10,7 +10,7 @@ void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer fr
 {
     const Mesh__Forwarded *of = msg->send_more->forwarded;
     Mesh__History history = MESH__HISTORY__INIT;
-    if (!mesh_qid_valid(of->chat) || of->seq == 0) {
+    if (!mesh_qid_chat_valid(of->chat) || of->seq == 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
         return;

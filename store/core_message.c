@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/log.h"
+#include "mesh/msg/wide_values.h"
 #include "mesh/version.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/reports.h"
@@ -31,6 +32,10 @@ static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
     bool sends = type->uses_outbox != NULL && type->uses_outbox(msg);
     if (store_message_type_level(msg) > known_level(core)) {
         return FAULT_UNAVAILABLE; /* a voter runs an older release or has not reported its level */
+    }
+    mesh_wide_value wide;
+    if (mesh_ring_level(core->fsm->ring) < STORE_GROUP_LEVEL_REFERENCES && mesh_wide_values_find(msg, true, &wide)) {
+        return FAULT_UNAVAILABLE; /* a node runs an older release, or the ring with the new level has not arrived yet */
     }
     if (!type->essential && !core->enough_space) {
         return FAULT_DISK_FULL;
@@ -289,7 +294,7 @@ static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
     } else if (!mesh_qid_valid(msg->push_ask->user) || !store_fsm_owns_id(core->fsm, msg->push_ask->user)) {
         store_core_refuse(core, from, msg, FAULT_NOT_FOUND);
-    } else if (msg->push_ask->seq > 0 && !mesh_qid_valid(msg->push_ask->chat)) {
+    } else if (msg->push_ask->seq > 0 && !mesh_qid_chat_valid(msg->push_ask->chat)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else {

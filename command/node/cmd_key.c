@@ -81,8 +81,8 @@ static int make_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *k
     if (!edge_permissions_parse(cli->rights, &key.rights)) {
         return cmd_args_fail("--rights must list one or more of " EDGE_PERMISSIONS_ALL);
     }
-    if (!mesh_id_valid(cli->user)) {
-        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", cli->user);
+    if (!mesh_id_user_valid(cli->user)) {
+        return cmd_args_fail("invalid user ID '%s': use " MESH_USER_ID_RULE, cli->user);
     }
     if (!mesh_conf_has_tenant(conf, cli->tenant)) {
         return cmd_args_fail("unknown tenant '%s'", cli->tenant);

@@ -52,8 +52,8 @@ int cmd_token_run(int argc, char **argv)
     if (!cmd_args_int("ttl", ttl, once ? CMD_CODE_TTL_S : CMD_TOKEN_TTL_S, -1000000, 3650LL * 24 * 3600, &seconds)) {
         return CMD_EXIT_USAGE;
     }
-    if (!mesh_id_valid(user)) {
-        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", user);
+    if (!mesh_id_user_valid(user)) {
+        return cmd_args_fail("invalid user ID '%s': use " MESH_USER_ID_RULE, user);
     }
     if (tenant && !mesh_tenant_valid(tenant)) {
         return cmd_args_fail("invalid tenant '%s': use 1 to 32 characters from a-z 0-9 -", tenant);

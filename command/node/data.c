@@ -239,8 +239,8 @@ static char *make(const char *dir, const char *user, const char *tenant, const c
     mesh_err err = edge_jwt_read_key(path, &key);
     if (err != MESH_OK) {
         cmd_args_fail("%s: %s", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
-    } else if (!mesh_id_valid(user)) {
-        cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", user);
+    } else if (!mesh_id_user_valid(user)) {
+        cmd_args_fail("invalid user ID '%s': use " MESH_USER_ID_RULE, user);
     } else {
         token = edge_jwt_issue(mesh_buf_slice(&key), user, tenant, name, mesh_clock_now().wall, ttl_s, flags);
     }

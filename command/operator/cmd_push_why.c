@@ -214,11 +214,11 @@ static int open_and_ask(const char *dir, push_query *q)
  * error. */
 static bool qualify(const char *what, const char *id, mesh_qid *out)
 {
-    if (id != NULL && strchr(id, '/') == NULL && mesh_qid_make("default", id, out) == MESH_OK) {
-        return true;
-    }
     if (id != NULL && mesh_qid_valid(id)) {
         snprintf(out->s, sizeof out->s, "%s", id);
+        return true;
+    }
+    if (id != NULL && mesh_qid_make("default", id, out) == MESH_OK) {
         return true;
     }
     cmd_args_fail("--%s requires a valid ID or TENANT/ID", what);

@@ -203,7 +203,7 @@ int cmd_reports_run(int argc, char **argv)
     if ((done != NULL) != (n == 2)) {
         return cmd_args_fail("--done and the arguments CHAT SEQ must be used together");
     }
-    if (n == 2 && !mesh_qid_valid(words[0])) {
+    if (n == 2 && !mesh_qid_chat_valid(words[0])) {
         return cmd_args_fail("invalid chat '%s': expected TENANT/ID, as shown in the list", words[0]);
     }
     if (n == 2 && !cmd_args_number("SEQ", words[1], 1, INT64_MAX, &seq)) {

@@ -13,10 +13,10 @@
 
 struct edge_api_audit_record {
     char key[EDGE_API_KEY_NAME_MAX + 1];
-    char user[MESH_TENANT_MAX + 1 + MESH_ID_MAX + 1]; /* the user that the request acts as; truncated if too long */
+    char user[MESH_QID_MAX + 1]; /* the user that the request acts as; truncated if too long */
     char action[32];
-    char on[MESH_ID_MAX + 1]; /* target chat or user; empty if there is none */
-    bool routine;             /* if true, the request is logged only when it is denied (status 403) */
+    char on[MESH_USER_ID_MAX + 1]; /* target chat or user; empty if there is none */
+    bool routine;                  /* if true, the request is logged only when it is denied (status 403) */
 };
 
 void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_json_as *as, mesh_slice type,

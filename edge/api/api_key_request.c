@@ -38,13 +38,16 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
 {
     const char *user = as->user != NULL ? as->user : key->user;
     mesh_qid qid;
+    const edge_ctx ctx = { turn, core, s, 0 };
     if (mesh_qid_make(key->tenant, user, &qid) != MESH_OK) {
-        edge_session_error(turn, core, s, 0, FAULT_INVALID, "as: " EDGE_INVALID_ID);
+        edge_ctx_error(&ctx, FAULT_INVALID, edge_field_check_user(&ctx, "as", user));
         return false;
     }
     if (as->name != NULL && !mesh_content_name(as->name, MESH_USER_NAME_MAX)) {
-        edge_session_error(turn, core, s, 0, FAULT_INVALID,
-                           "as_name: must have 1 to 64 characters and no control characters");
+        edge_ctx_error(&ctx, FAULT_INVALID, edge_field_check_name(&ctx, "as_name", as->name, MESH_USER_NAME_MAX));
+        return false;
+    }
+    if (edge_field_check_user_level(&ctx, "as", user, FAULT_INVALID) != FAULT_NONE) {
         return false;
     }
     if (strcmp(user, key->user) != 0 && (key->rights & EDGE_RIGHT_AS) == 0) {

@@ -16,9 +16,9 @@
 /* Prefixes a user ID with the tenant. If the ID is invalid, responds with an error and returns NULL. */
 static char *qualify_user(const edge_ctx *ctx, const char *user)
 {
-    char *qid = edge_upstream_qualify(ctx, user);
+    char *qid = edge_upstream_qualify_user(ctx, user);
     if (qid == NULL) {
-        edge_upstream_invalid(ctx, "user: " EDGE_INVALID_ID);
+        edge_upstream_invalid(ctx, edge_field_check_user(ctx, "user", user));
     }
     return qid;
 }
@@ -30,8 +30,8 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     card.locale = set->locale;
     card.zone = set->zone;
     const char *error = set->name[0] != '\0' && !mesh_content_name(set->name, MESH_USER_NAME_MAX)
-                            ? "name: must have 1 to 64 characters and no control characters"
-                            : edge_handle_validate_card(ctx->core, &card);
+                            ? edge_field_check_name(ctx, "name", set->name, MESH_USER_NAME_MAX)
+                            : edge_handle_validate_card(ctx, &card);
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
         return;
@@ -59,9 +59,9 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
 void edge_api_users_revoke(const edge_ctx *ctx, const Client__UserRevoke *revoke)
 {
     const char *error = revoke->device[0] != '\0' && revoke->jti[0] != '\0' ? "device, jti: at most one may be set"
-                        : revoke->device[0] != '\0' && !mesh_id_valid(revoke->device) ? "device: must be a valid ID"
-                        : strlen(revoke->jti) > MESH_JTI_MAX ? "jti: must have at most 255 bytes"
-                                                             : NULL;
+                        : revoke->device[0] != '\0' && !mesh_id_valid(revoke->device)
+                            ? edge_field_check_id(ctx, "device", revoke->device)
+                            : edge_field_check_bytes(ctx, "jti", revoke->jti, MESH_JTI_MAX);
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
         return;

@@ -120,7 +120,7 @@ static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_USER_EXPORT;
     request.user_export = export;
-    char *user = edge_upstream_qualify(ctx, export->user);
+    char *user = edge_upstream_qualify_user(ctx, export->user);
     char *chat = at->chat[0] != '\0' ? edge_upstream_qualify(ctx, at->chat) : none;
     Mesh__StateRead state = MESH__STATE_READ__INIT;
     Mesh__UserChats chats = MESH__USER_CHATS__INIT;
@@ -163,10 +163,10 @@ void edge_export_take(const edge_ctx *ctx, const Client__UserExport *request)
 {
     place at;
     Client__UserExport export = *request;
-    bool valid = mesh_id_valid(request->user);
+    bool valid = mesh_id_user_valid(request->user);
     if (!valid || !read_place(request->after, &at)) {
         edge_upstream_invalid(ctx, valid ? "after: must be the `next` value of a previous page"
-                                         : "user: must be a valid ID");
+                                         : edge_field_check_user(ctx, "user", request->user));
         return;
     }
     (void)ask(ctx, &export, &at, true);

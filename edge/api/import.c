@@ -35,18 +35,18 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
     Client__Send send = send_of(old);
     bool own = old->as[0] == '\0' || strcmp(old->as, mesh_qid_bare(ctx->session->user)) == 0;
     *fault = FAULT_INVALID;
-    to->user = own ? ctx->session->user : edge_upstream_qualify(ctx, old->as);
+    to->user = own ? ctx->session->user : edge_upstream_qualify_user(ctx, old->as);
     to->chat = chat;
     to->user_name = old->as_name;
     if (to->user == NULL) {
-        return "as: " EDGE_INVALID_ID;
+        return edge_field_check_user(ctx, "as", old->as);
     }
     if (!own && (ctx->session->rights & EDGE_RIGHT_AS) == 0) {
         *fault = FAULT_DENIED;
         return "This API key lacks the `as` permission, which is needed to act for other users.";
     }
     if (old->as_name[0] != '\0' && !mesh_content_name(old->as_name, MESH_USER_NAME_MAX)) {
-        return "as_name: must have 1 to 64 characters and no control characters";
+        return edge_field_check_name(ctx, "as_name", old->as_name, MESH_USER_NAME_MAX);
     }
     if (old->ts_ms == 0) {
         return "ts_ms: must be set to the time when the message was sent";
@@ -100,7 +100,9 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
     char *chat = edge_upstream_qualify(ctx, import->chat);
     size_t n = import->n_messages;
     if (chat == NULL || n == 0 || n > EDGE_IMPORT_MAX) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "messages: must list 1 to 200 messages");
+        edge_upstream_invalid(ctx, chat == NULL ? edge_field_check_id(ctx, "chat", import->chat)
+                                   : n == 0     ? "messages: must not be empty"
+                                                : edge_field_check_count(ctx, "messages", n, EDGE_IMPORT_MAX));
         return;
     }
     Mesh__SendMany many = MESH__SEND_MANY__INIT;
@@ -117,7 +119,8 @@ void edge_import_take(const edge_ctx *ctx, const Client__ChatImport *import)
     }
     MESH_MSG(msg, SEND_MANY, send_many, &many);
     if (mesh_wire_size(&msg) > EDGE_IMPORT_BYTES) {
-        edge_ctx_error(ctx, FAULT_TOO_BIG, "messages: must be at most 900 KiB in total");
+        edge_ctx_error(ctx, FAULT_TOO_BIG,
+                       edge_field_check_number(ctx, "messages (total bytes)", mesh_wire_size(&msg), EDGE_IMPORT_BYTES));
         return;
     }
     edge_request *r = edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_SENT_MANY);

@@ -12,6 +12,7 @@
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
+#include "edge/upstream/field_check.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
@@ -98,6 +99,14 @@ static bool may_be_password(const char *password)
     size_t points = n;
     bool ascii = !mesh_utf8_valid((const uint8_t *)password, n, &points) || points == n;
     return ascii ? is_password(password) : 3 * n >= EDGE_PASSWORD_MIN && n / 3 <= EDGE_PASSWORD_MAX;
+}
+
+static const char *password_error(const edge_ctx *ctx, const char *field, const char *password)
+{
+    const size_t size = 96;
+    char *text = mesh_arena_alloc(ctx->turn->arena, size);
+    (void)snprintf(text, size, "%s: is %zu bytes long; it must have 8 to 1,024 bytes", field, strlen(password));
+    return text;
 }
 
 static char *copy(const char *text)
@@ -213,16 +222,15 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
 {
     mesh_qid qid, typed;
     tenant = tenant[0] != '\0' ? tenant : "default";
-    const char *error =
-        !mesh_id_valid(user)                                  ? "user: must be a valid ID"
-        : in->device[0] != '\0' && !mesh_id_valid(in->device) ? "device: must be a valid ID or be omitted"
-        : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)
-            ? "password: must have 8 to 1,024 bytes"
-        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
-        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
-        : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
-            ? "name: must have 1 to 64 characters and no control characters"
-            : NULL;
+    const char *error = !mesh_id_user_valid(user) ? edge_field_check_user(ctx, "user", user)
+                        : in->device[0] != '\0' && !mesh_id_valid(in->device)
+                            ? edge_field_check_id(ctx, "device", in->device)
+                        : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)                     ? password_error(ctx, "password", in->password)
+                        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
+                        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
+                        : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
+                            ? edge_field_check_name(ctx, "name", in->name, MESH_USER_NAME_MAX)
+                            : NULL;
     if (error != NULL) {
         invalid(ctx, error);
         return;
@@ -270,7 +278,9 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     mesh_qid qid;
     rules.codes = true;
     if (!mesh_id_valid(code->client_msg_id) || (code->device[0] != '\0' && !mesh_id_valid(code->device))) {
-        invalid(ctx, "client_msg_id, device: must be valid IDs; device is optional");
+        invalid(ctx, mesh_id_valid(code->client_msg_id)
+                         ? edge_field_check_id(ctx, "device", code->device)
+                         : edge_field_check_id(ctx, "client_msg_id", code->client_msg_id));
         return;
     }
     if (edge_jwt_check(&rules, code->code, ctx->turn->now.wall, &claims, &reason) != MESH_OK || claims.jti[0] == '\0' ||
@@ -279,6 +289,9 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
         bool ended = reason == EDGE_JWT_EXPIRED;
         edge_ctx_error(ctx, ended ? FAULT_TOKEN_EXPIRED : FAULT_UNAUTHORIZED,
                        ended ? "code: this login link has expired" : "code: not a valid code of this server");
+        return;
+    }
+    if (edge_field_check_user_level(ctx, "code.sub", claims.user, FAULT_UNAUTHORIZED) != FAULT_NONE) {
         return;
     }
     const char *error = code_error(ctx->core, &claims, qid.s, code->device);
@@ -397,7 +410,7 @@ void edge_login_set_password(const edge_ctx *ctx, const Client__AccountPassword 
         return;
     }
     if (!is_password(request->new_password)) {
-        invalid(ctx, "new_password: must have 8 to 1,024 bytes");
+        invalid(ctx, password_error(ctx, "new_password", request->new_password));
         return;
     }
     struct edge_login_request in = { .kind = CLIENT__REQUEST__BODY_ACCOUNT_PASSWORD,

@@ -116,7 +116,7 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
         return false;
     }
     if (s->web->as_other && (mesh_conf_int(core->conf, "cluster.users") != 0 || ends_account(s->web->held))) {
-        char why[MESH_ID_MAX + 32];
+        char why[MESH_USER_ID_MAX + 32];
         (void)snprintf(why, sizeof why, "User %s does not exist.", mesh_qid_bare(s->user));
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_NO_SUCH_USER, why);
         return true;

@@ -125,9 +125,9 @@ static bool read_line(const char *line, edge_api_key *key)
     char rights[65], hash[2 * EDGE_API_KEY_HASH + 1], more;
     edge_api_key read = { 0 };
     size_t n = 0;
-    if (sscanf(line, "%32s %32s %64s %64s %10s %64s %c", read.name, read.tenant, read.user, rights, read.created, hash,
+    if (sscanf(line, "%32s %32s %255s %64s %10s %64s %c", read.name, read.tenant, read.user, rights, read.created, hash,
                &more) != 6 ||
-        !mesh_tenant_valid(read.name) || !mesh_tenant_valid(read.tenant) || !mesh_id_valid(read.user) ||
+        !mesh_tenant_valid(read.name) || !mesh_tenant_valid(read.tenant) || !mesh_id_user_valid(read.user) ||
         !edge_permissions_parse(rights, &read.rights) || !is_day(read.created) ||
         sodium_hex2bin(read.hash, sizeof read.hash, hash, strlen(hash), NULL, &n, NULL) != 0 || n != sizeof read.hash) {
         return false;

@@ -17,17 +17,17 @@
 #include "mesh/id.h"
 
 #define EDGE_API_KEYS_MAX 100
-#define EDGE_API_KEYS_BYTES_MAX 65536 /* maximum file size */
-#define EDGE_API_KEY_NAME_MAX 32      /* maximum bytes in a key name, which has the same syntax as a tenant name */
+#define EDGE_API_KEYS_BYTES_MAX 131072 /* maximum file size */
+#define EDGE_API_KEY_NAME_MAX 32       /* maximum bytes in a key name, which has the same syntax as a tenant name */
 #define EDGE_API_KEY_MAX (7 + EDGE_API_KEY_NAME_MAX + 1 + 64)
 #define EDGE_API_KEY_HASH 32 /* size of a key's hash in bytes */
 
 typedef struct edge_api_key {
     char name[EDGE_API_KEY_NAME_MAX + 1];
     char tenant[MESH_TENANT_MAX + 1];
-    char user[MESH_ID_MAX + 1]; /* user ID without the tenant */
-    unsigned rights;            /* permission bits (edge/auth/permissions.h) */
-    char created[11];           /* creation date, such as 2026-01-31 */
+    char user[MESH_USER_ID_MAX + 1]; /* user ID without the tenant */
+    unsigned rights;                 /* permission bits (edge/auth/permissions.h) */
+    char created[11];                /* creation date, such as 2026-01-31 */
     uint8_t hash[EDGE_API_KEY_HASH];
 } edge_api_key;
 

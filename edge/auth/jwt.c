@@ -33,8 +33,7 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
                              "token: the signature does not match any of the server's keys" },
     [EDGE_JWT_CRITICAL] = { FAULT_UNAUTHORIZED, "crit", "token: crit lists an unsupported extension" },
     [EDGE_JWT_SUB] = { FAULT_UNAUTHORIZED, "sub",
-                       "token: sub (or the configured user claim) must be a string of 1 to 64 of A-Z a-z 0-9 _ . : -; "
-                       "ann@example.org and auth0|123 are invalid: have the provider add an ID claim" },
+                       "token: sub (or the configured user claim) must be an integer or " MESH_USER_ID_RULE },
     [EDGE_JWT_RIGHTS] = { FAULT_UNAUTHORIZED, "rights",
                           "token: the permissions claim must be a string or an array of strings" },
     [EDGE_JWT_TENANT] = { FAULT_UNAUTHORIZED, "tenant",
@@ -319,6 +318,18 @@ static bool is_issuer(const json_t *claims, const char *issuer)
            has_word(issuer, json_string_value(json_object_get(claims, "iss")));
 }
 
+#define DIGITS_SIZE 24
+
+/* Returns the user ID in a claim, or NULL. An integer, which some providers issue, is written to `digits`. */
+static const char *read_user(const json_t *claim, char digits[DIGITS_SIZE])
+{
+    if (!json_is_integer(claim)) {
+        return json_string_value(claim);
+    }
+    (void)snprintf(digits, DIGITS_SIZE, "%" JSON_INTEGER_FORMAT, json_integer_value(claim));
+    return digits;
+}
+
 /* Validates the claims. `provider` is NULL if the application signed the token. */
 static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rules *rules,
                                        const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
@@ -327,9 +338,10 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
     /* An HS256 key in a local JWK Set may be a previous token.key. Claims that restrict the application's own tokens
      * therefore also restrict tokens signed with such a key. */
     bool restricts = ours || (provider->secret && provider->set.local);
-    const char *user = json_string_value(json_object_get(claims, ours ? "sub" : rules->user_claim));
+    char digits[DIGITS_SIZE];
+    const char *user = read_user(json_object_get(claims, ours ? "sub" : rules->user_claim), digits);
     const char *name = json_string_value(json_object_get(claims, ours ? "name" : rules->name_claim));
-    if (user == NULL || !mesh_id_valid(user)) {
+    if (user == NULL || !mesh_id_user_valid(user)) {
         return EDGE_JWT_SUB;
     }
     edge_jwt_reason reason =

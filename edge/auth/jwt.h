@@ -24,7 +24,7 @@
 #define EDGE_JWT_ONCE "once"
 
 typedef struct edge_jwt_claims {
-    char user[MESH_ID_MAX + 1];       /* a valid user ID without the tenant */
+    char user[MESH_USER_ID_MAX + 1];  /* a valid user ID without the tenant */
     char tenant[MESH_TENANT_MAX + 1]; /* "default" if the claim is absent; the caller checks that the tenant exists */
     char name[EDGE_NAME_MAX + 1];     /* display name; empty if absent or invalid */
     mesh_ms exp_ms;                   /* expiry in Unix milliseconds */

@@ -62,7 +62,7 @@ const char *edge_jwt_key_error(mesh_err err)
 char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
                       int64_t ttl_s)
 {
-    assert(key.size > 0 && key.size <= INT_MAX && mesh_id_valid(user));
+    assert(key.size > 0 && key.size <= INT_MAX && mesh_id_user_valid(user));
     jwt_t *jwt = NULL;
     int rc = jwt_new(&jwt);
     assert(rc == 0);
@@ -87,7 +87,7 @@ char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, cons
 static char *sign(mesh_slice key, const edge_jwt_claims *claims, bool once)
 {
     char times[96];
-    assert(key.size > 0 && key.size <= INT_MAX && mesh_id_valid(claims->user));
+    assert(key.size > 0 && key.size <= INT_MAX && mesh_id_user_valid(claims->user));
     (void)snprintf(times, sizeof times, "{\"iat\":%.3f,\"exp\":%.3f}", (double)claims->issued_ms / 1000,
                    (double)claims->exp_ms / 1000);
     jwt_t *jwt = NULL;

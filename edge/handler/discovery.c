@@ -6,6 +6,7 @@
 
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
+#include "edge/upstream/field_check.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
@@ -127,7 +128,7 @@ void edge_discovery_ask(const edge_ctx *ctx, const Client__Connect *request)
 {
     static char asked[] = "/";
     if (strlen(request->region) > MESH_NODE_NAME_MAX) {
-        edge_ctx_error(ctx, FAULT_INVALID, "region: must have at most 32 bytes");
+        edge_ctx_error(ctx, FAULT_INVALID, edge_field_check_bytes(ctx, "region", request->region, MESH_NODE_NAME_MAX));
         return;
     }
     choice choices[MESH_NODES_MAX];

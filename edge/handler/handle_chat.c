@@ -25,7 +25,7 @@ bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, co
 {
     char **qids = mesh_arena_alloc(ctx->turn->arena, n * sizeof *qids + 1);
     for (size_t i = 0; i < n; i++) {
-        qids[i] = edge_upstream_qualify(ctx, ids[i]);
+        qids[i] = edge_upstream_qualify_user(ctx, ids[i]);
         if (qids[i] == NULL) {
             return false;
         }
@@ -42,10 +42,10 @@ bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, co
     return true;
 }
 
-static const char *validate_create(const Client__ChatCreate *create)
+static const char *validate_create(const edge_ctx *ctx, const Client__ChatCreate *create)
 {
     if (!mesh_id_valid(create->client_msg_id)) {
-        return "client_msg_id: " EDGE_INVALID_ID;
+        return edge_field_check_id(ctx, "client_msg_id", create->client_msg_id);
     }
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->n_members != 1) {
         return "members: a direct chat must list exactly one user";
@@ -54,7 +54,7 @@ static const char *validate_create(const Client__ChatCreate *create)
         return "name: must be empty for a direct chat";
     }
     if (create->name[0] != '\0' && !mesh_content_name(create->name, MESH_CHAT_NAME_MAX)) {
-        return "name: must have at most 128 characters and no control characters";
+        return edge_field_check_name(ctx, "name", create->name, MESH_CHAT_NAME_MAX);
     }
     return NULL;
 }
@@ -62,16 +62,17 @@ static const char *validate_create(const Client__ChatCreate *create)
 void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *create)
 {
     edge_session *s = ctx->session;
-    const char *error = validate_create(create);
+    const char *error = validate_create(ctx, create);
     if (error == NULL && create->n_members > MESH_GROUP_MAX - 1) {
-        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, NULL);
+        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS,
+                       edge_field_check_count(ctx, "members", create->n_members, MESH_GROUP_MAX - 1));
         return;
     }
     bool direct = create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
     Mesh__ChatCreate to = MESH__CHAT_CREATE__INIT;
     if (error == NULL && !edge_handle_qualify_all(ctx, create->members, create->n_members, direct ? NULL : s->user,
                                                   &to.members, &to.n_members)) {
-        error = "members: must be valid IDs";
+        error = edge_field_check_users(ctx, "members", create->members, create->n_members, MESH_GROUP_MAX - 1);
     }
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
@@ -101,7 +102,8 @@ edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char 
 {
     to->chat = edge_upstream_qualify(ctx, chat);
     if (to->chat == NULL || !mesh_id_valid(client_msg_id)) {
-        edge_upstream_invalid(ctx, to->chat == NULL ? "chat: must be a valid ID" : "client_msg_id: must be a valid ID");
+        edge_upstream_invalid(ctx, to->chat == NULL ? edge_field_check_id(ctx, "chat", chat)
+                                                    : edge_field_check_id(ctx, "client_msg_id", client_msg_id));
         return NULL;
     }
     to->user = ctx->session->user;
@@ -125,11 +127,12 @@ edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char 
 static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__ChatEdit *to)
 {
     if (n > MESH_GROUP_MAX - 1) {
-        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, NULL);
+        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, edge_field_check_count(ctx, "members", n, MESH_GROUP_MAX - 1));
         return false;
     }
     if (n == 0 || !edge_handle_qualify_all(ctx, ids, n, NULL, &to->members, &to->n_members)) {
-        edge_upstream_invalid(ctx, n == 0 ? "members: must not be empty" : "members: must be valid IDs");
+        edge_upstream_invalid(ctx, n == 0 ? "members: must not be empty"
+                                          : edge_field_check_users(ctx, "members", ids, n, MESH_GROUP_MAX - 1));
         return false;
     }
     return true;
@@ -147,13 +150,13 @@ static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdat
     }
     const Client__Attachment *file = update->picture;
     /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): picture is set unless no_picture is */
-    if (strncmp(file->content_type, "image/", 6) != 0) {
+    if (strncasecmp(file->content_type, "image/", 6) != 0) {
         return "picture: content_type must be image/*";
     }
     Client__Send names = CLIENT__SEND__INIT;
     names.n_attachments = 1;
     names.attachments = (Client__Attachment **)(uintptr_t)&update->picture;
-    const char *error = mesh_content_attachment_error(file->ref, file->name, file->content_type);
+    const char *error = edge_field_check_attachment(ctx, "picture", file);
     return error != NULL ? error : edge_handle_media_validate(ctx->turn, ctx->core, ctx->session->user, chat, &names);
 }
 
@@ -186,7 +189,7 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
         return;
     }
     if (!mesh_content_name(update->name, MESH_CHAT_NAME_MAX)) {
-        edge_upstream_invalid(ctx, "name: must have 1 to 128 characters and no control characters");
+        edge_upstream_invalid(ctx, edge_field_check_name(ctx, "name", update->name, MESH_CHAT_NAME_MAX));
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;

@@ -18,16 +18,16 @@ static void set_contact(const edge_ctx *ctx, const char *user, char *name, bool 
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_CONTACT;
-    to.person = edge_upstream_qualify(ctx, user);
+    to.person = edge_upstream_qualify_user(ctx, user);
     to.name = name;
     to.number = on;
     const char *error = NULL;
     if (to.person == NULL) {
-        error = "user: must be a valid ID";
+        error = edge_field_check_user(ctx, "user", user);
     } else if (strcmp(to.person, ctx->session->user) == 0) {
         error = "user: must not be your own ID";
     } else if (name[0] != '\0' && !mesh_content_name(name, MESH_USER_NAME_MAX)) {
-        error = "name: must have at most 64 characters and no control characters";
+        error = edge_field_check_name(ctx, "name", name, MESH_USER_NAME_MAX);
     }
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
@@ -49,9 +49,11 @@ void edge_handle_contact_remove(const edge_ctx *ctx, const Client__ContactRemove
 
 void edge_handle_contacts(const edge_ctx *ctx, const Client__Contacts *contacts)
 {
-    char *after = contacts->after[0] == '\0' ? contacts->after : edge_upstream_qualify(ctx, contacts->after);
+    char *after = contacts->after[0] == '\0' ? contacts->after : edge_upstream_qualify_user(ctx, contacts->after);
     if (after == NULL || contacts->limit > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(ctx, after == NULL ? "after: must be a valid ID" : "limit: must be at most 200");
+        edge_upstream_invalid(ctx, after == NULL
+                                       ? edge_field_check_user(ctx, "after", contacts->after)
+                                       : edge_field_check_number(ctx, "limit", contacts->limit, EDGE_PAGE_MAX));
         return;
     }
     Mesh__Contacts to = MESH__CONTACTS__INIT;
@@ -73,9 +75,9 @@ static const char *convert_visibility(const edge_ctx *ctx, const Client__Shown *
     }
     to->to = (Mesh__Circle)from->to;
     if (!edge_handle_qualify_all(ctx, from->except, from->n_except, NULL, &to->except, &to->n_except)) {
-        return "except: must be valid IDs";
+        return edge_field_check_users(ctx, "except", from->except, from->n_except, SIZE_MAX);
     }
-    return to->n_except > MESH_EXCEPT_MAX ? "except: must list at most 100 users" : NULL;
+    return edge_field_check_count(ctx, "except", to->n_except, MESH_EXCEPT_MAX);
 }
 
 void edge_handle_audience(const edge_ctx *ctx, const Client__Audience *audience)
@@ -103,7 +105,7 @@ void edge_handle_status(const edge_ctx *ctx, const Client__Status *status)
     Mesh__Status is = MESH__STATUS__INIT;
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     if (status->text[0] != '\0' && !mesh_content_name(status->text, MESH_STATUS_MAX)) {
-        edge_upstream_invalid(ctx, "text: must have at most 100 characters and no control characters");
+        edge_upstream_invalid(ctx, edge_field_check_name(ctx, "text", status->text, MESH_STATUS_MAX));
         return;
     }
     is.show = (Mesh__StatusShow)status->show;

@@ -13,16 +13,14 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
-static const char invalid_mentions[] = "mentions: must be at most 50 valid IDs";
-
 /* ---- messages ---- */
 
 /* Completes and sends an edit, deletion, reaction or pin. The caller has set the fields of the operation. */
 static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__Change *to)
 {
     to->chat = edge_upstream_qualify(ctx, chat);
-    const char *error = to->chat == NULL                ? "chat: must be a valid ID"
-                        : !mesh_id_valid(client_msg_id) ? "client_msg_id: must be a valid ID"
+    const char *error = to->chat == NULL                ? edge_field_check_id(ctx, "chat", chat)
+                        : !mesh_id_valid(client_msg_id) ? edge_field_check_id(ctx, "client_msg_id", client_msg_id)
                         : to->seq == 0                  ? "seq: must be greater than 0"
                                                         : NULL;
     if (error != NULL) {
@@ -49,12 +47,13 @@ void edge_handle_message_edit(const edge_ctx *ctx, const Client__MessageEdit *ed
 {
     Mesh__Change to = MESH__CHANGE__INIT;
     if (mesh_content_text((mesh_slice){ (const uint8_t *)edit->body, strlen(edit->body) }) != MESH_TEXT_VALID) {
-        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, NULL);
+        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, edge_field_check_text(ctx, "body", edit->body, MESH_TEXT_MAX));
         return;
     }
     if (edit->n_mentions > MESH_MENTIONS_MAX ||
         !edge_handle_qualify_all(ctx, edit->mentions, edit->n_mentions, NULL, &to.mentions, &to.n_mentions)) {
-        edge_upstream_invalid(ctx, invalid_mentions);
+        edge_upstream_invalid(
+            ctx, edge_field_check_users(ctx, "mentions", edit->mentions, edit->n_mentions, MESH_MENTIONS_MAX));
         return;
     }
     to.op = MESH__CHANGE_OP__CHANGE_EDIT;
@@ -77,7 +76,7 @@ void edge_handle_message_delete(const edge_ctx *ctx, const Client__MessageDelete
 void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *react)
 {
     if (!mesh_content_reaction(react->reaction)) {
-        edge_upstream_invalid(ctx, "reaction: must have 1 to 32 bytes and no control characters");
+        edge_upstream_invalid(ctx, edge_field_check_name(ctx, "reaction", react->reaction, MESH_REACTION_MAX));
         return;
     }
     Mesh__Change to = MESH__CHANGE__INIT;
@@ -102,9 +101,10 @@ void edge_handle_message_pin(const edge_ctx *ctx, const Client__MessagePin *pin)
 void edge_handle_chat_role(const edge_ctx *ctx, const Client__ChatRole *role)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
-    char *user = edge_upstream_qualify(ctx, role->user);
+    char *user = edge_upstream_qualify_user(ctx, role->user);
     if (user == NULL || role->role == CLIENT__ROLE__ROLE_NONE) {
-        edge_upstream_invalid(ctx, user == NULL ? "user: must be a valid ID" : "role: must be owner, admin or member");
+        edge_upstream_invalid(ctx, user == NULL ? edge_field_check_user(ctx, "user", role->user)
+                                                : "role: must be owner, admin or member");
         return;
     }
     to.op = MESH__EDIT_OP__EDIT_ROLE;
@@ -139,7 +139,7 @@ const char *edge_handle_more(const edge_ctx *ctx, const Client__Send *send, Mesh
 {
     if (send->n_mentions > MESH_MENTIONS_MAX ||
         !edge_handle_qualify_all(ctx, send->mentions, send->n_mentions, NULL, &to->mentions, &to->n_mentions)) {
-        return invalid_mentions;
+        return edge_field_check_users(ctx, "mentions", send->mentions, send->n_mentions, MESH_MENTIONS_MAX);
     }
     to->reply_to = send->reply_to;
     to->mention_all = send->mention_all;

@@ -56,7 +56,7 @@ static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
     if (chat[0] != '\0') {
         return edge_upstream_qualify(ctx, chat);
     }
-    const char *other = edge_upstream_qualify(ctx, to);
+    const char *other = edge_upstream_qualify_user(ctx, to);
     if (other == NULL) {
         return NULL;
     }
@@ -103,7 +103,8 @@ static void charge_upload(const edge_ctx *ctx, const Client__Request *request)
         return;
     }
     if (request->upload->size > limit) { /* the file exceeds the whole daily quota, so a retry would never succeed */
-        edge_upstream_invalid(ctx, "size: exceeds the daily upload quota");
+        edge_upstream_invalid(ctx,
+                              edge_field_check_number(ctx, "size (daily upload quota)", request->upload->size, limit));
         return;
     }
     Mesh__Spend to = MESH__SPEND__INIT;
@@ -124,6 +125,20 @@ static bool on_membership_checked(const edge_ctx *ctx, const Mesh__Msg *response
     return true;
 }
 
+static const char *validate_upload(const edge_ctx *ctx, const Client__Upload *upload)
+{
+    if ((upload->chat[0] == '\0') == (upload->to[0] == '\0')) {
+        return "chat, to: exactly one must be set";
+    }
+    Client__Limits limits = CLIENT__LIMITS__INIT;
+    edge_media_put_limits(ctx->core->media, &limits);
+    const char *error = upload->to[0] != '\0' ? edge_field_check_user(ctx, "to", upload->to)
+                                              : edge_field_check_id(ctx, "chat", upload->chat);
+    error = error == NULL ? edge_field_check_content_type(ctx, "content_type", upload->content_type) : error;
+    error = error == NULL ? edge_media_validate_upload(ctx->core->media, upload->content_type, upload->size) : error;
+    return error == NULL ? edge_field_check_number(ctx, "size", upload->size, limits.file_bytes) : error;
+}
+
 void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
 {
     if (ctx->core->media == NULL) {
@@ -131,8 +146,7 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
         return;
     }
     char *chat = chat_of(ctx, upload->chat, upload->to);
-    const char *error = chat == NULL ? "chat, to: exactly one must be set, and it must be a valid ID"
-                                     : edge_media_validate_upload(ctx->core->media, upload->content_type, upload->size);
+    const char *error = validate_upload(ctx, upload);
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
         return;
@@ -202,7 +216,7 @@ void edge_handle_media_download(const edge_ctx *ctx, const Client__Download *dow
         return;
     }
     char *chat = edge_upstream_qualify(ctx, download->chat);
-    const char *error = chat == NULL                              ? "chat: must be a valid ID"
+    const char *error = chat == NULL                              ? edge_field_check_id(ctx, "chat", download->chat)
                         : download->seq == 0                      ? "seq: must be greater than 0"
                         : !edge_media_ref_id(download->ref, name) ? "ref: must be a ref returned by `upload`"
                                                                   : NULL;

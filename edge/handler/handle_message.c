@@ -19,34 +19,28 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
-static const char *validate_send(const Client__Send *send)
+static const char *validate_send(const edge_ctx *ctx, const Client__Send *send)
 {
     if ((send->chat[0] == '\0') == (send->to[0] == '\0')) {
         return "chat, to: exactly one must be set";
     }
-    if (!mesh_id_valid(send->client_msg_id)) {
-        return "client_msg_id: " EDGE_INVALID_ID;
-    }
-    if (!mesh_content_type(send->content_type)) {
-        return "content_type: must have at most 64 printable ASCII characters";
+    const char *error = edge_field_check_id(ctx, "client_msg_id", send->client_msg_id);
+    error = error == NULL ? edge_field_check_content_type(ctx, "content_type", send->content_type) : error;
+    error =
+        error == NULL ? edge_field_check_count(ctx, "attachments", send->n_attachments, MESH_ATTACHMENTS_MAX) : error;
+    if (error != NULL) {
+        return error;
     }
     if (send->body[0] == '\0' && send->n_attachments == 0 && send->forward == NULL) {
         return "body: must not be empty unless the message has attachments";
     }
-    if (send->n_attachments > MESH_ATTACHMENTS_MAX) {
-        return "attachments: must be at most 10 files";
-    }
     if (send->ts_ms != 0 && (send->n_mentions > 0 || send->mention_all || send->forward != NULL)) {
         return "ts_ms: an imported message cannot have mentions or forward";
     }
-    for (size_t i = 0; i < send->n_attachments; i++) {
-        const Client__Attachment *file = send->attachments[i];
-        const char *error = mesh_content_attachment_error(file->ref, file->name, file->content_type);
-        if (error != NULL) {
-            return error;
-        }
+    for (size_t i = 0; i < send->n_attachments && error == NULL; i++) {
+        error = edge_field_check_attachment(ctx, "attachments", send->attachments[i]);
     }
-    return NULL;
+    return error;
 }
 
 static Mesh__Attachment **attachments(mesh_arena *arena, const Client__Send *send)
@@ -69,15 +63,16 @@ static Mesh__Attachment **attachments(mesh_arena *arena, const Client__Send *sen
 const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to, mesh_fault *fault)
 {
     static char plain[] = "text/plain";
-    const char *error = validate_send(send);
+    const char *error = validate_send(ctx, send);
     *fault = FAULT_INVALID;
     if (error == NULL && to->chat == NULL) {
-        error = send->to[0] != '\0' ? "to: " EDGE_INVALID_ID : "chat: " EDGE_INVALID_ID;
+        error = send->to[0] != '\0' ? edge_field_check_user(ctx, "to", send->to)
+                                    : edge_field_check_id(ctx, "chat", send->chat);
     }
     if (error == NULL &&
         mesh_content_text((mesh_slice){ (const uint8_t *)send->body, strlen(send->body) }) != MESH_TEXT_VALID) {
         *fault = FAULT_TEXT_TOO_LONG;
-        return "";
+        return edge_field_check_text(ctx, "body", send->body, MESH_TEXT_MAX);
     }
     if (error == NULL && send->ts_ms > (uint64_t)ctx->turn->now.wall + EDGE_MESSAGE_TS_SKEW_MS) {
         error = "ts_ms: must be in the past, in milliseconds since 1970";
@@ -102,7 +97,7 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
 {
     edge_session *s = ctx->session;
     bool direct = send->to[0] != '\0';
-    char *other = edge_upstream_qualify(ctx, direct ? send->to : send->chat);
+    char *other = direct ? edge_upstream_qualify_user(ctx, send->to) : edge_upstream_qualify(ctx, send->chat);
     mesh_qid direct_chat;
     mesh_fault fault;
     Mesh__Send to = MESH__SEND__INIT;
@@ -136,7 +131,8 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
 {
     char *chat = edge_upstream_qualify(ctx, read->chat);
     if (chat == NULL || read->seq == 0) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "seq: must be greater than 0");
+        edge_upstream_invalid(ctx, chat == NULL ? edge_field_check_id(ctx, "chat", read->chat)
+                                                : "seq: must be greater than 0");
         return;
     }
     Mesh__Read to = MESH__READ__INIT;
@@ -156,12 +152,12 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     char *chat = edge_upstream_qualify(ctx, history->chat);
     const char *error = NULL;
     if (chat == NULL) {
-        error = "chat: must be a valid ID";
+        error = edge_field_check_id(ctx, "chat", history->chat);
     } else if ((history->before != 0) + (history->after != 0) + (history->around != 0) + (history->from_start != 0) >
                1) {
         error = "before, after, around, from_start: at most one may be set";
     } else if (history->limit > EDGE_PAGE_MAX) {
-        error = "limit: must be at most 200";
+        error = edge_field_check_number(ctx, "limit", history->limit, EDGE_PAGE_MAX);
     }
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
@@ -184,7 +180,7 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
 void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
 {
     if (chats->limit > EDGE_CHATS_MAX) {
-        edge_upstream_invalid(ctx, "limit: must be at most 100");
+        edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", chats->limit, EDGE_CHATS_MAX));
         return;
     }
     Mesh__Chats to = MESH__CHATS__INIT;
@@ -198,14 +194,14 @@ void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
 void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)
 {
     char *chat = edge_upstream_qualify(ctx, members->chat);
-    char *after = members->after[0] == '\0' ? members->after : edge_upstream_qualify(ctx, members->after);
+    char *after = members->after[0] == '\0' ? members->after : edge_upstream_qualify_user(ctx, members->after);
     const char *error = NULL;
     if (chat == NULL) {
-        error = "chat: must be a valid ID";
+        error = edge_field_check_id(ctx, "chat", members->chat);
     } else if (after == NULL) {
-        error = "after: must be a valid ID";
+        error = edge_field_check_user(ctx, "after", members->after);
     } else if (members->limit > EDGE_PAGE_MAX) {
-        error = "limit: must be at most 200";
+        error = edge_field_check_number(ctx, "limit", members->limit, EDGE_PAGE_MAX);
     }
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
@@ -235,7 +231,7 @@ static bool on_profile_stored(const edge_ctx *ctx, const Mesh__Msg *response, me
 void edge_handle_profile(const edge_ctx *ctx, const Client__Profile *profile)
 {
     if (!mesh_content_name(profile->name, MESH_USER_NAME_MAX)) {
-        edge_upstream_invalid(ctx, "name: must have 1 to 64 characters and no control characters");
+        edge_upstream_invalid(ctx, edge_field_check_name(ctx, "name", profile->name, MESH_USER_NAME_MAX));
         return;
     }
     Mesh__Profile to = MESH__PROFILE__INIT;

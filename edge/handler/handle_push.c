@@ -211,7 +211,8 @@ void edge_handle_pushes(const edge_ctx *ctx, const Client__Pushes *pushes)
     bool one = pushes->chat[0] != '\0' || pushes->seq > 0;
     char *chat = one ? edge_upstream_qualify(ctx, pushes->chat) : to.chat;
     if (chat == NULL || (one && pushes->seq == 0)) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "seq: must be greater than 0");
+        edge_upstream_invalid(ctx, chat == NULL ? edge_field_check_id(ctx, "chat", pushes->chat)
+                                                : "seq: must be greater than 0");
         return;
     }
     to.user = ctx->session->user;

@@ -10,7 +10,6 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/utf8.h"
 
 void edge_handle_state_set(const edge_ctx *ctx, Mesh__StateSet *to)
 {
@@ -27,7 +26,7 @@ static void set_chat(const edge_ctx *ctx, const char *chat, Mesh__StateOp op, ui
     to.number = number;
     to.chat = edge_upstream_qualify(ctx, chat);
     if (to.chat == NULL) {
-        edge_upstream_invalid(ctx, "chat: must be a valid ID");
+        edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", chat));
         return;
     }
     edge_handle_state_set(ctx, &to);
@@ -59,13 +58,13 @@ void edge_handle_draft(const edge_ctx *ctx, const Client__Draft *draft)
     to.op = MESH__STATE_OP__STATE_DRAFT;
     to.chat = edge_upstream_qualify(ctx, draft->chat);
     if (to.chat == NULL) {
-        edge_upstream_invalid(ctx, "chat: must be a valid ID");
+        edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", draft->chat));
         return;
     }
     to.text = (ProtobufCBinaryData){ strlen(draft->body), (uint8_t *)draft->body };
-    size_t code_points = 0;
-    if (!mesh_utf8_valid(to.text.data, to.text.len, &code_points) || code_points > MESH_DRAFT_MAX) {
-        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, "body: a draft must have at most 4,000 code points");
+    const char *error = edge_field_check_text(ctx, "body", draft->body, MESH_DRAFT_MAX);
+    if (error != NULL) {
+        edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, error);
         return;
     }
     to.number = to.text.len > 0 ? draft->reply_to : 0;
@@ -103,16 +102,16 @@ void edge_handle_settings(const edge_ctx *ctx, const Client__Settings *settings)
 void edge_handle_who(const edge_ctx *ctx, const Client__Who *who)
 {
     char *chat = edge_upstream_qualify(ctx, who->chat);
-    char *after = who->after[0] == '\0' ? who->after : edge_upstream_qualify(ctx, who->after);
+    char *after = who->after[0] == '\0' ? who->after : edge_upstream_qualify_user(ctx, who->after);
     const char *error = NULL;
     if (chat == NULL) {
-        error = "chat: must be a valid ID";
+        error = edge_field_check_id(ctx, "chat", who->chat);
     } else if (who->seq == 0) {
         error = "seq: must be greater than 0";
     } else if (after == NULL) {
-        error = "after: must be a valid ID";
+        error = edge_field_check_user(ctx, "after", who->after);
     } else if (who->limit > EDGE_PAGE_MAX) {
-        error = "limit: must be at most 200";
+        error = edge_field_check_number(ctx, "limit", who->limit, EDGE_PAGE_MAX);
     }
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);

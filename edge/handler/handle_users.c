@@ -15,16 +15,16 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/dedupe_hash.h"
-#include "mesh/utf8.h"
 
 void edge_handle_block(const edge_ctx *ctx, const Client__Block *block)
 {
     Mesh__StateSet to = MESH__STATE_SET__INIT;
     to.op = MESH__STATE_OP__STATE_BLOCK;
-    to.person = edge_upstream_qualify(ctx, block->user);
+    to.person = edge_upstream_qualify_user(ctx, block->user);
     to.number = block->off ? 0 : 1;
     if (to.person == NULL || strcmp(to.person, ctx->session->user) == 0) {
-        edge_upstream_invalid(ctx, to.person == NULL ? "user: must be a valid ID" : "user: must not be your own ID");
+        edge_upstream_invalid(ctx, to.person == NULL ? edge_field_check_user(ctx, "user", block->user)
+                                                     : "user: must not be your own ID");
         return;
     }
     edge_handle_state_set(ctx, &to);
@@ -32,9 +32,10 @@ void edge_handle_block(const edge_ctx *ctx, const Client__Block *block)
 
 void edge_handle_blocks(const edge_ctx *ctx, const Client__Blocks *blocks)
 {
-    char *after = blocks->after[0] == '\0' ? blocks->after : edge_upstream_qualify(ctx, blocks->after);
+    char *after = blocks->after[0] == '\0' ? blocks->after : edge_upstream_qualify_user(ctx, blocks->after);
     if (after == NULL || blocks->limit > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(ctx, after == NULL ? "after: must be a valid ID" : "limit: must be at most 200");
+        edge_upstream_invalid(ctx, after == NULL ? edge_field_check_user(ctx, "after", blocks->after)
+                                                 : edge_field_check_number(ctx, "limit", blocks->limit, EDGE_PAGE_MAX));
         return;
     }
     Mesh__Blocks to = MESH__BLOCKS__INIT;
@@ -64,7 +65,8 @@ void edge_handle_chat_answer(const edge_ctx *ctx, const Client__ChatAnswer *answ
     static char declined[] = "declined";
     char *chat = edge_upstream_qualify(ctx, answer->chat);
     if (chat == NULL || answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_NONE) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID" : "verdict: must be accept or decline");
+        edge_upstream_invalid(ctx, chat == NULL ? edge_field_check_id(ctx, "chat", answer->chat)
+                                                : "verdict: must be accept or decline");
         return;
     }
     if (answer->verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE) {
@@ -84,15 +86,11 @@ void edge_handle_chat_answer(const edge_ctx *ctx, const Client__ChatAnswer *answ
 
 void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 {
-    size_t points = 0;
     char *chat = edge_upstream_qualify(ctx, report->chat);
-    const char *error = chat == NULL       ? "chat: must be a valid ID"
+    const char *error = chat == NULL       ? edge_field_check_id(ctx, "chat", report->chat)
                         : report->seq == 0 ? "seq: must be greater than 0"
                                            : NULL;
-    (void)mesh_utf8_valid((const uint8_t *)report->reason, strlen(report->reason), &points);
-    if (error == NULL && points > EDGE_REASON_MAX) {
-        error = "reason: must have at most 500 characters";
-    }
+    error = error == NULL ? edge_field_check_text(ctx, "reason", report->reason, EDGE_REASON_MAX) : error;
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
         return;
@@ -108,18 +106,19 @@ void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 
 /* ---- the directory ---- */
 
-const char *edge_handle_validate_card(const edge_core *core, const Client__CardSet *card)
+const char *edge_handle_validate_card(const edge_ctx *ctx, const Client__CardSet *card)
 {
-    return card->avatar[0] != '\0' && mesh_content_attachment_error(card->avatar, "", "") != NULL
-               ? "avatar: must have at most 1,024 bytes"
-           : !edge_handle_is_locale(card->locale)   ? "locale: must be a language tag such as de or pt-BR"
-           : !edge_handle_is_zone(core, card->zone) ? "zone: unknown time zone"
-                                                    : NULL;
+    const char *error = edge_field_check_bytes(ctx, "avatar", card->avatar, MESH_ATTACHMENT_REF);
+    error = error == NULL ? edge_field_check_bytes(ctx, "locale", card->locale, EDGE_LOCALE_MAX) : error;
+    return error != NULL                                 ? error
+           : !edge_handle_is_locale(card->locale)        ? "locale: must be a language tag such as de or pt-BR"
+           : !edge_handle_is_zone(ctx->core, card->zone) ? "zone: unknown time zone"
+                                                         : NULL;
 }
 
 void edge_handle_card_set(const edge_ctx *ctx, const Client__CardSet *card)
 {
-    const char *error = edge_handle_validate_card(ctx->core, card);
+    const char *error = edge_handle_validate_card(ctx, card);
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
         return;
@@ -155,7 +154,7 @@ static void charge_lookups(const edge_ctx *ctx, const Client__Request *request, 
 static void read_card(const edge_ctx *ctx, const Client__Card *card)
 {
     Mesh__CardAsk to = MESH__CARD_ASK__INIT;
-    to.user = edge_upstream_qualify(ctx, card->user);
+    to.user = edge_upstream_qualify_user(ctx, card->user);
     to.known = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
     MESH_MSG(msg, CARD_ASK, card_ask, &to);
     edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CARD);
@@ -172,11 +171,11 @@ static bool on_card_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response
 
 void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 {
-    const char *user = edge_upstream_qualify(ctx, card->user);
+    const char *user = edge_upstream_qualify_user(ctx, card->user);
     /* a lookup reveals whether a user exists only if cluster.users requires registration */
     bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
     if (user == NULL) {
-        edge_upstream_invalid(ctx, "user: must be a valid ID");
+        edge_upstream_invalid(ctx, edge_field_check_user(ctx, "user", card->user));
     } else if (!tells || ctx->session->by_key || strcmp(user, ctx->session->user) == 0) {
         read_card(ctx, card);
     } else {
@@ -218,7 +217,7 @@ static void read_cards(const edge_ctx *ctx, const Client__Cards *cards)
     Mesh__Cards all = MESH__CARDS__INIT;
     all.rest = mesh_arena_alloc(ctx->turn->arena, cards->n_users * sizeof *all.rest);
     for (; all.n_rest < cards->n_users; all.n_rest++) {
-        all.rest[all.n_rest] = edge_upstream_qualify(ctx, cards->users[all.n_rest]);
+        all.rest[all.n_rest] = edge_upstream_qualify_user(ctx, cards->users[all.n_rest]);
     }
     ask_shard(ctx, &all);
 }
@@ -236,17 +235,15 @@ static bool on_cards_quota_charged(const edge_ctx *ctx, const Mesh__Msg *respons
  * their shards one at a time. */
 void edge_handle_cards(const edge_ctx *ctx, const Client__Cards *cards)
 {
-    size_t valid = 0;
-    while (valid < cards->n_users && mesh_id_valid(cards->users[valid])) {
-        valid++;
-    }
+    const char *error = cards->n_users == 0
+                            ? "users: must not be empty"
+                            : edge_field_check_users(ctx, "users", cards->users, cards->n_users, EDGE_PAGE_MAX);
     if (mesh_conf_int(ctx->core->conf, "cluster.users") == 0) {
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Directory lookups require the setting cluster.users = known.");
         return;
     }
-    if (valid < cards->n_users || valid == 0 || valid > EDGE_PAGE_MAX) {
-        edge_upstream_invalid(ctx,
-                              valid < cards->n_users ? "users: must be valid IDs" : "users: must list 1 to 200 users");
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     if (ctx->session->by_key) { /* API keys have no lookup quota */

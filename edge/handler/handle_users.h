@@ -5,6 +5,6 @@
 #include "edge/session/ctx.h"
 
 /* Returns the error message for the client, or NULL if the profile is valid. */
-const char *edge_handle_validate_card(const edge_core *core, const Client__CardSet *card);
+const char *edge_handle_validate_card(const edge_ctx *ctx, const Client__CardSet *card);
 
 #endif

@@ -19,6 +19,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
+#include "edge/upstream/field_check.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
@@ -63,7 +64,7 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     edge_jwt_reason reason = verify_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
     edge_auth_throttle_record(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
     if (reason == EDGE_JWT_GOOD) {
-        return FAULT_NONE;
+        return edge_field_check_user_level(ctx, "token.sub", out->claims.user, FAULT_UNAUTHORIZED);
     }
     ctx->core->key_missing = ctx->core->key_missing || edge_jwt_lacks_key(reason);
     const edge_jwt_refusal *refusal = edge_jwt_refusal_get(reason);
@@ -113,23 +114,14 @@ static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, c
     edge_attach_check_token(core, s);
 }
 
-static const char *validate_hello(const Client__Hello *hello)
+static const char *validate_hello(const edge_ctx *ctx, const Client__Hello *hello)
 {
-    if (!mesh_id_valid(hello->device)) {
-        return "device: must be a valid ID";
+    const char *error = edge_field_check_id(ctx, "device", hello->device);
+    error = error == NULL ? edge_field_check_count(ctx, "features", hello->n_features, EDGE_HELLO_FEATURES_MAX) : error;
+    for (size_t i = 0; i < hello->n_features && error == NULL; i++) {
+        error = edge_field_check_bytes(ctx, "features", hello->features[i], EDGE_HELLO_WORD_MAX);
     }
-    if (hello->n_features > EDGE_HELLO_FEATURES_MAX) {
-        return "features: must list at most 32 features";
-    }
-    for (size_t i = 0; i < hello->n_features; i++) {
-        if (strlen(hello->features[i]) > EDGE_HELLO_WORD_MAX) {
-            return "features: each must have at most 64 bytes";
-        }
-    }
-    if (strlen(hello->client) > EDGE_HELLO_WORD_MAX) {
-        return "client: must have at most 64 bytes";
-    }
-    return NULL;
+    return error == NULL ? edge_field_check_bytes(ctx, "client", hello->client, EDGE_HELLO_CLIENT_MAX) : error;
 }
 
 void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
@@ -139,7 +131,7 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
         edge_ctx_error(ctx, FAULT_HELLO_TWICE, NULL);
         return;
     }
-    const char *error = validate_hello(hello);
+    const char *error = validate_hello(ctx, hello);
     if (error != NULL) {
         edge_ctx_error(ctx, FAULT_INVALID, error);
         return;

@@ -6,7 +6,8 @@
 
 /* Limits of `hello`. Exceeding one causes FAULT_INVALID. */
 #define EDGE_HELLO_FEATURES_MAX 32
-#define EDGE_HELLO_WORD_MAX 64 /* maximum bytes in a feature name or the client name */
+#define EDGE_HELLO_WORD_MAX 64    /* maximum bytes in a feature name */
+#define EDGE_HELLO_CLIENT_MAX 255 /* maximum bytes in the client name; a browser's user agent string fits */
 
 /* Authenticates a single HTTP request by its token, and moves s from EDGE_HELLO to EDGE_SINGLE_REQUEST. On failure,
  * responds with an error and returns false. */

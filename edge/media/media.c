@@ -12,6 +12,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
+#include "mesh/media_type.h"
 
 #define MIB (1024u * 1024)
 #define DAY_MS ((mesh_ms)24 * 3600 * 1000)
@@ -222,7 +223,7 @@ static bool is_listed(const char *words, const char *type)
     for (const char *p = words + strspn(words, " "); *p != '\0'; p += strspn(p, " ")) {
         size_t n = strcspn(p, " ");
         bool open = p[n - 1] == '*';
-        if (strncasecmp(p, type, open ? n - 1 : n) == 0 && (open || type[n] == '\0' || type[n] == ';')) {
+        if (strncasecmp(p, type, open ? n - 1 : n) == 0 && (open || n == mesh_media_type_essence(type))) {
             return true;
         }
         p += n;
@@ -240,31 +241,35 @@ void edge_media_put_limits(const edge_media *media, Client__Limits *limits)
 
 const char *edge_media_validate_upload(const edge_media *media, const char *type, uint64_t size)
 {
-    const char *slash = strchr(type, '/');
-    if (!mesh_content_type(type) || slash == NULL || slash == type || slash[1] == '\0' || strchr(type, ' ') != NULL) {
-        return "content_type: must be a media type such as image/png, without spaces";
+    if (!mesh_content_type(type) || mesh_media_type_essence(type) == 0) {
+        return "content_type: must be a media type such as image/png or audio/ogg; codecs=opus";
     }
     if (!is_listed(media->types, type)) {
         return "content_type: this server does not accept files of this type";
     }
-    return size == 0                ? "size: must be the file's size in bytes, greater than 0"
-           : size > media->size_max ? "size: exceeds the file size limit"
-                                    : NULL;
+    return size == 0 ? "size: must be the file's size in bytes, greater than 0" : NULL;
 }
 
 bool edge_media_is_inline(const char *type)
 {
     bool kind = strncasecmp(type, "image/", 6) == 0 || strncasecmp(type, "audio/", 6) == 0 ||
                 strncasecmp(type, "video/", 6) == 0;
-    if (!kind) {
+    size_t n = mesh_media_type_essence(type);
+    if (!kind || n == 0) {
         return false;
     }
-    for (const char *p = type + 6; *p != '\0'; p++) {
+    for (const char *p = type + 6; p < type + n; p++) {
         if (!isalnum((unsigned char)*p) && *p != '-' && *p != '.') { /* rejects "+", as in svg+xml */
             return false;
         }
     }
     return strncasecmp(type + 6, "svg", 3) != 0;
+}
+
+const char *edge_media_served_type(const char *type, char out[MESH_CONTENT_TYPE_MAX + 1])
+{
+    (void)snprintf(out, MESH_CONTENT_TYPE_MAX + 1, "%.*s", (int)mesh_media_type_essence(type), type);
+    return edge_media_is_inline(type) ? out : "application/octet-stream";
 }
 
 /* Returns the byte length of an invisible or bidirectional control character at the start of text, or 0. Such
@@ -298,7 +303,8 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
     mesh_buf_printf(out, "%s; filename=\"", edge_media_is_inline(type) ? "inline" : "attachment");
     for (const char *p = shown; *p != '\0'; p++) {
         bool plain = isalnum((unsigned char)*p) || (*p != '\0' && strchr("._- ", *p) != NULL);
-        mesh_buf_put(out, plain ? p : "_", 1);
+        bool continues = (*p & 0xc0) == 0x80; /* one "_" per character keeps the header within a proxy's 4 KiB */
+        mesh_buf_put(out, plain ? p : "_", continues ? 0 : 1);
     }
     mesh_buf_puts(out, "\"; filename*=UTF-8''");
     edge_media_put_escaped(shown, out);
@@ -337,6 +343,7 @@ mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const cha
 static void put_bucket_download(const edge_media *media, const char *id, const char *type, const char *name,
                                 mesh_ms begin, mesh_buf *url)
 {
+    char served[MESH_CONTENT_TYPE_MAX + 1];
     mesh_buf disposition = { 0 };
     edge_media_put_disposition(type, name, &disposition);
     mesh_buf_put(&disposition, "", 1);
@@ -344,7 +351,7 @@ static void put_bucket_download(const edge_media *media, const char *id, const c
                                       .name = id,
                                       .wall = begin,
                                       .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
-                                      .as_type = edge_media_is_inline(type) ? type : "application/octet-stream",
+                                      .as_type = edge_media_served_type(type, served),
                                       .as_disposition = (const char *)disposition.data };
     edge_media_s3_put_url(&media->s3, &request, url);
     mesh_buf_fini(&disposition);

@@ -12,6 +12,7 @@
 #include "edge/media/media_dir.h"
 #include "edge/media/media_signed_url.h"
 #include "mesh/conf/conf.h"
+#include "mesh/msg/content_check.h"
 
 typedef struct edge_media edge_media;
 typedef struct edge_media_s3_gc edge_media_s3_gc;
@@ -48,6 +49,9 @@ mesh_ms edge_media_put_download(const edge_media *media, const char *id, const c
 /* Returns true if a browser may display this type inline: images, audio and video, except SVG, which can contain
  * scripts. */
 bool edge_media_is_inline(const char *type);
+/* Returns the Content-Type of a download, possibly in `out`. Parameters are removed, because a browser would read the
+ * text after a comma in them as another type. */
+const char *edge_media_served_type(const char *type, char out[MESH_CONTENT_TYPE_MAX + 1]);
 /* Appends the value of the Content-Disposition header. */
 void edge_media_put_disposition(const char *type, const char *name, mesh_buf *out);
 

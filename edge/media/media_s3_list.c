@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/percent.h"
 
 /* ---- XML response ---- */
 
@@ -99,11 +100,27 @@ bool edge_media_s3_list_is_truncated(mesh_slice xml)
 
 /* ---- object names ---- */
 
+/* Copies a qualified user ID, and replaces each "/", "~" and "%" of the bare ID with its percent-encoding. */
+static void escape_user(const char *qid, char out[3 * MESH_QID_MAX + 1])
+{
+    const char *bare = mesh_qid_bare(qid);
+    for (const char *p = qid; *p != '\0'; p++) {
+        if (p >= bare && strchr("/~%", *p) != NULL) {
+            out += snprintf(out, 4, "%%%02X", (unsigned char)*p);
+        } else {
+            *out++ = *p;
+        }
+    }
+    *out = '\0';
+}
+
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     int n = snprintf(name, EDGE_MEDIA_OBJECT_SIZE, "%s.named.%" PRIu64 ".%s", use->id, use->seq, use->chat.s);
     if (use->seq == 0) {
-        snprintf(name + n, EDGE_MEDIA_OBJECT_SIZE - (size_t)n, "~%s~%s", use->sender.s, use->client_msg_id);
+        char sender[3 * MESH_QID_MAX + 1];
+        escape_user(use->sender.s, sender);
+        snprintf(name + n, EDGE_MEDIA_OBJECT_SIZE - (size_t)n, "~%s~%s", sender, use->client_msg_id);
     }
     for (char *p = name; (p = strchr(p, '/')) != NULL;) {
         *p = '~'; /* some services treat a slash as a folder separator */
@@ -118,8 +135,10 @@ void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_ME
 /* Joins a tenant and an ID into a qualified ID. Returns false if the result is invalid. */
 static bool read_id(char *const words[2], mesh_qid *id)
 {
-    snprintf(id->s, sizeof id->s, "%s/%s", words[0], words[1]);
-    return mesh_qid_valid(id->s);
+    char bare[MESH_USER_ID_MAX + 1];
+    mesh_slice escaped = { (const uint8_t *)words[1], strlen(words[1]) };
+    return mesh_percent_decode(escaped, MESH_PERCENT_URL, bare, sizeof bare) &&
+           mesh_qid_make(words[0], bare, id) == MESH_OK;
 }
 
 /* Parses "<seq>.<chat>" or "0.<chat>~<sender>~<client_msg_id>". Returns false for anything else. */

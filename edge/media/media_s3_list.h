@@ -7,7 +7,8 @@
  *   <id>.named.0.<chat>~<sender>~<client_msg_id>   this message references the file, if it was stored
  *   <id>.gone.<second>                             no message has referenced the file since this time
  *
- * A chat and a sender are written as <tenant>~<id>. Earlier releases wrote these markers:
+ * A chat and a sender are written as <tenant>~<id>, with "/", "~" and "%" in the ID percent-encoded.
+ * Earlier releases wrote these markers:
  *
  *   <id>.named.<seq>.<chat>   this message references the file
  *   <id>.sent.<random>        a message that references the file is in flight

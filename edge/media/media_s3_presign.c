@@ -151,7 +151,11 @@ static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_r
     mesh_buf_put(out, s->query.data, s->query.size);
     mesh_buf_puts(out, "\n");
     if (r->type != NULL) {
-        mesh_buf_printf(out, "content-length:%" PRIu64 "\ncontent-type:%s\n", r->size, r->type);
+        mesh_buf_printf(out, "content-length:%" PRIu64 "\ncontent-type:", r->size);
+        for (const char *p = r->type; *p != '\0'; p++) { /* Signature V4 collapses and trims spaces */
+            mesh_buf_put(out, p, *p == ' ' && (p[1] == ' ' || p[1] == '\0') ? 0 : 1);
+        }
+        mesh_buf_puts(out, "\n");
     }
     mesh_buf_puts(out, "host:");
     put_host(s3->url, out);

@@ -22,7 +22,7 @@ typedef struct edge_media_signed_url {
     char id[EDGE_MEDIA_ID + 1];
     uint64_t size;                        /* uploads only */
     char type[MESH_CONTENT_TYPE_MAX + 1]; /* type and name apply to downloads only */
-    char name[MESH_ATTACHMENT_NAME + 1];
+    char name[4 * MESH_ATTACHMENT_NAME + 1];
 } edge_media_signed_url;
 
 mesh_ms edge_media_signed_url_begin(mesh_ms wall); /* start of the current interval; URLs expire two intervals later */

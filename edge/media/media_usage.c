@@ -42,7 +42,7 @@ static bool read_use(char *line, edge_media_use *use)
     const char *chat = strtok_r(line, " ", &rest);
     const char *by = strtok_r(NULL, " ", &rest);
     const char *client_msg_id = strtok_r(NULL, " ", &rest);
-    if (chat == NULL || by == NULL || !mesh_qid_valid(chat)) {
+    if (chat == NULL || by == NULL || !mesh_qid_chat_valid(chat)) {
         return false;
     }
     snprintf(use->chat.s, sizeof use->chat.s, "%s", chat);

@@ -37,7 +37,9 @@ static void put_enum(const ProtobufCEnumDescriptor *desc, mesh_buf *out)
 static void put_string(const char *name, uint32_t max, mesh_buf *out)
 {
     mesh_buf_puts(out, "{\"type\":\"string\"");
-    if (edge_json_schema_is_id(name)) {
+    if (edge_json_schema_is_user(name)) {
+        mesh_buf_printf(out, ",\"pattern\":\"^[!-~]{1,%d}$\"", MESH_USER_ID_MAX);
+    } else if (edge_json_schema_is_id(name)) {
         mesh_buf_printf(out, ",\"pattern\":\"^[A-Za-z0-9_.:-]{1,%d}$\"", MESH_ID_MAX);
     } else if (max > 0) {
         mesh_buf_printf(out, ",\"maxLength\":%u", max);

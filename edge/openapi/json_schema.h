@@ -25,7 +25,8 @@ void edge_json_schema_put_type(const char *member, mesh_buf *out);
 
 /* Returns the maximum length, item count or value of a field of message `of`, or 0 if none is specified. */
 uint32_t edge_json_schema_limit(const ProtobufCMessageDescriptor *of, const char *field);
-bool edge_json_schema_is_id(const char *field); /* whether string fields with this name are IDs */
+bool edge_json_schema_is_user(const char *field); /* whether string fields with this name are user IDs */
+bool edge_json_schema_is_id(const char *field);   /* whether string fields with this name are other IDs */
 
 /* Appends the "webhooks" section of the OpenAPI document and a trailing comma (openapi_webhooks.c). */
 void edge_openapi_webhooks(edge_json_schemas *to, mesh_buf *out);

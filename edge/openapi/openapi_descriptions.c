@@ -14,6 +14,9 @@ static const struct {
     uint32_t max;
 } limits[] = {
     { &client__send__descriptor, "content_type", MESH_CONTENT_TYPE_MAX },
+    { &client__attachment__descriptor, "content_type", MESH_CONTENT_TYPE_MAX },
+    { &client__attachment__descriptor, "name", MESH_ATTACHMENT_NAME },
+    { &client__upload__descriptor, "content_type", MESH_CONTENT_TYPE_MAX },
     { &client__send__descriptor, "body", MESH_TEXT_MAX },
     { &client__send__descriptor, "attachments", MESH_ATTACHMENTS_MAX },
     { &client__send__descriptor, "mentions", MESH_MENTIONS_MAX },
@@ -58,8 +61,12 @@ uint32_t edge_json_schema_limit(const ProtobufCMessageDescriptor *of, const char
 
 bool edge_json_schema_is_id(const char *field)
 {
-    static const char *const ids[] = { "user",   "chat",    "device",   "client_msg_id", "to",
-                                       "sender", "members", "mentions", "users",         "except" };
+    return strcmp(field, "chat") == 0 || strcmp(field, "device") == 0 || strcmp(field, "client_msg_id") == 0;
+}
+
+bool edge_json_schema_is_user(const char *field)
+{
+    static const char *const ids[] = { "user", "to", "sender", "members", "mentions", "users", "except" };
     size_t i = 0;
     while (i < sizeof ids / sizeof *ids && strcmp(ids[i], field) != 0) {
         i++;

@@ -129,7 +129,7 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
 {
     char *chat = edge_upstream_qualify(ctx, focus->chat);
     if (chat == NULL) {
-        edge_upstream_invalid(ctx, "chat: must be a valid ID");
+        edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", focus->chat));
         return;
     }
     if (!focus->off && !charge(ctx, chat)) {
@@ -156,7 +156,7 @@ void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
     char *chat = edge_upstream_qualify(ctx, typing->chat);
     edge_focus *f = chat != NULL ? edge_focus_find(ctx->session, chat) : NULL;
     if (f == NULL) {
-        edge_upstream_invalid(ctx, chat == NULL ? "chat: must be a valid ID"
+        edge_upstream_invalid(ctx, chat == NULL ? edge_field_check_id(ctx, "chat", typing->chat)
                                                 : "chat: send `focus` for this chat before `typing`");
         return;
     }

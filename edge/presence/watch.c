@@ -212,16 +212,13 @@ bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
         edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, NULL);
         return false;
     }
-    if (from->n_users > EDGE_WATCH_MAX) {
-        edge_upstream_invalid(ctx, "users: must list at most 200 users");
+    const char *error = edge_field_check_users(ctx, "users", from->users, from->n_users, EDGE_WATCH_MAX);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return false;
     }
     for (size_t i = 0; i < from->n_users; i++) {
-        ids[i] = edge_upstream_qualify(ctx, from->users[i]);
-        if (ids[i] == NULL) {
-            edge_upstream_invalid(ctx, "users: must be valid IDs");
-            return false;
-        }
+        ids[i] = edge_upstream_qualify_user(ctx, from->users[i]);
     }
     if (is_too_often(ctx, &after_ms)) {
         edge_rate_user_refuse(ctx->turn, ctx->core, s, ctx->id, EDGE_TOKEN_BUCKET_REQUEST, after_ms);

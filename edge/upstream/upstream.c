@@ -11,7 +11,12 @@
 
 char *edge_upstream_qualify(const edge_ctx *ctx, const char *id)
 {
-    if (!mesh_id_valid(id)) {
+    return mesh_id_valid(id) ? edge_upstream_qualify_user(ctx, id) : NULL;
+}
+
+char *edge_upstream_qualify_user(const edge_ctx *ctx, const char *id)
+{
+    if (!mesh_id_user_valid(id)) {
         return NULL;
     }
     size_t tenant = (size_t)(mesh_qid_bare(ctx->session->user) - ctx->session->user); /* including the "/" */

@@ -4,14 +4,12 @@
 #define EDGE_UPSTREAM_H
 
 #include "edge/session/ctx.h"
+#include "edge/upstream/field_check.h"
 #include "edge/upstream/pending.h"
 
-/* Error message for an invalid ID. It spells out the syntax, so that a developer who passes an email address sees why
- * that fails. */
-#define EDGE_INVALID_ID "must be a valid ID: 1 to 64 characters of A-Z a-z 0-9 _ . : -"
-
-/* Returns id qualified with the session's tenant, in the turn's arena, or NULL if id is invalid. */
+/* Returns a chat ID qualified with the session's tenant, in the turn's arena, or NULL if id is invalid. */
 char *edge_upstream_qualify(const edge_ctx *ctx, const char *id);
+char *edge_upstream_qualify_user(const edge_ctx *ctx, const char *id); /* the same for a user ID */
 /* Charges the rate limit and sends msg. On failure, responds with busy, rate_limited or unavailable and returns
  * NULL. */
 edge_request *edge_upstream(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);

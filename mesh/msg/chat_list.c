@@ -9,7 +9,7 @@
 #define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
 #define PREVIEW_BYTES 256u   /* bytes kept of each last message once the list exceeds a limit above */
-#define SUMMARY_BYTES 3072u  /* maximum size of a truncated summary; stores send less */
+#define SUMMARY_BYTES 3584u  /* maximum size of a truncated summary; stores send less */
 #define SUMMARY_ELEMENTS 14u /* maximum elements of a truncated summary, excluding pins */
 #define LIST_PINS 5000u      /* pinned messages in one list: a store lists up to 100 chats with 50 each */
 static_assert(LIST_ELEMENTS <= LIST_PINS &&

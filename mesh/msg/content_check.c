@@ -49,27 +49,22 @@ bool mesh_content_type(const char *type)
     return true;
 }
 
-const char *mesh_content_attachment_error(const char *ref, const char *name, const char *type)
+bool mesh_content_attachment(const char *ref, const char *name, const char *type)
 {
-    if (ref[0] == '\0' || longer(ref, MESH_ATTACHMENT_REF)) {
-        return "attachments.ref: must be 1 to 1024 bytes";
-    }
-    if (longer(name, MESH_ATTACHMENT_NAME) || (name[0] != '\0' && !mesh_content_name(name, MESH_ATTACHMENT_NAME))) {
-        return "attachments.name: must be at most 255 bytes without control characters";
-    }
-    return mesh_content_type(type) ? NULL : "attachments.content_type: must be at most 64 printable ASCII characters";
+    return ref[0] != '\0' && !longer(ref, MESH_ATTACHMENT_REF) &&
+           (name[0] == '\0' || mesh_content_name(name, MESH_ATTACHMENT_NAME)) && mesh_content_type(type);
 }
 
 bool mesh_content_reaction(const char *reaction)
 {
-    return !longer(reaction, MESH_REACTION_MAX) && mesh_content_name(reaction, MESH_REACTION_MAX);
+    return mesh_content_name(reaction, MESH_REACTION_MAX);
 }
 
 /* ---- repair ---- */
 
 static bool is_valid_attachment(const Mesh__Attachment *file)
 {
-    return mesh_content_attachment_error(file->ref, file->name, file->content_type) == NULL;
+    return mesh_content_attachment(file->ref, file->name, file->content_type);
 }
 
 /* Drops invalid attachments. Builds a new list, because the old one may be shared. */

@@ -4,7 +4,8 @@
  * permanent, so text that clients cannot parse would keep reaching every member. Entries committed without these checks
  * are repaired on every read, identically on all replicas. Their rows are not changed.
  *
- * Limits marked "Danger" affect how log entries are applied. To change one, see proto/README.md, rule 6. */
+ * Limits marked "Danger" affect how log entries are applied. To change one, see proto/README.md, rule 6.
+ * Some limits are lower until the cluster level is 6; see mesh/msg/wide_values.h. */
 #ifndef MESH_CONTENT_CHECK_H
 #define MESH_CONTENT_CHECK_H
 
@@ -14,21 +15,21 @@
 #include "mesh/buf.h"
 #include "mesh/wire.h"
 
-#define MESH_TEXT_MAX 100000     /* code points of a message body */
-#define MESH_DRAFT_MAX 4000      /* code points of a draft */
-#define MESH_GROUP_MAX 1000      /* members of a group. Danger: see store/apply/model/chat.h */
-#define MESH_USER_NAME_MAX 64    /* code points */
-#define MESH_CHAT_NAME_MAX 128   /* code points */
-#define MESH_CONTENT_TYPE_MAX 64 /* bytes */
-#define MESH_ATTACHMENTS_MAX 10  /* per message */
-#define MESH_MENTIONS_MAX 50     /* per message. Danger: see store/apply/validate.c */
-#define MESH_REACTION_MAX 32     /* bytes. Danger: see store/apply/validate.c */
-#define MESH_STATUS_MAX 100      /* code points of a status text */
-#define MESH_EXCEPT_MAX 100      /* presence visibility exceptions. Danger: see store/apply/validate.c */
-#define MESH_JTI_MAX 255         /* bytes of a token's jti claim */
-#define MESH_PERMIT_WATCHERS 200 /* maximum watchers in one presence visibility query (Permit) */
-#define MESH_ATTACHMENT_REF 1024 /* bytes */
-#define MESH_ATTACHMENT_NAME 255 /* bytes */
+#define MESH_TEXT_MAX 100000      /* code points of a message body */
+#define MESH_DRAFT_MAX 4000       /* code points of a draft */
+#define MESH_GROUP_MAX 1000       /* members of a group. Danger: see store/apply/model/chat.h */
+#define MESH_USER_NAME_MAX 64     /* code points */
+#define MESH_CHAT_NAME_MAX 128    /* code points */
+#define MESH_CONTENT_TYPE_MAX 255 /* bytes, including parameters */
+#define MESH_ATTACHMENTS_MAX 10   /* per message */
+#define MESH_MENTIONS_MAX 50      /* per message. Danger: see store/apply/validate.c */
+#define MESH_REACTION_MAX 64      /* code points. Danger: see store/apply/validate.c */
+#define MESH_STATUS_MAX 100       /* code points of a status text */
+#define MESH_EXCEPT_MAX 100       /* presence visibility exceptions. Danger: see store/apply/validate.c */
+#define MESH_JTI_MAX 255          /* bytes of a token's jti claim */
+#define MESH_PERMIT_WATCHERS 200  /* maximum watchers in one presence visibility query (Permit) */
+#define MESH_ATTACHMENT_REF 1024  /* bytes */
+#define MESH_ATTACHMENT_NAME 255  /* code points */
 
 typedef enum mesh_text_state {
     MESH_TEXT_VALID,
@@ -40,9 +41,8 @@ mesh_text_state mesh_content_text(mesh_slice body);
 /* Validates a display name: 1 to max code points of UTF-8 without control characters. */
 bool mesh_content_name(const char *name, size_t max);
 bool mesh_content_type(const char *type);         /* printable ASCII, or empty */
-bool mesh_content_reaction(const char *reaction); /* 1 to 32 bytes without control characters */
-/* Validates an attachment. Returns NULL if it is valid, or else an error message for the client. */
-const char *mesh_content_attachment_error(const char *ref, const char *name, const char *type);
+bool mesh_content_reaction(const char *reaction); /* 1 to 64 code points without control characters */
+bool mesh_content_attachment(const char *ref, const char *name, const char *type);
 
 /* Repairs an entry so that every node can send it and every client can parse it. A valid entry is unchanged. In the
  * body, each invalid UTF-8 byte and each NUL becomes U+FFFD, and text beyond MESH_TEXT_MAX is cut off. Attachments that

@@ -36,7 +36,7 @@ static bool short_string(const char *s, size_t max)
 
 static bool user_and_chat(const char *key, const char *user, const char *chat)
 {
-    return mesh_qid_valid(user) && mesh_qid_valid(chat) && same_tenant(user, chat) && strcmp(key, chat) == 0;
+    return mesh_qid_valid(user) && mesh_qid_chat_valid(chat) && same_tenant(user, chat) && strcmp(key, chat) == 0;
 }
 
 static bool request_id(const char *id)
@@ -85,14 +85,14 @@ static bool mentions(char *const *users, size_t n, const char *like)
 static bool check_forwarded(const Mesh__Forwarded *m, const char *user)
 {
     return m == NULL || ((m->sender[0] == '\0' || (mesh_qid_valid(m->sender) && same_tenant(user, m->sender))) &&
-                         mesh_qid_valid(m->chat) && short_string(m->sender_name, NAME_MAX_BYTES));
+                         mesh_qid_chat_valid(m->chat) && short_string(m->sender_name, NAME_MAX_BYTES));
 }
 
 bool store_validate_change(const Mesh__Msg *msg)
 {
     const Mesh__Change *m = msg->change;
     return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
-           short_string(m->user_name, NAME_MAX_BYTES) && short_string(m->reaction, MESH_REACTION_MAX) &&
+           short_string(m->user_name, NAME_MAX_BYTES) && short_string(m->reaction, 4 * MESH_REACTION_MAX) &&
            mentions(m->mentions, m->n_mentions, m->user);
 }
 
@@ -135,7 +135,7 @@ bool store_validate_chat_edit(const Mesh__Msg *msg)
 
 static bool check_entry(const Mesh__Entry *m)
 {
-    return m != NULL && mesh_qid_valid(m->chat) && mesh_qid_valid(m->sender) && m->seq > 0 &&
+    return m != NULL && mesh_qid_chat_valid(m->chat) && mesh_qid_valid(m->sender) && m->seq > 0 &&
            short_string(m->sender_name, NAME_MAX_BYTES) && short_string(m->name, NAME_MAX_BYTES) &&
            short_string(m->client_msg_id, MESH_ID_MAX) && short_string(m->content_type, TYPE_MAX_BYTES) &&
            attachments(m->attachments, m->n_attachments) && users_of(m->users, m->n_users, m->chat);
@@ -152,7 +152,7 @@ static bool check_claim(const Mesh__Marks *m, const char *to)
 static bool check_erasing(const Mesh__Marks *m, const char *to)
 {
     return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->sweep == NULL &&
-           (m->user[0] == '\0' || mesh_qid_valid(m->user)) && (m->chat[0] == '\0' || mesh_qid_valid(m->chat));
+           (m->user[0] == '\0' || mesh_qid_valid(m->user)) && (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
 }
 
 /* Validates a notice addressed to `to`. A notice to a chat must name the user who sent it. A notice to a user must name
@@ -235,7 +235,7 @@ bool store_validate_state_set(const Mesh__Msg *msg)
 {
     const Mesh__StateSet *m = msg->state_set;
     return mesh_qid_valid(m->user) && strcmp(msg->key, m->user) == 0 && m->text.len <= 4 * MESH_DRAFT_MAX &&
-           (m->chat[0] == '\0' || (mesh_qid_valid(m->chat) && same_tenant(m->user, m->chat))) &&
+           (m->chat[0] == '\0' || (mesh_qid_chat_valid(m->chat) && same_tenant(m->user, m->chat))) &&
            (m->person[0] == '\0' || (mesh_qid_valid(m->person) && same_tenant(m->user, m->person))) &&
            short_string(m->name, NAME_MAX_BYTES) && check_audience(m->audience, m->user) &&
            (m->status == NULL || short_string(m->status->text, NAME_MAX_BYTES));
@@ -286,7 +286,7 @@ bool store_validate_heads(const Mesh__Msg *msg)
 {
     const Mesh__Heads *m = msg->heads;
     for (size_t i = 0; i < m->n_chats; i++) {
-        if (!mesh_qid_valid(m->chats[i]->chat)) {
+        if (!mesh_qid_chat_valid(m->chats[i]->chat)) {
             return false;
         }
     }
@@ -381,7 +381,7 @@ bool store_validate_hook_done(const Mesh__Msg *msg)
             return false;
         }
     }
-    return mesh_qid_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && short_string(m->hook, MESH_NODE_NAME_MAX);
+    return mesh_qid_chat_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && short_string(m->hook, MESH_NODE_NAME_MAX);
 }
 
 bool store_validate_send(const Mesh__Msg *msg)
@@ -401,7 +401,7 @@ bool store_validate_history(const Mesh__Msg *msg)
 
 bool store_validate_file_ask(const Mesh__Msg *msg)
 {
-    return strcmp(msg->key, msg->file_ask->chat) == 0 && mesh_qid_valid(msg->key);
+    return strcmp(msg->key, msg->file_ask->chat) == 0 && mesh_qid_chat_valid(msg->key);
 }
 
 bool store_validate_file_ask_sent(const Mesh__Msg *msg)
@@ -447,12 +447,12 @@ bool store_validate_state_read(const Mesh__Msg *msg)
 bool store_validate_push_ask(const Mesh__Msg *msg)
 {
     const Mesh__PushAsk *m = msg->push_ask;
-    return keyed_user(msg->key, m->user) && !m->test && (m->seq > 0) == mesh_qid_valid(m->chat);
+    return keyed_user(msg->key, m->user) && !m->test && (m->seq > 0) == mesh_qid_chat_valid(m->chat);
 }
 
 bool store_validate_hook_missed(const Mesh__Msg *msg)
 {
-    return mesh_qid_valid(msg->hook_missed->chat) && strcmp(msg->key, msg->hook_missed->chat) == 0;
+    return mesh_qid_chat_valid(msg->hook_missed->chat) && strcmp(msg->key, msg->hook_missed->chat) == 0;
 }
 
 bool store_validate_hook_answer(const Mesh__Msg *msg)
@@ -530,7 +530,7 @@ bool store_validate_report(const Mesh__Msg *msg)
 bool store_validate_report_done(const Mesh__Msg *msg)
 {
     const Mesh__ReportDone *m = msg->report_done;
-    return mesh_qid_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && m->seq > 0;
+    return mesh_qid_chat_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && m->seq > 0;
 }
 
 bool store_validate_user_chats(const Mesh__Msg *msg)

@@ -49,7 +49,7 @@ static mesh_fault send_content(const Mesh__Send *m)
                 m->n_attachments <= MESH_ATTACHMENTS_MAX && name_or_none(m->user_name, MESH_USER_NAME_MAX);
     for (size_t i = 0; i < m->n_attachments && good; i++) {
         const Mesh__Attachment *file = m->attachments[i];
-        good = mesh_content_attachment_error(file->ref, file->name, file->content_type) == NULL;
+        good = mesh_content_attachment(file->ref, file->name, file->content_type);
     }
     return good ? FAULT_NONE : FAULT_INVALID;
 }
@@ -57,8 +57,8 @@ static mesh_fault send_content(const Mesh__Send *m)
 static bool is_valid_avatar(const Mesh__ChatEdit *m)
 {
     const Mesh__Attachment *file = m->picture;
-    return file == NULL || (m->op == MESH__EDIT_OP__EDIT_PICTURE &&
-                            mesh_content_attachment_error(file->ref, file->name, file->content_type) == NULL);
+    return file == NULL ||
+           (m->op == MESH__EDIT_OP__EDIT_PICTURE && mesh_content_attachment(file->ref, file->name, file->content_type));
 }
 
 static mesh_fault imported_content(const Mesh__Send *m)

@@ -12,8 +12,9 @@
 #include "mesh/buf.h"
 #include "mesh/id.h"
 
-#define STORE_KEY_MAX 288 /* maximum key size; the longest is a dedupe key: 3 + 97 + 1 + 97 + 1 + MESH_ID_MAX */
-#define STORE_KEY_SLOT 3  /* bytes before the first id: table and slot */
+/* Maximum key size. The longest key is a dedupe key: the slot, two qualified IDs and a client_msg_id. */
+#define STORE_KEY_MAX (STORE_KEY_SLOT + 2 * (MESH_QID_MAX + 1) + MESH_ID_MAX)
+#define STORE_KEY_SLOT 3 /* bytes before the first id: table and slot */
 
 typedef struct store_key {
     size_t size;

@@ -366,7 +366,7 @@ static mesh_err check_acks(checker *c, FILE *acks)
             return MESH_MALFORMED;
         }
         snprintf(qualified, sizeof qualified, "%s%s", strchr(id, '/') != NULL ? "" : "default/", id);
-        if (!mesh_qid_valid(qualified)) {
+        if (!mesh_qid_chat_valid(qualified)) {
             snprintf(c->why, c->why_size, "line %u of the acks has an invalid chat ID", number);
             return MESH_MALFORMED;
         }

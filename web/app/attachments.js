@@ -26,7 +26,7 @@ const unreadable = new Set();
 // True if the file is stored by parley rather than in the application's own storage.
 const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:');
 const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
-  contentType.startsWith('image/') && contentType !== 'image/svg+xml' && !unreadable.has(ref);
+  contentType.startsWith('image/') && !contentType.startsWith('image/svg') && !unreadable.has(ref);
 const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|audio)\//.test(file.contentType ?? '');
 
 /**

@@ -8,7 +8,7 @@ import { t } from './texts.js';
 /** @typedef {import('./login.js').Login} Login */
 /** @typedef {import('./accounts.js').ApiError} Refusal */
 
-export const USER_ID = /^[A-Za-z0-9_.:-]{1,64}$/;
+export const USER_ID = /^[!-~]{1,255}$/;
 export const PASSWORD_MIN = 8;
 
 let problem = '';
@@ -90,7 +90,7 @@ const errorText = () => html`<p id="login-error" class="problem" role="alert">${
 const passwordForm = () => html`<form id="login-form" novalidate @submit=${submitPassword}>
     <h1>parley</h1>
     <label for="user">${t.userName}</label>
-    <input id="user" name="username" autocomplete="username" autocapitalize="none" autocorrect="off" spellcheck="false" maxlength="64" aria-describedby="login-error">
+    <input id="user" name="username" autocomplete="username" autocapitalize="none" autocorrect="off" spellcheck="false" maxlength="255" aria-describedby="login-error">
     ${isNew ? html`<label for="name">${t.othersCall}</label><input id="name" name="name" autocomplete="name" maxlength="64">` : nothing}
     <label for="password">${t.password}</label>
     <input id="password" name="password" type="password" autocomplete=${isNew ? 'new-password' : 'current-password'} maxlength="1024" aria-describedby="login-error">

@@ -162,6 +162,7 @@ function resolveUsers(part) {
  * @returns {string[]}
  */
 function usersIn(text) {
+  if (isKnown(text.trim())) return [text.trim()]; // an ID can contain a comma or start with @
   const parts = text.split(',').filter((part) => part.trim());
   return [
     ...new Set(

@@ -41,8 +41,8 @@ function updateWatched() {
       ];
   const users = [...new Set(all)].filter((user) => user && user !== model.me);
   fetchAvatars([model.me, ...users]);
-  if (users.join() === watched) return;
-  watched = users.join();
+  if (users.join(' ') === watched) return;
+  watched = users.join(' ');
   model.client.watch(users);
 }
 

@@ -95,8 +95,8 @@ export class BaseClient {
   constructor(options, platform) {
     const { user, token } = options;
     const url = addressOf(options.url);
-    if (typeof user !== 'string' || !/^[\w.:-]{1,64}$/.test(user))
-      throw new TypeError('user: must be 1 to 64 characters from A-Z a-z 0-9 _ . : -');
+    if (typeof user !== 'string' || !/^[!-~]{1,255}$/.test(user))
+      throw new TypeError('user: must be 1 to 255 printable ASCII characters without spaces');
     if (typeof token !== 'function') throw new TypeError('token: must be a function that returns a token');
     checkOptions(options);
     this.#options = { ...options, url };

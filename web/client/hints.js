@@ -69,7 +69,7 @@ export class Hints {
   // Sends the watch list. Updates are throttled, so fast scrolling sends only the latest list.
   #watch() {
     const users = this.#screens.watch;
-    if (this.#isWatching || users.join() === this.#watched.join()) return;
+    if (this.#isWatching || users.join(' ') === this.#watched.join(' ')) return;
     this.#isWatching = true;
     this.#watched = users;
     for (const user of this.presence.keys()) if (!users.includes(user)) this.presence.delete(user);

@@ -55,7 +55,7 @@ export interface Options {
    * for the best edge in this region. `''` means the region of that server.
    */
   region?: string;
-  /** A name for this installation, shown in the server's log. At most 64 bytes. */
+  /** A name for this installation, shown in the server's log. At most 255 bytes. */
   name?: string;
 }
 

@@ -206,7 +206,7 @@ static void on_message(void *arg, const Client__Message *m)
     if (membership && m->chat_kind != CLIENT__CHAT_KIND__CHAT_KIND_DIRECT) {
         talk_chat_name_room(room, m->name);
     } else if (strncmp(m->chat, "d:", 2) == 0 && !room->direct && strcmp(m->sender, chat->user) != 0) {
-        char name[MESH_ID_MAX + 2];
+        char name[MESH_USER_ID_MAX + 2];
         room->direct = true;
         snprintf(room->peer, sizeof room->peer, "%s", m->sender);
         snprintf(name, sizeof name, "@%s", m->sender);
@@ -367,7 +367,7 @@ static void on_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent
         return; /* Only a sent message is displayed now. Other changes are displayed when their inbox entry arrives. */
     }
     if (ask->peer[0] && strcmp(room->name, room->id) == 0) {
-        char name[MESH_ID_MAX + 2];
+        char name[MESH_USER_ID_MAX + 2];
         room->direct = true;
         snprintf(room->peer, sizeof room->peer, "%s", ask->peer);
         snprintf(name, sizeof name, "@%s", ask->peer);

@@ -53,7 +53,7 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
 void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list)
 {
     static const char *const roles[] = { "none", "owner", "admin", "member" };
-    char text[2 * MESH_ID_MAX + 300];
+    char text[2 * MESH_USER_ID_MAX + 300];
     talk_presence_begin(chat);
     for (size_t i = 0; i < list->n_members; i++) {
         const Client__Member *member = list->members[i];
@@ -225,7 +225,7 @@ static bool do_open(talk_chat *chat, char *rest)
                  "");
     } else if (next) {
         talk_chat_print(chat, "(no unread messages)");
-    } else if (rest[0] == '@' && mesh_id_valid(rest + 1)) {
+    } else if (rest[0] == '@' && mesh_id_user_valid(rest + 1)) {
         talk_chat_set_open(chat, "");
         snprintf(chat->open_peer, sizeof chat->open_peer, "%s", rest + 1);
         talk_presence_watch(chat);

@@ -28,7 +28,7 @@ size_t talk_chat_parse_users(char *text, char **people, size_t max)
 bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (!mesh_id_valid(people[i])) {
+        if (!mesh_id_user_valid(people[i])) {
             talk_chat_fail(chat, "invalid user ID '%s'", people[i]);
             return false;
         }

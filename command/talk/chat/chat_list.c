@@ -59,7 +59,7 @@ static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
     room->last_inbox_seq = mesh_max(room->last_inbox_seq, summary->inbox_seq);
     room->direct = summary->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
     if (room->direct && summary->peer[0]) {
-        char name[MESH_ID_MAX + 2];
+        char name[MESH_USER_ID_MAX + 2];
         snprintf(name, sizeof name, "@%s", summary->peer);
         talk_chat_name_room(room, name);
         snprintf(room->peer, sizeof room->peer, "%s", summary->peer);

@@ -50,11 +50,11 @@ void talk_chat_mentions(const char *text, talk_mentions *out)
             n--;
         }
         char *id = out->ids[out->n];
-        if (begins && n > 0 && n <= MESH_ID_MAX) {
+        if (begins && n > 0 && n <= MESH_USER_ID_MAX) {
             memcpy(id, at + 1, n);
             id[n] = '\0';
             out->users[out->n] = id;
-            out->n += mesh_id_valid(id);
+            out->n += mesh_id_user_valid(id);
         }
     }
 }
@@ -149,7 +149,7 @@ bool talk_chat_do_forward(talk_chat *chat, char *rest)
         return true;
     }
     talk_room *to = talk_chat_find_room(chat, rest);
-    bool is_new = !to && rest[0] == '@' && mesh_id_valid(rest + 1);
+    bool is_new = !to && rest[0] == '@' && mesh_id_user_valid(rest + 1);
     if (!to && !is_new) {
         talk_chat_fail(chat, "usage: /forward [#N] CHAT|@user");
         return true;

@@ -197,7 +197,7 @@ static bool take_user(talk_chat *chat, char *rest, const char *usage, char **aft
     char *end = rest + strcspn(rest, " ");
     *after_p = end + strspn(end, " ");
     *end = '\0';
-    bool valid = rest[0] == '@' && mesh_id_valid(rest + 1);
+    bool valid = rest[0] == '@' && mesh_id_user_valid(rest + 1);
     if (!valid) {
         talk_chat_fail(chat, "%s", usage);
     }
@@ -244,7 +244,7 @@ bool talk_chat_do_contacts(talk_chat *chat, char *rest)
 
 void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list)
 {
-    char text[2 * MESH_ID_MAX + 300];
+    char text[2 * MESH_USER_ID_MAX + 300];
     talk_presence_begin(chat);
     if (list->n_contacts == 0) {
         talk_chat_print(chat, "(no contacts; add one with /contact @user)");

@@ -18,8 +18,8 @@
 
 typedef struct talk_room { /* local state of one chat */
     char id[MESH_ID_MAX + 1];
-    char peer[MESH_ID_MAX + 1]; /* the other user of a direct chat */
-    char *name;                 /* display name; the chat ID until the name is known */
+    char peer[MESH_USER_ID_MAX + 1]; /* the other user of a direct chat */
+    char *name;                      /* display name; the chat ID until the name is known */
     bool direct;
     bool unavailable;              /* the last chat list reported this chat as unavailable */
     uint64_t low, high;            /* range of seqs displayed so far; high is 0 if none */
@@ -34,21 +34,21 @@ typedef struct talk_room { /* local state of one chat */
 } talk_room;
 
 typedef struct talk_presence { /* presence of a watched user */
-    char user[MESH_ID_MAX + 1];
+    char user[MESH_USER_ID_MAX + 1];
     Client__PresenceState state;
     uint64_t last_seen_ms, until_ms;
     char *text;
 } talk_presence;
 
 typedef struct talk_row { /* a row of a user list that is waiting to be printed */
-    char user[MESH_ID_MAX + 1];
+    char user[MESH_USER_ID_MAX + 1];
     char *text;
 } talk_row;
 
 typedef struct talk_mentions { /* the users @mentioned in a text */
     size_t n;
     char *users[MESH_MENTIONS_MAX]; /* pointers into ids */
-    char ids[MESH_MENTIONS_MAX][MESH_ID_MAX + 1];
+    char ids[MESH_MENTIONS_MAX][MESH_USER_ID_MAX + 1];
 } talk_mentions;
 
 typedef enum talk_pending_kind {
@@ -74,24 +74,24 @@ typedef struct talk_pending { /* a pending request */
     uint64_t id;
     char *text; /* the user's input, or the confirmation for TALK_PENDING_CONFIRM */
     char msg_id[33];
-    char peer[MESH_ID_MAX + 1];
+    char peer[MESH_USER_ID_MAX + 1];
 } talk_pending;
 
 struct talk_chat {
     talk_chat_conf conf;
     client_session *session;
-    char user[MESH_ID_MAX + 1];
+    char user[MESH_USER_ID_MAX + 1];
     char name[300];
     bool greeted;
     bool listed_once;
     bool list_all;   /* show the next chat list in full */
     size_t n_hidden; /* number of chats omitted from the displayed list */
     bool offline;
-    char typing_user[MESH_ID_MAX + 1]; /* user who is typing in the open chat; empty if none */
-    bool is_typing;                    /* this user's typing indicator is on */
-    mesh_ms typing_sent_at;            /* when the typing indicator was last sent */
-    char day[TALK_TERM_DAY];           /* date of the last line displayed */
-    uint64_t history_cursor;           /* pagination cursor for /more: the oldest seq displayed in the open chat */
+    char typing_user[MESH_USER_ID_MAX + 1]; /* user who is typing in the open chat; empty if none */
+    bool is_typing;                         /* this user's typing indicator is on */
+    mesh_ms typing_sent_at;                 /* when the typing indicator was last sent */
+    char day[TALK_TERM_DAY];                /* date of the last line displayed */
+    uint64_t history_cursor;                /* pagination cursor for /more: the oldest seq displayed in the open chat */
     /* wall_ms is the last timestamp received from the server. wall_at is the local time at which it arrived; it is 0
      * until the next turn records that time. */
     uint64_t wall_ms;
@@ -103,19 +103,19 @@ struct talk_chat {
     Client__StatusShow show; /* the user's own status */
     char *status;
     uint64_t status_until_ms;
-    Client__Circle online, last_seen;             /* who may see the online status and the last seen time */
-    size_t n_except;                              /* number of users excepted from `online` and `last_seen` */
-    mesh_table *presence;                         /* user -> talk_presence */
-    char shown[TALK_CHAT_SHOWN][MESH_ID_MAX + 1]; /* IDs of the users in the last printed list */
+    Client__Circle online, last_seen;                  /* who may see the online status and the last seen time */
+    size_t n_except;                                   /* number of users excepted from `online` and `last_seen` */
+    mesh_table *presence;                              /* user -> talk_presence */
+    char shown[TALK_CHAT_SHOWN][MESH_USER_ID_MAX + 1]; /* IDs of the users in the last printed list */
     size_t n_shown;
     bool watches; /* the presence of at least one user is watched */
     talk_row rows[TALK_CHAT_SHOWN];
     size_t n_rows;
-    mesh_ms rows_at;                 /* deadline for printing rows; 0 if not scheduled */
-    char open[MESH_ID_MAX + 1];      /* ID of the open chat; empty if none is open or it does not exist yet */
-    char open_peer[MESH_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
-    mesh_table *rooms;               /* chat ID -> talk_room */
-    mesh_table *own;                 /* client_msg_ids of sent messages whose inbox entry has not arrived */
+    mesh_ms rows_at;                      /* deadline for printing rows; 0 if not scheduled */
+    char open[MESH_ID_MAX + 1];           /* ID of the open chat; empty if none is open or it does not exist yet */
+    char open_peer[MESH_USER_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
+    mesh_table *rooms;                    /* chat ID -> talk_room */
+    mesh_table *own;                      /* client_msg_ids of sent messages whose inbox entry has not arrived */
     talk_pending *pending;
     char listed[TALK_CHAT_LISTED][MESH_ID_MAX + 1]; /* chat IDs in the order of the last list */
     size_t n_listed;

@@ -111,7 +111,7 @@ static void block(talk_chat *chat, const char *user, bool off)
 bool talk_chat_do_block(talk_chat *chat, char *rest)
 {
     const talk_room *room = chat->open[0] ? talk_chat_room(chat, chat->open) : NULL;
-    if (rest[0] == '@' && mesh_id_valid(rest + 1)) {
+    if (rest[0] == '@' && mesh_id_user_valid(rest + 1)) {
         block(chat, rest + 1, false);
     } else if (!rest[0] && room && room->peer[0]) {
         block(chat, room->peer, false);
@@ -127,7 +127,7 @@ bool talk_chat_do_block(talk_chat *chat, char *rest)
 bool talk_chat_do_unblock(talk_chat *chat, char *rest)
 {
     const talk_room *room = chat->open[0] ? talk_chat_room(chat, chat->open) : NULL;
-    if (rest[0] == '@' && mesh_id_valid(rest + 1)) {
+    if (rest[0] == '@' && mesh_id_user_valid(rest + 1)) {
         block(chat, rest + 1, true);
         return true;
     }

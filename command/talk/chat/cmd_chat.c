@@ -491,8 +491,8 @@ int cmd_chat_run(int argc, char **argv)
     if (app != NULL && user == NULL) {
         return cmd_args_fail("--app requires --user; for --token, create the token with `parley token USER --app`");
     }
-    if (user != NULL && !mesh_id_valid(user)) {
-        return cmd_args_fail("invalid user ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", user);
+    if (user != NULL && !mesh_id_user_valid(user)) {
+        return cmd_args_fail("invalid user ID '%s': use " MESH_USER_ID_RULE, user);
     }
     if (device != NULL && !mesh_id_valid(device)) {
         return cmd_args_fail("invalid device ID '%s': use 1 to 64 characters from A-Z a-z 0-9 _ . : -", device);

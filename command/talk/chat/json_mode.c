@@ -281,7 +281,7 @@ static const char *keep(client_session *session, const Client__Request *r)
         return NULL;
     default:
         for (size_t i = 0; i < r->watch->n_users; i++) {
-            if (!mesh_id_valid(r->watch->users[i])) {
+            if (!mesh_id_user_valid(r->watch->users[i])) {
                 return "users: must be valid IDs";
             }
         }

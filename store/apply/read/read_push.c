@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/media_type.h"
 #include "mesh/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
@@ -224,7 +225,7 @@ static void count_messages(builder *m, sums *all)
 /* Only plain text is previewed, never encrypted or other content types. */
 static bool may_preview(const builder *m, const Mesh__Entry *entry)
 {
-    return m->previews && (entry->content_type[0] == '\0' || strcmp(entry->content_type, "text/plain") == 0);
+    return m->previews && (entry->content_type[0] == '\0' || mesh_media_type_is(entry->content_type, "text/plain"));
 }
 
 /* Reduces the chat's last message to what a notification needs. Text leaves the store only if both the server and the

@@ -367,7 +367,7 @@ export default {
   pasteToken: 'ألصق ما طبعه الأمر \u2068parley token\u2069',
   withToken: 'تسجيل الدخول برمز',
   notToken: 'رمز الدخول غير صالح.',
-  wrongUser: 'لا يحتوي اسم المستخدم إلا على \u2068A-Z a-z 0-9 _ . : -\u2069',
+  wrongUser: 'لا يحتوي اسم المستخدم إلا على \u2068A-Z a-z 0-9\u2069 وعلامات الترقيم، دون مسافات',
   shortPassword: (n) => `تتكوّن كلمة المرور من ${count(n, CHARACTERS)} على الأقل.`,
   loginProblems: {
     unauthorized: 'اسم المستخدم أو كلمة المرور غير صحيحة.',

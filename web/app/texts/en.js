@@ -351,7 +351,7 @@ export default {
   pasteToken: 'Paste the output of “parley token”',
   withToken: 'Log in with a token',
   notToken: 'This isn’t a valid token.',
-  wrongUser: 'Usernames can only contain A-Z, a-z, 0-9 and _ . : -',
+  wrongUser: 'Usernames can only contain A-Z, a-z, 0-9 and punctuation, without spaces',
   shortPassword: (/** @type {number} */ n) => `Your password must be at least ${n} characters.`,
   loginProblems: {
     unauthorized: 'Incorrect username or password.',
