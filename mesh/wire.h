@@ -12,7 +12,6 @@
 #define MESH_WIRE_H
 
 #include <protobuf-c/protobuf-c.h>
-
 #include <stdbool.h>
 
 #include "mesh.pb-c.h"

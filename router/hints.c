@@ -229,6 +229,7 @@ static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const ro
 {
     frame *to = frame_of(turn, core, list[0]->edge);
     size_t more = 1 + (typing != NULL ? 2 * typing->n_users : 0);
+    more += typing != NULL ? mesh_wire_size(typing) / ROUTER_HINTS_ELEMENT_BYTES : 0;
     size_t room = ROUTER_HINTS_ELEMENTS - to->elements;
     if (room <= more) {
         return 0;

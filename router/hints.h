@@ -21,6 +21,8 @@
 #define ROUTER_HINTS_FRAMES 8      /* maximum frames per edge and tick; they are sent together */
 #define ROUTER_HINTS_CHATS 4000    /* maximum chats processed per tick */
 #define ROUTER_HINTS_ELEMENTS 7000 /* submessages and array elements per frame; mesh/wire.h allows 8,192 */
+/* Strings count as one more element per this many bytes, which keeps a frame below MESH_MSG_MAX. */
+#define ROUTER_HINTS_ELEMENT_BYTES 100
 #define ROUTER_TYPING_MS 5000
 #define ROUTER_TYPING_SHOWN 20 /* maximum typing users listed per chat */
 

@@ -67,7 +67,7 @@ static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *cor
 
 static bool publish_resubscribe(const mesh_turn *turn, router_core *core, const presence_user *user, mesh_peer edge)
 {
-    Mesh__Hints *frame = router_hints_frame(turn, core, edge, 1);
+    Mesh__Hints *frame = router_hints_frame(turn, core, edge, 1 + strlen(user->id) / ROUTER_HINTS_ELEMENT_BYTES);
     if (frame != NULL) {
         frame->again[frame->n_again++] = mesh_arena_strdup(turn->arena, user->id);
     }
@@ -77,7 +77,9 @@ static bool publish_resubscribe(const mesh_turn *turn, router_core *core, const 
 static bool publish_state(const mesh_turn *turn, router_core *core, const presence_user *user,
                           const router_subscription *look)
 {
-    Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1);
+    const router_status *status = user->watched->status;
+    size_t bytes = strlen(user->id) + (status != NULL ? strlen(status->text) : 0);
+    Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1 + bytes / ROUTER_HINTS_ELEMENT_BYTES);
     if (frame != NULL) {
         frame->people[frame->n_people++] = person_now(turn, core, user, look->permissions);
         mesh_stats_add(core->stats, ROUTER_STAT_PRESENCE_UPDATES, 1);

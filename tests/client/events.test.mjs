@@ -229,7 +229,7 @@ test('the echo bot in the README replies, even after a message without a body', 
 
 test('the constructor rejects a missing or invalid user ID', () => {
   for (const user of [undefined, '', 'ann smith'])
-    assert.throws(() => real.client('ann', { user }), /user: must be 1 to 64 characters/);
+    assert.throws(() => real.client('ann', { user }), /user: must be 1 to 255 printable/);
 });
 
 test('the stack trace of an error points to the caller', async () => {

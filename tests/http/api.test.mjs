@@ -353,7 +353,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   }
   assert.throws(() => assertMatches(schemaOf('send'), { to: 'ann', body: 'hi' }, 'send'), /client_msg_id/);
   assert.throws(
-    () => assertMatches(schemaOf('send'), { to: 'ann@example.org', client_msg_id: 'm', body: 'hi' }, 'send'),
+    () => assertMatches(schemaOf('send'), { to: 'ann example', client_msg_id: 'm', body: 'hi' }, 'send'),
     /pattern/,
   );
   assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(65) }, 'profile'), /64/);

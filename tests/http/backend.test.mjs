@@ -141,8 +141,8 @@ test('chat.import stores a batch of messages in order and stops at the first inv
   assert.equal(reply.seq, 202);
   assert.match(reply.warning, /^ts_ms: .* older than the one before it/);
   assert.match(warning, /^messages\[1\]: ts_ms: .* 1 of 2 messages/);
-  await assertRejected(400, /messages: must list 1 to 200/, keys.all, 'chat.import', { chat });
-  await assertRejected(400, /messages: must list 1 to 200/, keys.all, 'chat.import', {
+  await assertRejected(400, /messages: must not be empty/, keys.all, 'chat.import', { chat });
+  await assertRejected(400, /messages: has 201 items; the limit is 200/, keys.all, 'chat.import', {
     chat,
     messages: [...messages, messages[0]],
   });
@@ -216,9 +216,9 @@ test('cards returns the registered users of an address book, up to the daily quo
   // `card` shares the quota of `cards`
   for (const user of ['ann', 'zeo']) await assertRejected(429, /./, userToken, `card?user=${user}`);
   await callOk(userToken, 'card?user=bob'); // the user's own profile is exempt
-  await assertRejected(400, /users: must be valid IDs/, userToken, 'cards', { users: ['a b'] });
-  await assertRejected(400, /users: must list 1 to 200/, userToken, 'cards', {});
-  await assertRejected(400, /users: must list 1 to 200/, userToken, 'cards', { users: [...many, 'ann'] });
+  await assertRejected(400, /users: must be a valid ID/, userToken, 'cards', { users: ['a b'] });
+  await assertRejected(400, /users: must not be empty/, userToken, 'cards', {});
+  await assertRejected(400, /users: has 201 items; the limit is 200/, userToken, 'cards', { users: [...many, 'ann'] });
 });
 
 test('uploads are limited by a daily quota per user', async () => {
@@ -228,7 +228,7 @@ test('uploads are limited by a daily quota per user', async () => {
   await callOk(userToken, 'upload', file(1 << 20));
   const limited = await assertRejected(429, /./, userToken, 'upload', file(1));
   assert.ok(limited.after > 86000, limited.after);
-  await assertRejected(400, /exceeds the daily upload quota/, userToken, 'upload', file(3 << 20));
+  await assertRejected(400, /daily upload quota\): is 3145728; the limit is 2097152/, userToken, 'upload', file(3 << 20));
   await callOk(token('bob'), 'upload', file(1 << 20));
   await callOk(keys.all, 'upload', { as: 'ann', ...file(3 << 20) }); // the backend has no quota
 });

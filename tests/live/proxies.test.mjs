@@ -148,7 +148,7 @@ async function filesBehind(to, host, token) {
   const type = 'video/mp4';
   const size = 30 * MIB;
   const tooBig = await ask('upload', { to: 'ann', content_type: type, size: 101 * MIB });
-  assert.deepEqual([tooBig.name, tooBig.message], ['invalid', 'size: exceeds the file size limit']);
+  assert.match(`${tooBig.name} ${tooBig.message}`, /^invalid size: is \d+; the limit is \d+$/);
 
   const up = await ask('upload', { to: 'ann', content_type: type, size });
   assert.equal(up.type, 'link', JSON.stringify(up));

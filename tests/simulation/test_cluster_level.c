@@ -87,6 +87,23 @@ TEST(level_survives_restarts_while_a_store_is_down)
     scenario_end(&s);
 }
 
+TEST(long_user_id_is_rejected_in_a_mixed_cluster_and_accepted_after_the_upgrade)
+{
+    sim *s = cluster("store6");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_op *early = sim_send(ann, "auth0|123", "too early");
+    WITHIN(s, 1000, early->state == OP_REFUSED);
+    assert_int_equal(early->code, FAULT_INVALID);
+    sim_kill(s, "store6");
+    sim_upgrade(s, "store6");
+    sim_start(s, "store6");
+    WITHIN(s, LONG_ENOUGH_MS, all_at(s, STORE_GROUP_LEVEL));
+    sim_client *other = scenario_connect(s, "auth0|123", "phone", "edge2");
+    scenario_acked(s, sim_send(ann, "auth0|123", "hello"), 3000);
+    WITHIN(s, 1000, other->n_got == 1);
+    scenario_end(&s);
+}
+
 int main(void)
 {
     return test_run(NULL, NULL);

@@ -22,7 +22,7 @@ import { errorMessage, unsentText, formatTimestamp } from './format.js';
 const NAME_MAX = 64;
 const STATUS_MAX = 100;
 // Maximum characters in the list of users excepted from a visibility setting; enough for 100 IDs.
-const EXCEPT_MAX = 6500;
+const EXCEPT_MAX = 25600;
 const MINUTE_MS = 60000;
 
 const nameOf = (/** @type {string} */ user) => model.names.of(user);
@@ -92,7 +92,9 @@ function saveVisibility(what, change) {
  */
 function openVisibility(what, at) {
   const { to, except } = visibilityOf(what);
-  const save = (/** @type {string} */ text) => saveVisibility(what, { except: text.split(/[\s,]+/).filter(Boolean) });
+  // A comma separates IDs, unless it is part of a known ID.
+  const idsIn = (/** @type {string} */ word) => (except.includes(word) || model.names.isKnown(word) ? word : word.split(','));
+  const save = (/** @type {string} */ text) => saveVisibility(what, { except: text.split(/\s+/).flatMap(idsIn).filter(Boolean) });
   const question = { label: t.theirIds, action: t.save, max: EXCEPT_MAX, value: except.join(' '), isId: true };
   openMenu({ at, title: t.mayKnow(t.know[what]) }, [
     ...Object.entries(t.knownTo).map(([circle, label]) => ({

@@ -9,6 +9,7 @@
 //   make -s MODE=asan && PARLEY=build/asan/parley node --test tests/live/long/upgrade.test.mjs
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -202,6 +203,28 @@ async function verifyMessages(what) {
   log(`${what}: ${last}; ${messages} background messages, ${load.recorder.acks} acked, each stored once and in order`);
 }
 
+// Sends requests with values that need cluster level 6. Returns the error message of each, or 'accepted'.
+async function tryWideValues() {
+  const post = async (user, type, fields) => {
+    const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
+      method: 'POST',
+      headers: { Authorization: `Bearer ${cluster.token(user)}` },
+      body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
+    });
+    return response.json();
+  };
+  const text = { to: 'wide2', body: 'hi' };
+  const { chat, seq } = await post('wide1', 'send', text);
+  const responses = [
+    await post('auth0|123', 'send', text),
+    await post('wide1', 'send', { ...text, to: 'ann@example.org' }),
+    await post('wide1', 'send', { ...text, content_type: `text/${'x'.repeat(66)}` }),
+    await post('wide1', 'send', { ...text, attachments: [{ ref: 'r', name: '文'.repeat(92) }] }),
+    await post('wide1', 'message.react', { chat, seq, reaction: '👩🏻‍❤️‍💋‍👨🏿' }),
+  ];
+  return responses.map(({ type, message }) => (type === 'error' ? message : 'accepted'));
+}
+
 // ---- steps ----
 
 // Defines a test that continues from the previous step, and is skipped if that step failed.
@@ -292,6 +315,13 @@ step('the cluster works with one upgraded edge', async () => {
   await mixed('edge1 new, edge2 old, routers and stores mixed', asInstalled);
 });
 
+step('values that need cluster level 6 are rejected while a store runs the previous version', async () => {
+  for (const name of [...cluster.names('edge'), ...cluster.names('router')]) {
+    if (asInstalled(name) !== parley) await swap(name, parley);
+  }
+  for (const message of await tryWideValues()) assert.match(message, /until every node of the cluster is upgraded/);
+});
+
 step('replicas of both versions hold the same rows', async () => {
   await verifyMessages('mixed');
   await compareReplicas('mixed');
@@ -308,6 +338,12 @@ step('parley cluster roll upgrades all nodes', async () => {
   await mixed('all new', () => parley);
   await kill(await leader(0));
   await mixed('all new, after a kill', () => parley);
+});
+
+step('values that need cluster level 6 are accepted after the upgrade', async () => {
+  const ready = () => cluster.metrics().match(/^parley_edge_cluster_level\S* [1-9]/gm)?.length === 2;
+  await until('both edges know the cluster level', ready, 60000, details);
+  assert.deepEqual(await tryWideValues(), Array(5).fill('accepted'));
 });
 
 // Downgrades all nodes. Unless the level was raised, this version writes nothing that the previous one cannot read.

@@ -78,7 +78,7 @@ export default {
   nobodyHasId: (/** @type {string} */ id) => `User ${id} doesn’t exist.`,
   severalCalled: (/** @type {string} */ name, /** @type {string[]} */ ids) =>
     `More than one user is named ${name}. Enter an ID instead: ${ids.join(' or ')}.`,
-  noId: (/** @type {string} */ text) => `“${text}” isn’t a valid user ID. Use only A-Z, a-z, 0-9 and _ . : -`,
+  noId: (/** @type {string} */ text) => `“${text}” isn’t a valid user ID. Use only A-Z, a-z, 0-9 and punctuation.`,
   groupName: 'Group name',
   begin: 'Create',
 

@@ -79,7 +79,7 @@ TEST(malformed_line_leaves_the_keys_unchanged)
         "k default app read 2026-01-31 " HASH " more",
         "k default app read 2026-01-31",
         "K default app read 2026-01-31 " HASH,
-        "k default a/b read 2026-01-31 " HASH,
+        "k default \xc3\xa4 read 2026-01-31 " HASH,
         "k default app fly 2026-01-31 " HASH,
         "k default app read 31.01.2026 " HASH,
         "k default app read 2026-01-31 " HASH "00",

@@ -114,8 +114,8 @@ TEST(invalid_claims_are_rejected)
     static const char *bad[] = {
         "{\"exp\":1800000100}",                               /* no sub */
         "{\"sub\":\"\",\"exp\":1800000100}",                  /* empty */
-        "{\"sub\":\"a/b\",\"exp\":1800000100}",               /* invalid ID that would escape its tenant */
-        "{\"sub\":7,\"exp\":1800000100}",                     /* not a string */
+        "{\"sub\":\"a b\",\"exp\":1800000100}",               /* invalid ID */
+        "{\"sub\":7.5,\"exp\":1800000100}",                   /* neither a string nor an integer */
         "{\"sub\":\"a\"}",                                    /* no exp */
         "{\"sub\":\"a\",\"exp\":\"1800000100\"}",             /* a string */
         "{\"sub\":\"a\",\"exp\":-1}",                         /* negative */
@@ -158,7 +158,7 @@ TEST(each_rejection_has_a_reason)
         const char *name;
     } rows[] = {
         { "{\"exp\":1800000100}", "sub" },
-        { "{\"sub\":\"ann@example.org\",\"exp\":1800000100}", "sub" },
+        { "{\"sub\":\"ann example\",\"exp\":1800000100}", "sub" },
         { "{\"sub\":\"a\"}", "exp_missing" },
         { "{\"sub\":\"a\",\"exp\":\"1800000100\"}", "exp" },
         { "{\"sub\":\"a\",\"exp\":1800000100000}", "exp" }, /* exp in milliseconds instead of seconds */

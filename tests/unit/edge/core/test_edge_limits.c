@@ -72,10 +72,10 @@ EDGE_TEST(hello_strings_and_features_are_limited)
     assert_error(w, id, 1, FAULT_INVALID);
     send_hello(w, id, FEATURES, WORD + 1, WORD);
     assert_error(w, id, 1, FAULT_INVALID);
-    send_hello(w, id, FEATURES, WORD, WORD + 1);
+    send_hello(w, id, FEATURES, WORD, EDGE_HELLO_CLIENT_MAX + 1);
     assert_error(w, id, 1, FAULT_INVALID);
     assert_mesh_idle(w);
-    send_hello(w, id, FEATURES, WORD, WORD);
+    send_hello(w, id, FEATURES, WORD, EDGE_HELLO_CLIENT_MAX);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
     assert_non_null(strstr(read_output(w, id), "{\"type\":\"welcome\",\"id\":1"));
 }

@@ -5,6 +5,7 @@
 /* ---- invalid input: the client gets the exact error, the mesh gets nothing, and the session continues ---- */
 
 #define ID64 "0123456789012345678901234567890123456789012345678901234567890123"
+#define ID256 ID64 ID64 ID64 ID64
 #define TEN                                                                                                            \
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}," \
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}"
@@ -29,12 +30,12 @@ EDGE_TEST(invalid_requests_are_rejected)
         { "\"send\",\"chat\":\"default/c\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID },
         { "\"send\",\"chat\":\"" ID64 "x\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID },
         { "\"send\",\"to\":\"\xc3\xa4\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID },
-        { "\"send\",\"to\":\"acme/bob\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID },
+        { "\"send\",\"to\":\"" ID256 "\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"body\":\"x\"", FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"" ID64 "x\",\"body\":\"x\"", FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"a b\",\"body\":\"x\"", FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\"", FAULT_INVALID },
-        { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"content_type\":\"" ID64 "x\"",
+        { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"content_type\":\"" ID256 "x\"",
           FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"content_type\":\"a\\n\"", FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"content_type\":\"\xc3\xa4\"",
@@ -43,7 +44,7 @@ EDGE_TEST(invalid_requests_are_rejected)
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"attachments\":[{}]", FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"r\",\"name\":\"a\\u0007\"}]",
           FAULT_INVALID },
-        { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"r\",\"content_type\":\"" ID64
+        { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"r\",\"content_type\":\"" ID256
           "x\"}]",
           FAULT_INVALID },
         { "\"send\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"a\\u0000b\"", FAULT_MALFORMED },
@@ -62,7 +63,7 @@ EDGE_TEST(invalid_requests_are_rejected)
         { "\"members\"", FAULT_INVALID },
         { "\"chat.create\"", FAULT_INVALID },
         { "\"chat.create\",\"client_msg_id\":\"m\",\"members\":[\"\"]", FAULT_INVALID },
-        { "\"chat.create\",\"client_msg_id\":\"m\",\"members\":[\"a/b\"]", FAULT_INVALID },
+        { "\"chat.create\",\"client_msg_id\":\"m\",\"members\":[\"a b\"]", FAULT_INVALID },
         { "\"chat.create\",\"client_msg_id\":\"m\",\"name\":\"a\\nb\"", FAULT_INVALID },
         { "\"chat.create\",\"client_msg_id\":\"m\",\"name\":\"" ID64 ID64 "x\"", FAULT_INVALID },
         { "\"chat.create\",\"client_msg_id\":\"m\",\"kind\":\"direct\"", FAULT_INVALID },
@@ -85,7 +86,7 @@ EDGE_TEST(invalid_requests_are_rejected)
         { "\"message.edit\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":1,\"mentions\":[\"a b\"]", FAULT_INVALID },
         { "\"message.delete\",\"chat\":\"a b\",\"client_msg_id\":\"m\",\"seq\":1", FAULT_INVALID },
         { "\"message.react\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":1", FAULT_INVALID },
-        { "\"message.react\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":1,\"reaction\":\"" ID64 "\"",
+        { "\"message.react\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":1,\"reaction\":\"" ID64 "x\"",
           FAULT_INVALID },
         { "\"message.pin\",\"chat\":\"c\",\"client_msg_id\":\"m\"", FAULT_INVALID },
         { "\"chat.role\",\"chat\":\"c\",\"client_msg_id\":\"m\",\"user\":\"u\"", FAULT_INVALID },
@@ -180,7 +181,7 @@ EDGE_TEST(values_at_the_limits_are_accepted)
     world *w = *state;
     edge_session_id id = login(w);
     send_json(w, id,
-              "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID64
+              "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID256
               "\",\"attachments\":[" TEN "]}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->body.len, 0);
     send_json(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"name\":\"" ID64 ID64 "\"}");

@@ -177,14 +177,14 @@ EDGE_TEST(invalid_contact_requests_are_rejected)
     edge_session_id id = login(w);
     assert_rejected(w, id, "\"contact.add\"");
     assert_rejected(w, id, "\"contact.add\",\"user\":\"alice\"");
-    assert_rejected(w, id, "\"contact.add\",\"user\":\"default/bob\"");
+    assert_rejected(w, id, "\"contact.add\",\"user\":\"b ob\"");
     assert_rejected(w, id, "\"contact.add\",\"user\":\"bob\",\"name\":\"a\\nb\"");
     assert_rejected(
         w, id,
         "\"contact.add\",\"user\":\"bob\",\"name\":\"12345678901234567890123456789012345678901234567890123456789"
         "012345\"");
     assert_rejected(w, id, "\"contact.remove\",\"user\":\"alice\"");
-    assert_rejected(w, id, "\"contacts\",\"after\":\"?\"");
+    assert_rejected(w, id, "\"contacts\",\"after\":\"a b\"");
     assert_rejected(w, id, "\"contacts\",\"limit\":201");
 }
 

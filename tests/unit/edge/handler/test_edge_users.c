@@ -190,9 +190,9 @@ EDGE_TEST(invalid_user_requests_are_rejected)
     assert_rejected(w, id, "\"card.set\",\"locale\":\"a language\"");
     assert_rejected(w, id, "\"card.set\",\"zone\":\"Berlin, perhaps\"");
     assert_rejected(w, id, "\"block\"");
-    assert_rejected(w, id, "\"block\",\"user\":\"default/bob\"");
+    assert_rejected(w, id, "\"block\",\"user\":\"b ob\"");
     assert_rejected(w, id, "\"block\",\"user\":\"alice\"");
-    assert_rejected(w, id, "\"blocks\",\"after\":\"?\"");
+    assert_rejected(w, id, "\"blocks\",\"after\":\"a b\"");
     assert_rejected(w, id, "\"blocks\",\"limit\":201");
     assert_rejected(w, id, "\"chat.answer\",\"verdict\":\"accept\"");
     assert_rejected(w, id, "\"chat.answer\",\"chat\":\"c\"");

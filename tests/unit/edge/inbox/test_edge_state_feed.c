@@ -355,7 +355,7 @@ EDGE_TEST(invalid_state_requests_are_rejected)
     assert_rejected(w, id, "\"draft\",\"chat\":\"/\",\"body\":\"x\"");
     assert_rejected(w, id, "\"who\",\"chat\":\"\",\"seq\":1");
     assert_rejected(w, id, "\"who\",\"chat\":\"a\"");
-    assert_rejected(w, id, "\"who\",\"chat\":\"a\",\"seq\":1,\"after\":\"?\"");
+    assert_rejected(w, id, "\"who\",\"chat\":\"a\",\"seq\":1,\"after\":\"a b\"");
     assert_rejected(w, id, "\"who\",\"chat\":\"a\",\"seq\":1,\"limit\":201");
     send_json(w, id, "{\"type\":\"read.all\"}");
     assert_error(w, id, 0, FAULT_INVALID);

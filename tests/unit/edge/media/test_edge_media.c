@@ -206,9 +206,10 @@ TEST(bucket_settings_are_validated)
 
 TEST(only_images_audio_and_video_are_shown_inline)
 {
-    static const char *const shown[] = { "image/png", "IMAGE/JPEG", "audio/mpeg", "video/mp4", "audio/x-wav" };
+    static const char *const shown[] = { "image/png", "IMAGE/JPEG",  "audio/mpeg",
+                                         "video/mp4", "audio/x-wav", "audio/ogg; codecs=opus" };
     static const char *const saved[] = { "image/svg+xml", "image/svg", "text/html", "application/pdf",
-                                         "image",         "",          "image/a;b", "application/xhtml+xml" };
+                                         "image",         "",          "image/a,b", "application/xhtml+xml" };
     for (size_t i = 0; i < sizeof shown / sizeof *shown; i++) {
         assert_true(edge_media_is_inline(shown[i]));
     }
@@ -232,7 +233,7 @@ TEST(file_names_are_escaped_in_content_disposition)
                        "attachment; filename=\"xgpj.exe\"; filename*=UTF-8''xgpj.exe");
     expect_disposition("text/html", "", "attachment; filename=\"file\"; filename*=UTF-8''file");
     expect_disposition("text/html", "\xc3\xa4\"\\\r\nX: y;/",
-                       "attachment; filename=\"______X_ y__\"; filename*=UTF-8''%C3%A4%22%5C%0D%0AX%3A%20y%3B%2F");
+                       "attachment; filename=\"_____X_ y__\"; filename*=UTF-8''%C3%A4%22%5C%0D%0AX%3A%20y%3B%2F");
 }
 
 /* Asserts which range of a 100-byte file these headers select. */

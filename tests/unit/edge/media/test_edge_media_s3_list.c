@@ -73,6 +73,18 @@ TEST(usage_record_round_trips_through_its_name)
     assert_int_equal(file.unreferenced_at, 1798059697000);
 }
 
+TEST(sender_with_separator_characters_survives_the_marker_name)
+{
+    char name[EDGE_MEDIA_OBJECT_SIZE];
+    edge_media_metadata file = { 0 };
+    const edge_media_use use = { .id = ID, .chat = { "t/c" }, .sender = { "t/~a/b%2F|+" }, .client_msg_id = "m" };
+    edge_media_s3_list_put_use(&use, name);
+    assert_string_equal(name, ID ".named.0.t~c~t~%7Ea%2Fb%252F|+~m");
+    assert_true(edge_media_s3_list_add(&file, name));
+    assert_false(file.is_unreadable);
+    assert_string_equal(file.uses[0].sender.s, use.sender.s);
+}
+
 static edge_media_metadata read(const char *const *ends, size_t n)
 {
     edge_media_metadata file = { 0 };

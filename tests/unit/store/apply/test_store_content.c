@@ -64,6 +64,25 @@ TEST(group_name_is_validated_before_commit)
     fixture_destroy(r);
 }
 
+/* A replica below level 6 would skip such an entry, and its rows would diverge. */
+TEST(wide_values_are_not_logged_below_cluster_level_6)
+{
+    harness *r = fixture_ready();
+    Mesh__Send typed = fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, fixture_id(r), "hi");
+    typed.content_type = repeated(r, "t", 65);
+    MESH_MSG(msg, SEND, send, &typed);
+    msg.key = typed.chat;
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_UNAVAILABLE);
+    ASSERT_FAULT(fixture_hello(r, "auth0|123", "phone", 0, UINT64_MAX), FAULT_UNAVAILABLE);
+    Mesh__RingSet set = MESH__RING_SET__INIT;
+    set.level = STORE_GROUP_LEVEL_REFERENCES;
+    MESH_MSG(raise, RING_SET, ring_set, &set);
+    store_leader_log(r->core, &raise);
+    fixture_run(r);
+    ASSERT_KIND(fixture_hello(r, "auth0|123", "phone", 0, UINT64_MAX), ATTACHED);
+    fixture_destroy(r);
+}
+
 /* If the store accepted an impossibly high ring epoch, the user would be locked out, because only a router with that
  * epoch could then serve the user. */
 TEST(implausible_epoch_is_rejected)

@@ -1,0 +1,123 @@
+// Tests that values from real systems fit the limits: user IDs of identity providers, media types, file names and emoji.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { startServer } from '../lib/server.mjs';
+
+const PUNCTUATION = '!"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~';
+const LONGEST = PUNCTUATION.padEnd(255, 'x');
+const USERS = ['auth0|123', 'Ann+chat@example.org', 'q83v/+EjRWeJ==', `f:${randomUUID()}:${randomUUID()}`, LONGEST];
+const DOCX = 'application/vnd.openxmlformats-officedocument.wordprocessingml.document';
+let server, key;
+
+before(async () => {
+  server = await startServer({
+    settings: (data) => ({ MEDIA_DIR: join(data, 'media'), MEDIA_FREE_MIN_MIB: 1, CLUSTER_ACCOUNTS: 'open' }),
+  });
+  key = server.command('key', 'make', 'backend', '--user', 'bot|1', '--rights', 'read,send,manage,as,users,export');
+  await server.reload('event=api_keys_read');
+});
+
+after(() => server.stop());
+
+async function post(token, type, fields) {
+  const response = await fetch(`${server.url}/v1/${type}`, {
+    method: 'POST',
+    headers: token ? { Authorization: `Bearer ${token}` } : {},
+    body: JSON.stringify({ client_msg_id: randomUUID(), ...fields }),
+  });
+  return response.json();
+}
+async function must(token, type, fields) {
+  const response = await post(token, type, fields);
+  assert.notEqual(response.type, 'error', `${type}: ${response.message}`);
+  return response;
+}
+const as = (user, type, fields) => must(server.token(user), type, fields);
+
+test('user IDs of identity providers are accepted and returned unchanged', async () => {
+  for (const user of USERS) {
+    const { chat } = await must(server.command('token', user), 'send', { to: 'bob', body: 'hi' });
+    await as('bob', 'send', { to: user, body: 'hello', mentions: [user] });
+    await must(key, 'message.react', { as: user, chat, seq: 2, reaction: '+1' });
+    const { messages } = await as(user, 'history', { chat });
+    assert.deepEqual([messages[0].sender, messages[1].mentions], [user, [user]]);
+    await as('bob', 'contact.add', { user });
+    await as('bob', 'block', { user });
+    await must(key, 'user.export', { user });
+    const card = await fetch(`${server.url}/v1/card?user=${encodeURIComponent(user)}`, {
+      headers: { Authorization: `Bearer ${key}` },
+    });
+    assert.equal((await card.json()).user, user);
+  }
+  const sorted = USERS.toSorted();
+  assert.deepEqual((await as('bob', 'blocks', { after: sorted[0] })).users, sorted.slice(1));
+});
+
+test('a numeric sub claim and an email address as an account name are accepted', async () => {
+  const { chat } = await as(1234567890, 'send', { to: 'bob', body: 'hi' });
+  assert.equal((await as('1234567890', 'history', { chat })).messages[0].sender, '1234567890');
+  const account = await must(null, 'account.create', { user: 'eve@example.org', password: 'long enough' });
+  await must(account.token, 'chats', {});
+});
+
+test('a group of 1,000 users with the longest IDs receives the longest message', async () => {
+  const members = Array.from({ length: 999 }, (_, i) => `${i}`.padEnd(255, '"'));
+  const { chat } = await must(key, 'chat.create', { name: 'all', members });
+  const { seq } = await must(key, 'send', { chat, body: '😀'.repeat(100000), mentions: members.slice(0, 50) });
+  await must(key, 'chat.remove', { chat, members: members.slice(1) });
+  await must(key, 'chat.add', { chat, members: members.slice(1) });
+  const last = async () => (await as(members[998], 'chats', {})).chats?.[0]?.last;
+  await server.until('the last member has the chat', async () => (await last())?.seq === seq + 2);
+  const { messages } = await as(members[0], 'history', { chat, limit: 1 });
+  assert.deepEqual(messages[0].users, members.slice(1).toSorted());
+});
+
+test('office documents, types with parameters and long file names are uploaded and served', async () => {
+  for (const [type, served] of [
+    [DOCX, 'application/octet-stream'],
+    ['audio/ogg; codecs=opus', 'audio/ogg'],
+    ['video/webm;codecs=vp8,text/html', 'video/webm'],
+  ]) {
+    const name = '文'.repeat(255);
+    const { ref, url } = await as(LONGEST, 'upload', { to: USERS[0], content_type: type, size: 4 });
+    assert.ok((await fetch(new URL(url, server.url), { method: 'PUT', body: 'data' })).ok);
+    const attachments = [{ ref, name, content_type: type, size: 4 }];
+    const { chat, seq } = await as(LONGEST, 'send', { to: USERS[0], attachments });
+    const file = await fetch(new URL((await as(USERS[0], 'download', { chat, seq, ref })).url, server.url));
+    assert.deepEqual([file.headers.get('content-type'), await file.text()], [served, 'data']);
+    assert.ok(file.headers.get('content-disposition').endsWith(encodeURIComponent(name)));
+  }
+});
+
+test('the longest emoji is a valid reaction', async () => {
+  const reaction = '👩🏻‍❤️‍💋‍👨🏿';
+  const { chat, seq } = await as('ann', 'send', { to: 'bob', body: 'hi' });
+  await as('bob', 'message.react', { chat, seq, reaction });
+  assert.equal((await as('ann', 'history', { chat })).messages[0].reactions.length, 1);
+});
+
+test('a rejection names the field, the actual size and the limit', async () => {
+  const x = (n) => 'x'.repeat(n);
+  const text = { to: 'bob', body: 'hi' };
+  for (const [type, fields, message] of [
+    ['send', { ...text, to: x(256) }, 'to: is 256 bytes long; the limit is 255'],
+    ['send', { ...text, client_msg_id: x(70) }, 'client_msg_id: is 70 bytes long; the limit is 64'],
+    ['send', { ...text, content_type: x(256) }, 'content_type: is 256 bytes long; the limit is 255'],
+    ['send', { ...text, body: 'é'.repeat(100001) }, 'body: is 100001 characters long; the limit is 100000'],
+    ['send', { ...text, mentions: Array(51).fill('bob') }, 'mentions: has 51 items; the limit is 50'],
+    [
+      'send',
+      { ...text, attachments: [{ ref: 'r', name: '文'.repeat(256) }] },
+      'attachments.name: is 256 characters long; the limit is 255',
+    ],
+    ['upload', { to: 'bob', content_type: `a/${x(254)}`, size: 1 }, 'content_type: is 256 bytes long; the limit is 255'],
+    ['message.react', { chat: 'c', seq: 1, reaction: x(65) }, 'reaction: is 65 characters long; the limit is 64'],
+    ['chat.create', { members: ['bob', x(300)] }, 'members: is 300 bytes long; the limit is 255 (item 2)'],
+    ['profile', { name: '文'.repeat(65) }, 'name: is 65 characters long; the limit is 64'],
+    ['history', { chat: 'c', limit: 201 }, 'limit: is 201; the limit is 200'],
+  ]) {
+    assert.equal((await post(server.token('ann'), type, fields)).message, message);
+  }
+});
