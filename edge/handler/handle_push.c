@@ -119,6 +119,15 @@ static bool is_configured(const mesh_conf *conf, Mesh__PushPlatform platform)
     return mesh_conf_str(conf, keys[platform])[0] != '\0';
 }
 
+static const char *validate_sizes(const edge_ctx *ctx, const Client__DevicePush *push, bool web)
+{
+    if (web) {
+        return edge_field_check_bytes(ctx, "endpoint", push->endpoint, EDGE_PUSH_ENDPOINT_MAX);
+    }
+    const char *error = edge_field_check_bytes(ctx, "token", push->token, EDGE_PUSH_TOKEN_MAX);
+    return error == NULL ? edge_field_check_bytes(ctx, "app", push->app, EDGE_PUSH_APP_MAX) : error;
+}
+
 void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push)
 {
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
@@ -127,7 +136,8 @@ void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push
     to.device = ctx->session->device;
     if (!is_empty(push)) {
         bool web = push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_WEB || push->endpoint[0] != '\0';
-        const char *error = web ? web_target(ctx->turn, push, &target)
+        const char *error = validate_sizes(ctx, push, web);
+        error = error != NULL ? error : web ? web_target(ctx->turn, push, &target)
                             : push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_NONE
                                 ? "platform: must be apns, fcm or web"
                                 : app_target(push, &target);
@@ -242,9 +252,6 @@ static bool overlap(const Client__QuietHours *a, const Client__QuietHours *b)
 
 static const char *convert_quiet_hours(const mesh_turn *turn, const Client__PushSettings *from, Mesh__PushWishes *to)
 {
-    if (from->n_quiet > EDGE_QUIET_MAX) {
-        return "push.quiet: must have at most 28 ranges";
-    }
     to->quiet = mesh_arena_alloc(turn->arena, (from->n_quiet + 1) * sizeof *to->quiet);
     for (; to->n_quiet < from->n_quiet; to->n_quiet++) {
         const Client__QuietHours *hours = from->quiet[to->n_quiet];
@@ -285,10 +292,15 @@ bool edge_handle_is_locale(const char *locale)
     return is_name(locale, EDGE_LOCALE_MAX, "-_");
 }
 
-const char *edge_handle_push_settings(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
+const char *edge_handle_push_settings(const edge_ctx *ctx, const Client__PushSettings *from,
                                       Mesh__PushWishes *to)
 {
-    if (!edge_handle_is_zone(core, from->zone)) {
+    const char *error = edge_field_check_count(ctx, "push.quiet", from->n_quiet, EDGE_QUIET_MAX);
+    error = error == NULL ? edge_field_check_bytes(ctx, "push.locale", from->locale, EDGE_LOCALE_MAX) : error;
+    if (error != NULL) {
+        return error;
+    }
+    if (!edge_handle_is_zone(ctx->core, from->zone)) {
         return "push.zone: unknown time zone";
     }
     if (!edge_handle_is_locale(from->locale)) {
@@ -297,5 +309,5 @@ const char *edge_handle_push_settings(const mesh_turn *turn, const edge_core *co
     to->zone = from->zone;
     to->locale = from->locale;
     to->previews = from->previews;
-    return convert_quiet_hours(turn, from, to);
+    return convert_quiet_hours(ctx->turn, from, to);
 }

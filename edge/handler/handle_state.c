@@ -86,7 +86,7 @@ void edge_handle_settings(const edge_ctx *ctx, const Client__Settings *settings)
     values.requests = settings->requests;
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
     if (settings->push != NULL) {
-        const char *error = edge_handle_push_settings(ctx->turn, ctx->core, settings->push, &wishes);
+        const char *error = edge_handle_push_settings(ctx, settings->push, &wishes);
         if (error != NULL) {
             edge_upstream_invalid(ctx, error);
             return;

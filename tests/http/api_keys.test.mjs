@@ -168,7 +168,7 @@ test('a request is rejected if the API key is invalid or lacks a permission', as
     [
       await call(keys.all, 'send', { as_name: 'x'.repeat(65), to: 'bob', client_msg_id: 'r', body: 'x' }),
       400,
-      /as_name: must have 1 to 64/,
+      /as_name: is 65 characters long; the limit is 64/,
     ],
     [await call(keys.all, 'send', { to: 'bob', client_msg_id: 'r', body: 'x' }, '?as=ann'), 400, /fields in the body/],
     [await call(keys.all, 'poll', { type: 'hello', device: 'd' }), 401, /connections need a user token/],

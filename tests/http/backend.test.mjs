@@ -159,7 +159,7 @@ test('chat.import stores a batch of messages in order and stops at the first inv
   await assertRejected(400, /^messages\[1\]: body: /, keys.all, 'chat.import', one({ body: '' }));
   await assertRejected(
     413,
-    /^messages\[1\]: The text exceeds/,
+    /^messages\[1\]: body: is 100001 characters long/,
     keys.all,
     'chat.import',
     one({ body: 'x'.repeat(100001) }),

@@ -178,7 +178,7 @@ TEST(each_rejection_has_a_reason)
         const edge_jwt_refusal *refusal = edge_jwt_refusal_get((edge_jwt_reason)i);
         assert_true(refusal->fault != FAULT_NONE && refusal->name != NULL && refusal->message != NULL);
     }
-    assert_non_null(strstr(edge_jwt_refusal_get(EDGE_JWT_SUB)->message, "1 to 64 of A-Z a-z 0-9 _ . : -"));
+    assert_non_null(strstr(edge_jwt_refusal_get(EDGE_JWT_SUB)->message, "1 to 255 printable ASCII"));
 }
 
 TEST(aud_must_match_the_configured_audience)

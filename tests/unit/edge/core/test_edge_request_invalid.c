@@ -181,7 +181,7 @@ EDGE_TEST(values_at_the_limits_are_accepted)
     world *w = *state;
     edge_session_id id = login(w);
     send_json(w, id,
-              "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID256
+              "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID64
               "\",\"attachments\":[" TEN "]}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->body.len, 0);
     send_json(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"name\":\"" ID64 ID64 "\"}");
