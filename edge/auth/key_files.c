@@ -164,7 +164,7 @@ mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys)
         return refuse(API_FILE, path, why, err);
     }
     if (err != MESH_OK) {
-        return refuse(API_FILE, path, err == MESH_IO ? "cannot be read" : "more than 100 keys, or larger than 64 KiB",
+        return refuse(API_FILE, path, err == MESH_IO ? "cannot be read" : "more than 100 keys, or larger than 128 KiB",
                       err);
     }
     if (keys->n > 0) {

@@ -251,7 +251,7 @@ test('SIGHUP applies a revocation, and an invalid key file is ignored', async ()
   for (const [broken, reason] of [
     [`${text}nonsense\n`, /line 6 is not in the format/],
     [text + text, /line 7 is not in the format/],
-    ['x'.repeat(65537), /more than 100 keys/],
+    ['x'.repeat(131073), /more than 100 keys/],
   ]) {
     writeFileSync(file, broken);
     await reload('token_keys_kept');

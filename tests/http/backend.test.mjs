@@ -165,7 +165,7 @@ test('chat.import stores a batch of messages in order and stops at the first inv
     one({ body: 'x'.repeat(100001) }),
   );
   await assertRejected(400, /^messages\[1\]: /, keys.all, 'chat.import', one({ ts_ms: Date.now() + 3600000 }));
-  await assertRejected(413, /at most 900 KiB/, keys.all, 'chat.import', {
+  await assertRejected(413, /total bytes\): is \d+; the limit is 921600/, keys.all, 'chat.import', {
     chat,
     messages: messages.slice(0, 12).map((m) => ({ ...m, body: 'x'.repeat(90000) })),
   });
