@@ -25,3 +25,15 @@ void client_tls_destroy(SSL_CTX **tls_p)
     SSL_CTX_free(*tls_p);
     *tls_p = NULL;
 }
+
+void client_tls_allow_partial_writes(struct ssl_st *connection, bool allow)
+{
+    if (connection == NULL) {
+        return;
+    }
+    if (allow) {
+        SSL_set_mode(connection, SSL_MODE_ENABLE_PARTIAL_WRITE);
+    } else {
+        SSL_clear_mode(connection, SSL_MODE_ENABLE_PARTIAL_WRITE);
+    }
+}

@@ -3,6 +3,8 @@
 #ifndef CLIENT_TLS_H
 #define CLIENT_TLS_H
 
+#include <stdbool.h>
+
 /* Returns a static string that describes the verification error. `context` is the X509_STORE_CTX from the libwebsockets
  * verification callback. */
 const char *client_tls_reason(void *context);
@@ -12,5 +14,9 @@ const char *client_tls_reason(void *context);
  * create the TLS context, because it leaks memory when several libwebsockets contexts exist at once. */
 struct ssl_ctx_st *client_tls_new(void);
 void client_tls_destroy(struct ssl_ctx_st **tls_p);
+
+struct ssl_st;
+/* By default, one write sends at most one TLS record of 16 KiB. Without partial writes, it sends all of its bytes. */
+void client_tls_allow_partial_writes(struct ssl_st *connection, bool allow);
 
 #endif

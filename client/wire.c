@@ -296,6 +296,8 @@ static int add_headers(client_wire *wire, uint8_t **at, size_t size)
     if (!wire->token) { /* a WebSocket handshake */
         return 0;
     }
+    /* libwebsockets writes the head only once, and with a long token it needs two TLS records. */
+    client_tls_allow_partial_writes(lws_get_ssl(wire->wsi), false);
     snprintf(length, sizeof length, "%zu", wire->request.size - LWS_PRE);
     snprintf(bearer, sizeof bearer, "Bearer %s", wire->token);
     if (!add(wire->wsi, WSI_TOKEN_HTTP_AUTHORIZATION, bearer, at, end) ||
@@ -310,6 +312,7 @@ static int add_headers(client_wire *wire, uint8_t **at, size_t size)
 
 static int send_body(client_wire *wire)
 {
+    client_tls_allow_partial_writes(lws_get_ssl(wire->wsi), true);
     mesh_buf *out = &wire->request;
     size_t left = out->size > LWS_PRE ? out->size - LWS_PRE : 0;
     size_t n = mesh_min(left, PIECE);

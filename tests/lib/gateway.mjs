@@ -16,7 +16,9 @@ export class Gateway {
     gateway.rule = rule;
     gateway.edgePorts = [edgePorts].flat();
     gateway.agent = new http.Agent({ keepAlive: true });
-    gateway.server = http.createServer((request, response) => gateway.#pass(request, response));
+    gateway.server = http.createServer({ maxHeaderSize: 32768 }, (request, response) =>
+      gateway.#pass(request, response),
+    );
     gateway.server.on('connection', (socket) => {
       gateway.#all.add(socket);
       socket.on('close', () => gateway.#all.delete(socket));

@@ -43,8 +43,10 @@ function startProgram(command, words, more = {}) {
 // Starts two users who write to each other, one with `parley chat` and one with libparley.
 function pair(name, url, more) {
   const [chat, lib] = [`chat-${name}`, `lib-${name}`];
+  // With this token, a request head needs more than one TLS record.
+  const token = cluster.token(chat, name === 'tls' ? { groups: 'g'.repeat(12140) } : {});
   const people = [
-    startProgram(parley, ['chat', '--url', url, '--token', cluster.token(chat), '--linger', '600'], more),
+    startProgram(parley, ['chat', '--url', url, '--token', token, '--linger', '600'], more),
     startProgram(join(dir, 'library'), ['relay', url, cluster.token(lib), chat], more),
   ];
   people[0].stdin.write(`/open @${lib}\n`);
