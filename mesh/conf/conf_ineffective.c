@@ -12,22 +12,18 @@ typedef struct check {
     size_t found;
 } check;
 
-/* Settings that have an effect only if `needs` or `or_needs` is set. */
+/* Settings that have an effect only if `needs` or `or_needs` is set. The connection details of a disabled push service
+ * or JWKS URL are not listed, because clearing one setting is the documented way to disable those. */
 static const struct {
     const char *name, *needs, *or_needs;
 } dependents[] = {
     { "edge.tls_key", "edge.tls_cert", NULL },
-    { "edge.token_jwks_allow", "edge.token_jwks_url", NULL },
-    { "edge.token_jwks_ca_file", "edge.token_jwks_url", NULL },
     { "edge.token_jwks_url_tenants", "edge.token_jwks_url", NULL },
     { "edge.token_jwks_file_tenants", "edge.token_jwks_file", NULL },
     { "edge.token_issuer", "edge.token_jwks_url", "edge.token_jwks_file" },
     { "edge.token_user_claim", "edge.token_jwks_url", "edge.token_jwks_file" },
     { "edge.token_name_claim", "edge.token_jwks_url", "edge.token_jwks_file" },
     { "edge.token_rights_claim", "edge.token_jwks_url", "edge.token_jwks_file" },
-    { "push.apns_key_id", "push.apns_key_file", NULL },
-    { "push.apns_team", "push.apns_key_file", NULL },
-    { "push.apns_apps", "push.apns_key_file", NULL },
     { "media.s3_region", "media.s3_url", NULL },
     { "media.s3_clean", "media.s3_url", NULL },
     { "media.s3_key_file", "media.s3_url", NULL },

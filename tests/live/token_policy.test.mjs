@@ -106,7 +106,7 @@ test('a new installation', async (t) => {
   await t.test("requires the audience in a provider's token, but not in the backend's", async () => {
     for (const [claims, expected] of [
       [{}, /aud is missing/],
-      [{ aud: null }, /aud does not include/],
+      [{ aud: null }, /aud is missing/],
       [{ aud: ['shop', 'parley'] }, /accepted/],
       [{ client_id: 'parley' }, /accepted/],
       [{ azp: 'parley' }, /accepted/],
