@@ -169,3 +169,15 @@ test('the outbox sends one item per chat at a time and merges last-write-wins va
   assert.equal(next(), '2,6');
   assert.equal(outbox.items.map(({ id }) => id).join(), '2,3,6');
 });
+
+test('read.all does not cover a message that arrives before its response', () => {
+  const chat = newChat('g');
+  seq = 0;
+  applyEntry(chat, entry({}), 'ann');
+  const item = { type: 'read.all', fields: {}, order: chat.order };
+  assert.equal(toPublicChat(chat, [item], {}).unread, 0);
+  applyEntry(chat, entry({}), 'ann');
+  applyOwn(chat, item);
+  applyState(chat, { chat: 'g', readSeq: 1, readCount: 1 });
+  assert.equal(toPublicChat(chat, [], {}).unread, 1);
+});

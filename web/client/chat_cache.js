@@ -94,6 +94,9 @@ export class ChatCache {
   get isIncomplete() {
     return [...this.#chats.values()].some((chat) => chat.unavailable);
   }
+  get newestOrder() {
+    return [...this.#chats.values()].reduce((max, { order }) => Math.max(max, order), 0);
+  }
   get outdated() {
     return [...this.#chats.values()].filter((chat) => chat.outdated);
   }

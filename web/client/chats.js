@@ -122,12 +122,13 @@ function changeQuote(reply, entry) {
 }
 
 /**
- * Removes an erased user's name and mentions from a message.
+ * Removes an erased user's name and mentions from a message of any chat.
  * @param {StoredMessage} message
- * @param {string} user
+ * @param {Message} entry An entry that reports the erasure.
  * @returns {StoredMessage}
  */
-function withoutUser(message, user) {
+export function withoutErased(message, { sender: user, tsMs = 0 }) {
+  if ((message.tsMs ?? 0) > tsMs) return message; // the ID may have been used again
   const { sender, senderName, quote, users = [], userNames, mentions } = message;
   const change = {
     ...(sender === user && senderName && { senderName: undefined }),
@@ -146,7 +147,7 @@ function withoutUser(message, user) {
  * @returns {StoredMessage}
  */
 export function applyToMessage(message, entry, me) {
-  const now = entry.erased && message.seq <= entry.seq ? withoutUser(message, entry.sender) : message;
+  const now = entry.erased ? withoutErased(message, entry) : message;
   if ((now.asOf ?? now.seq) >= entry.seq) return now;
   if (entry.kind === 'text')
     return entry.thread === now.seq ? { ...now, replies: (now.replies ?? 0) + 1, asOf: entry.seq } : now;
@@ -323,8 +324,9 @@ export function applyState(chat, state, now = Infinity) {
  * @param {ChatRecord} chat Modified in place.
  * @param {OutboxItem} item
  */
-export function applyOwn(chat, { type, fields, count = 0 }) {
-  if (type === 'read.all') return applyRead(chat, chat.last?.seq ?? 0, chat.count);
+export function applyOwn(chat, { type, fields, count = 0, order = Infinity }) {
+  // Entries that arrived after the call may be newer than the server's `read.all`, so its `state` update decides.
+  if (type === 'read.all' && chat.order <= order) return applyRead(chat, chat.last?.seq ?? 0, chat.count);
   if (fields.chat !== chat.id) return;
   if (type === 'read') applyRead(chat, fields.seq, count);
   if (type === 'chat.mute') chat.own = { ...chat.own, mutedUntilMs: fields.untilMs };

@@ -124,6 +124,8 @@ export interface OutboxItem extends Pending {
   n: number;
   /** For `read`: the `count` of the message at the read position. */
   count?: number;
+  /** For `read.all`: the highest `order` of any chat at the time of the call. */
+  order?: number;
 }
 
 export interface Kept {

@@ -4,7 +4,7 @@
 // its `head` have no gaps, so that range can be read without the server. Rows outside it come from older pages that the
 // user viewed, and receive the same updates. A message's `asOf` is the last entry of its chat that has been applied to
 // it.
-import { addsUser, applyEntry, applyToMessage, isDisplayed, toPublicMessage } from './chats.js';
+import { addsUser, applyEntry, applyToMessage, isDisplayed, toPublicMessage, withoutErased } from './chats.js';
 import { Search } from './search.js';
 
 /**
@@ -84,6 +84,7 @@ export class Messages {
   #cache;
   #me;
   #keep;
+  #lastErased = ''; // the user whose name was last removed from all chats
   /**
    * The search index. It covers the rows before the key `next`, or all rows if `next` is ''.
    * @type {{texts: Search, next: string} | null}
@@ -162,14 +163,21 @@ export class Messages {
   }
 
   /**
-   * Removes an erased user's name from all stored entries of a chat.
+   * Removes an erased user's name from the entry's chat. The first entry of an erasure also covers all other chats,
+   * because a chat gets no entry if the user had already left it and has no message there.
    * @param {StoredMessage} entry
    * @param {Changes} changes
    */
   async #erase(entry, changes) {
-    const { chat } = entry;
-    for (const row of await changes.range(rowOf(chat, 0), rowOf(chat, entry.seq + 1), ({ seq }) => rowOf(chat, seq)))
-      changes.replace(row, applyToMessage(row, entry, this.#me));
+    const chats = this.#lastErased === entry.sender ? [entry.chat] : this.#cache.ids;
+    this.#lastErased = entry.sender;
+    for (const id of chats) {
+      for (const row of await changes.range(rowOf(id, 0), `m/${id}0`, ({ seq }) => rowOf(id, seq)))
+        changes.replace(row, withoutErased(row, entry));
+      const { last, peer } = this.#cache.get(id) ?? {};
+      if (last && withoutErased(last, entry) !== last) this.#cache.edit(id).last = withoutErased(last, entry);
+      if (peer === entry.sender && (last?.tsMs ?? 0) <= (entry.tsMs ?? 0)) this.#cache.edit(id).peerName = '';
+    }
   }
 
   /**

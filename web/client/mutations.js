@@ -71,7 +71,7 @@ export class Mutations {
   }
   /** The outbox items as the application sees them. */
   get pending() {
-    return this.items.map(({ n, count, ...item }) => ({
+    return this.items.map(({ n, count, order, ...item }) => ({
       ...item,
       ...(this.#delays.has(item.id) && { delay: this.#delays.get(item.id) }),
     }));
@@ -161,6 +161,7 @@ export class Mutations {
 
   /** @param {OutboxItem} item */
   async #put(item) {
+    if (item.type === 'read.all') item.order = this.#options.cache.newestOrder;
     if (item.type === 'read') item.count = await this.#countAt(item);
     await this.#options.keep({ put: [rowOf(item, item)] });
     const replaced = this.#outbox.put(item);

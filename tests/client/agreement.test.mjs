@@ -1,0 +1,108 @@
+// Runs seeded random operations against a real server. At each checkpoint, a client that was connected throughout and a
+// client that was offline must show the same chats and messages as a new client, field by field.
+//
+// SEEDS=N runs N seeds, and SEED=N replays one.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Client } from '../../web/client/node.js';
+import { MemoryRows } from '../../web/client/storage/memory.js';
+import { sleep } from '../lib/cluster.mjs';
+import { Workload } from './lib/workload.mjs';
+import { Real } from './lib/real.mjs';
+
+const { SEED, SEEDS = 2 } = process.env;
+const CHECKPOINTS = 3;
+const OPERATIONS = 40; // between two checkpoints
+const SETTLE_MS = 10000;
+
+let real;
+let key;
+before(async () => {
+  real = await Real.up(() => ({ EDGE_RATE: 100000, EDGE_BURST: 100000 }));
+  key = real.command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,erase');
+  await real.restart();
+});
+after(() => real.stop());
+
+async function backend(type, fields) {
+  const headers = { Authorization: `Bearer ${key}` };
+  const response = await fetch(`${real.url}/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) });
+  const answer = await response.json();
+  assert.notEqual(answer.type, 'error', `${type}: ${answer.message}`);
+  return answer;
+}
+
+// Returns everything that a client shows: the chat list in order, each chat, and each chat's messages.
+async function viewOf(client) {
+  const view = { order: client.chats.map(({ id }) => id).join(), unread: client.unread };
+  for (const { id } of client.chats) {
+    const { messages } = await client.history(id, { limit: 200 });
+    const chat = client.chat(id);
+    view[chat.id] = { ...chat, messages: Object.fromEntries(messages.map((message) => [message.seq, message])) };
+  }
+  return view;
+}
+
+// Lists the fields that differ. As in the protocol, an absent field equals 0, false, "" and []. `inboxSeq` is skipped,
+// because it describes how a message reached the device.
+function differences(old, fresh, path = '') {
+  if ([old, fresh].every((value) => !value || typeof value !== 'object'))
+    return (old || 0) === (fresh || 0) ? [] : [`${path}: ${JSON.stringify(old)}, new device ${JSON.stringify(fresh)}`];
+  const names = new Set([...Object.keys(old ?? {}), ...Object.keys(fresh ?? {})]);
+  names.delete('inboxSeq');
+  return [...names].flatMap((name) => differences(old?.[name], fresh?.[name], `${path}/${name}`));
+}
+
+// Entries, read positions and receipts arrive asynchronously, so the comparison is repeated until it succeeds.
+async function compare(user, devices, log) {
+  const end = performance.now() + SETTLE_MS;
+  for (let delay = 10; ; delay *= 2) {
+    const fresh = await real.enter(user);
+    await sleep(delay); // `state` frames follow the `live` frame
+    const expected = await viewOf(fresh).finally(() => fresh.close());
+    const found = [];
+    for (const [name, client] of Object.entries(devices))
+      found.push(...differences(await viewOf(client), expected, `${user}, ${name}: `));
+    if (found.length === 0) return;
+    if (performance.now() > end) assert.fail(`${log.join('\n')}\n\n${found.join('\n')}`);
+  }
+}
+
+// Returns a client that keeps its data in memory while it is closed.
+function deviceWithStorage(user) {
+  const rows = new MemoryRows();
+  const storage = { get: (keys) => rows.get(keys), range: (...range) => rows.range(...range), close() {} };
+  storage.write = (batch) => rows.write(batch);
+  return new Client({ url: real.wsUrl, user, token: () => real.token(user), storage: () => storage });
+}
+
+async function whileConnected(client, work) {
+  await client.connect();
+  await client.live();
+  await work?.().finally(() => client.close());
+  await client.close();
+}
+
+for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => i + 1)) {
+  test(`connected, offline and new devices agree after random operations (seed ${seed})`, async (t) => {
+    const clients = new Map();
+    const offline = new Map();
+    t.after(() => Promise.all([...clients.values()].map((client) => client.close())));
+    for (const name of ['ann', 'bob', 'cat', 'dan']) {
+      const user = `${name}-${seed}`;
+      await backend('user.set', { user, name: name.toUpperCase() });
+      clients.set(user, await real.enter(user));
+      offline.set(user, deviceWithStorage(user));
+      await whileConnected(offline.get(user));
+    }
+    const workload = new Workload(seed, clients, backend);
+    for (let i = 1; i <= CHECKPOINTS; i++) {
+      for (let n = 0; n < OPERATIONS; n++) await workload.step();
+      if (i === CHECKPOINTS - 1) await workload.erase();
+      for (const [user, connected] of clients) {
+        const devices = { connected, offline: offline.get(user) };
+        await whileConnected(devices.offline, () => compare(user, devices, workload.log));
+      }
+    }
+  });
+}
