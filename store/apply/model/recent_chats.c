@@ -16,7 +16,7 @@
 #define EMPTY UINT32_MAX
 
 typedef struct place {
-    uint64_t inbox_seq, own_count;
+    uint64_t inbox_seq;
     uint32_t chat; /* offset of the chat ID in `ids`; EMPTY if the chat has moved to a later element */
 } place;
 
@@ -108,9 +108,9 @@ static void append(store_recent *recent, place p)
     recent->places[recent->n++] = p;
 }
 
-void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq, uint64_t own_count)
+void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq)
 {
-    place p = { .inbox_seq = inbox_seq, .own_count = own_count, .chat = (uint32_t)recent->ids.size };
+    place p = { .inbox_seq = inbox_seq, .chat = (uint32_t)recent->ids.size };
     mesh_buf_put(&recent->ids, chat.data, chat.size);
     mesh_buf_put(&recent->ids, "", 1);
     recent->chats++;
@@ -221,7 +221,7 @@ static size_t find(const store_recent *recent, uint64_t inbox_seq)
     return low;
 }
 
-void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to, uint64_t own_count)
+void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to)
 {
     store_recent *recent = *recent_p;
     if (recent == NULL) {
@@ -239,10 +239,10 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
         return;
     }
     if (!has) {
-        store_recent_add(recent, (mesh_slice){ (const uint8_t *)chat, strlen(chat) }, to, own_count);
+        store_recent_add(recent, (mesh_slice){ (const uint8_t *)chat, strlen(chat) }, to);
         return;
     }
-    place p = { .inbox_seq = to, .own_count = own_count, .chat = recent->places[at].chat };
+    place p = { .inbox_seq = to, .chat = recent->places[at].chat };
     if (at == recent->n - 1) {
         recent->places[at] = p;
     } else {
@@ -259,7 +259,7 @@ size_t store_recent_page(store_recent *recent, uint64_t before, store_recent_cha
     for (size_t i = before == 0 ? recent->n : find(recent, before); i-- > 0 && n < max;) {
         const place *p = &recent->places[i];
         if (p->chat != EMPTY) {
-            page[n++] = (store_recent_chat){ id_of(recent, p), p->inbox_seq, p->own_count };
+            page[n++] = (store_recent_chat){ id_of(recent, p), p->inbox_seq };
         }
     }
     return n;

@@ -30,7 +30,6 @@ typedef struct store_recent store_recent;   /* the list of one user */
 typedef struct store_recent_chat {
     const char *chat;   /* valid until the list changes */
     uint64_t inbox_seq; /* inbox position of the chat's last entry, renumbered if there are imported chats */
-    uint64_t own_count; /* the chat's message count at the user's own last entry */
 } store_recent_chat;
 
 store_recents *store_recents_new(void);
@@ -43,14 +42,14 @@ void store_recent_drop(store_recent **recent_p);     /* does nothing if *recent_
 void store_recent_set_partial(store_recent *recent); /* marks the list as holding only some of the user's chats */
 size_t store_recent_chats(const store_recent *recent);
 /* Adds a chat while the list is being loaded from the rows, in any order. Call store_recent_begin once afterwards. */
-void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq, uint64_t own_count);
+void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq);
 /* Records that the chat just added has imported messages. import_seq and import_ms are from its UserChatRow.
  * `only_imported` is false once the chat has a regular message. */
 void store_recent_add_import(store_recent *recent, uint64_t import_seq, uint64_t import_ms, bool only_imported);
 void store_recent_begin(store_recent *recent);
 /* Moves a chat to the newest end of the list. `to` is the inbox_seq of its new last entry, and `from` is that of its
  * previous one, or 0 for a new chat. If the chat has only imported messages, drop the list instead. */
-void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to, uint64_t own_count);
+void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to);
 /* Fills `page` with up to `max` chats whose inbox_seq is below `before` (0 for no bound), newest first. Returns their
  * number. */
 size_t store_recent_page(store_recent *recent, uint64_t before, store_recent_chat *page, size_t max);

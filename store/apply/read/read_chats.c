@@ -22,7 +22,7 @@ static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row
     if (row->standing == STORE_STANDING_LEFT && user->chats > STORE_RECENT_LIST_MAX) {
         return;
     }
-    store_recent_add(user->recent, chat, row->inbox_seq, row->own_count);
+    store_recent_add(user->recent, chat, row->inbox_seq);
     if (row->import_seq != 0) {
         store_recent_add_import(user->recent, row->import_seq, row->import_ms, store_import_order_ms(row) != 0);
     }

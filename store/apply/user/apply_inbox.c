@@ -250,7 +250,7 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
         (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || fsm->level < STORE_GROUP_LEVEL_REFERENCES)) {
         position.own_count = entry->count;
     }
-    store_recent_move(&user->recent, entry->chat, before, position.inbox_seq, position.own_count);
+    store_recent_move(&user->recent, entry->chat, before, position.inbox_seq);
     store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
     result->state = MESH__APPEND_STATE__APPEND_DONE;
     result->inbox_seq = user->head;

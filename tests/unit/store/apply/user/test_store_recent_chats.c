@@ -117,7 +117,7 @@ TEST(cached_lists_are_limited)
         }
         store_recent_new(all, &lists[n]);
         for (uint64_t i = 1; i <= EACH; i++) {
-            store_recent_add(lists[n], (mesh_slice){ (const uint8_t *)"c", 1 }, i, 0);
+            store_recent_add(lists[n], (mesh_slice){ (const uint8_t *)"c", 1 }, i);
         }
         store_recent_begin(lists[n]);
         store_recent_keep(&lists[n]);
@@ -128,7 +128,7 @@ TEST(cached_lists_are_limited)
         store_recent_drop(&lists[n]);
     }
     store_recent_new(all, &lists[0]);
-    store_recent_add(lists[0], (mesh_slice){ (const uint8_t *)"c", 1 }, 1, 0);
+    store_recent_add(lists[0], (mesh_slice){ (const uint8_t *)"c", 1 }, 1);
     store_recent_begin(lists[0]);
     store_recent_keep(&lists[0]);
     assert_null(lists[0]); /* this list is too short to be worth caching */
