@@ -32,3 +32,37 @@ TEST(restore_undoes_later_changes_and_resyncs_all_devices)
     assert_int_equal(away->resyncs, 2);
     scenario_end(&s);
 }
+
+TEST(chat_list_and_state_feed_agree_whichever_shard_was_copied_later)
+{
+    for (uint32_t later = 0; later < 2; later++) {
+        sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 562 });
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+        const char *chats[2]; /* one of the two is not on bob's shard */
+        for (uint32_t shard = 0; shard < 2; shard++) {
+            chats[shard] = scenario_group_at(s, ann, "bob", shard);
+            scenario_acked(s, sim_post(ann, chats[shard], "one"), 1000);
+            scenario_acked(s, sim_post(ann, chats[shard], "two"), 1000);
+        }
+        assert_true(sim_backup_make(s));
+        for (uint32_t shard = 0; shard < 2; shard++) {
+            sim_read(bob, chats[shard], 2);
+            WITHIN(s, 2000, sim_state(bob, chats[shard])->read_seq == 2);
+        }
+        sim_run(s, 1000);
+        assert_true(sim_backup_again(s, later));
+        uint64_t era = bob->era;
+        assert_true(sim_restore(s));
+        WITHIN(s, 20000, sim_live(bob) && bob->era != era && sim_state(bob, chats[later])->read_seq == 2);
+        sim_op *op = sim_chats(bob, 0);
+        WITHIN(s, 2000, op->state == OP_DONE);
+        assert_true(op->answer->chats->n_chats >= 2);
+        for (size_t i = 0; i < op->answer->chats->n_chats; i++) {
+            const Client__Summary *summary = op->answer->chats->chats[i];
+            assert_int_equal(summary->read_seq, sim_state(bob, summary->chat)->read_seq);
+            assert_int_equal(summary->unread, summary->last->count - sim_state(bob, summary->chat)->read_count);
+        }
+        scenario_end(&s);
+    }
+}

@@ -123,6 +123,24 @@ static bool fits(sim *s)
     return err == MESH_OK;
 }
 
+static bool copy_shard(sim *s, uint32_t shard)
+{
+    char path[64];
+    s->backup->disks[shard] = sim_disk_new(path_of(s, shard, path), 1);
+    store_kv *to = open_disk(s, path);
+    store_kv_batch *batch = store_kv_batch_new();
+    const char *leader = sim_leader(s, shard);
+    bool whole = leader && !take_rows(sim_node_find(s, leader)->kv, batch);
+    write_out(s, to, &batch);
+    return whole;
+}
+
+bool sim_backup_again(sim *s, uint32_t shard)
+{
+    sim_disk_destroy(&s->backup->disks[shard]);
+    return copy_shard(s, shard);
+}
+
 bool sim_backup_make(sim *s)
 {
     bool whole = true;
@@ -134,13 +152,7 @@ bool sim_backup_make(sim *s)
     s->backup->disks = mesh_alloc(s->conf.shards * sizeof *s->backup->disks);
     s->backup->at = sim_now(s);
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
-        char path[64];
-        s->backup->disks[shard] = sim_disk_new(path_of(s, shard, path), 1);
-        store_kv *to = open_disk(s, path);
-        store_kv_batch *batch = store_kv_batch_new();
-        const char *leader = sim_leader(s, shard);
-        whole = leader && !take_rows(sim_node_find(s, leader)->kv, batch) && whole;
-        write_out(s, to, &batch);
+        whole = copy_shard(s, shard) && whole;
     }
     for (sim_client *c = s->clients; c; c = c->next) {
         if (strcmp(c->device, SIM_READER) == 0) {

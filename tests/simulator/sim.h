@@ -417,6 +417,8 @@ const sim_call *sim_call_post(sim *s, const char *edge, const char *type, const 
 /* Settles the cluster and backs up all shards, replacing any earlier backup. Returns false if a slot is being moved or
  * a row is corrupt. */
 bool sim_backup_make(sim *s);
+/* Replaces one shard of the backup with its current rows, like a backup that reaches this shard later. */
+bool sim_backup_again(sim *s, uint32_t shard);
 /* Restarts all nodes on data restored from the backup. Later changes are lost, and every client resyncs. Returns false
  * if there is no backup or a membership operation is in progress. */
 bool sim_restore(sim *s);
