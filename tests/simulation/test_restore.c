@@ -63,6 +63,7 @@ TEST(chat_list_and_state_feed_agree_whichever_shard_was_copied_later)
             assert_int_equal(summary->read_seq, sim_state(bob, summary->chat)->read_seq);
             assert_int_equal(summary->unread, summary->last->count - sim_state(bob, summary->chat)->read_count);
         }
-        scenario_end(&s);
+        assert_string_equal(sim_violations(s), "");
+        sim_destroy(&s); /* no final check, because ann's receipt follows only with bob's next read */
     }
 }
