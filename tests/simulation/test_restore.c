@@ -15,8 +15,8 @@ TEST(restore_undoes_later_changes_and_resyncs_all_devices)
     assert_true(sim_backup_make(s));
     sim_bye(away);
     uint64_t lost = scenario_acked(s, sim_post(bob, chat, "after"), 2000)->seq;
-    sim_chat_pin(ann, chat, true);
-    sim_read(ann, chat, lost);
+    const sim_op *unpin = sim_chat_pin(ann, chat, true), *read = sim_read(ann, chat, lost);
+    WITHIN(s, 2000, unpin->state == OP_DONE && read->state == OP_DONE); /* or the client would retry them later */
     WITHIN(s, 2000, !sim_state(laptop, chat)->pinned && sim_state(laptop, chat)->read_seq == lost);
     uint64_t era = ann->era;
     assert_true(sim_restore(s));
