@@ -5,7 +5,7 @@
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/two_shards.h"
 
-#define INBOX_ROW_BYTES_MAX 200
+#define INBOX_ROW_BYTES_MAX 110
 
 typedef struct cost {
     uint64_t rows, bytes;
@@ -72,7 +72,7 @@ TEST(each_reaction_adds_one_small_row_per_member)
     ASSERT_KIND(fixture_post_text(home, "user0000", "g", "hello"), SENT);
     settle(p);
 
-    static const char other_tables[] = "cdhklmnpruvx";
+    static const char other_tables[] = "XYcdhklmnpruv";
     cost inboxes = stored(p, "i"), rest = stored(p, other_tables), writes = written(p);
     for (unsigned i = 0; i < n; i++) {
         snprintf(user, sizeof user, "user%04u", i);
