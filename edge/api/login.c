@@ -222,15 +222,16 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
 {
     mesh_qid qid, typed;
     tenant = tenant[0] != '\0' ? tenant : "default";
-    const char *error = !mesh_id_user_valid(user) ? edge_field_check_user(ctx, "user", user)
-                        : in->device[0] != '\0' && !mesh_id_valid(in->device)
-                            ? edge_field_check_id(ctx, "device", in->device)
-                        : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)                     ? password_error(ctx, "password", in->password)
-                        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
-                        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
-                        : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
-                            ? edge_field_check_name(ctx, "name", in->name, MESH_USER_NAME_MAX)
-                            : NULL;
+    const char *error =
+        !mesh_id_user_valid(user)                             ? edge_field_check_user(ctx, "user", user)
+        : in->device[0] != '\0' && !mesh_id_valid(in->device) ? edge_field_check_id(ctx, "device", in->device)
+        : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)
+            ? password_error(ctx, "password", in->password)
+        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
+        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
+        : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
+            ? edge_field_check_name(ctx, "name", in->name, MESH_USER_NAME_MAX)
+            : NULL;
     if (error != NULL) {
         invalid(ctx, error);
         return;

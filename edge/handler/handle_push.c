@@ -137,10 +137,10 @@ void edge_handle_device_push(const edge_ctx *ctx, const Client__DevicePush *push
     if (!is_empty(push)) {
         bool web = push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_WEB || push->endpoint[0] != '\0';
         const char *error = validate_sizes(ctx, push, web);
-        error = error != NULL ? error : web ? web_target(ctx->turn, push, &target)
-                            : push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_NONE
-                                ? "platform: must be apns, fcm or web"
-                                : app_target(push, &target);
+        error = error != NULL                                                 ? error
+                : web                                                         ? web_target(ctx->turn, push, &target)
+                : push->platform == CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_NONE ? "platform: must be apns, fcm or web"
+                                                                              : app_target(push, &target);
         if (error != NULL) {
             edge_upstream_invalid(ctx, error);
             return;
@@ -292,8 +292,7 @@ bool edge_handle_is_locale(const char *locale)
     return is_name(locale, EDGE_LOCALE_MAX, "-_");
 }
 
-const char *edge_handle_push_settings(const edge_ctx *ctx, const Client__PushSettings *from,
-                                      Mesh__PushWishes *to)
+const char *edge_handle_push_settings(const edge_ctx *ctx, const Client__PushSettings *from, Mesh__PushWishes *to)
 {
     const char *error = edge_field_check_count(ctx, "push.quiet", from->n_quiet, EDGE_QUIET_MAX);
     error = error == NULL ? edge_field_check_bytes(ctx, "push.locale", from->locale, EDGE_LOCALE_MAX) : error;

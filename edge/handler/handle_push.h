@@ -13,8 +13,7 @@
 
 /* Validates the user's push settings (quiet hours, time zone, locale) and copies them to `to`. Returns the error
  * message, or NULL if they are valid. */
-const char *edge_handle_push_settings(const edge_ctx *ctx, const Client__PushSettings *from,
-                                      Mesh__PushWishes *to);
+const char *edge_handle_push_settings(const edge_ctx *ctx, const Client__PushSettings *from, Mesh__PushWishes *to);
 
 /* The time zone and locale checks both accept the empty string. */
 bool edge_handle_is_zone(const edge_core *core, const char *zone);

@@ -95,9 +95,8 @@ void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_m
                         size);
     }
     char served[MESH_CONTENT_TYPE_MAX + 1];
-    mesh_buf_printf(out,
-                    "Content-Length: %" PRIu64 "\r\nContent-Type: %s\r\nContent-Disposition: ", part == EDGE_MEDIA_SOME ? span.to - span.from : size,
-                    edge_media_served_type(link->type, served));
+    mesh_buf_printf(out, "Content-Length: %" PRIu64 "\r\nContent-Type: %s\r\nContent-Disposition: ",
+                    part == EDGE_MEDIA_SOME ? span.to - span.from : size, edge_media_served_type(link->type, served));
     edge_media_put_disposition(link->type, link->name, out);
     mesh_buf_printf(out,
                     "\r\nETag: %s\r\nAccept-Ranges: bytes\r\nCache-Control: private, max-age=%d, immutable\r\n"

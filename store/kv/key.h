@@ -21,7 +21,7 @@ typedef struct store_key {
     uint8_t data[STORE_KEY_MAX];
 } store_key;
 
-mesh_slice store_key_slice(const store_key *key); /* borrowed from key */
+mesh_slice store_key_slice(const store_key *key);      /* borrowed from key */
 void store_key_from(store_key *key, mesh_slice bytes); /* copies a key of at most STORE_KEY_MAX bytes */
 
 void store_key_applied(store_key *key);

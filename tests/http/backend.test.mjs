@@ -228,7 +228,13 @@ test('uploads are limited by a daily quota per user', async () => {
   await callOk(userToken, 'upload', file(1 << 20));
   const limited = await assertRejected(429, /./, userToken, 'upload', file(1));
   assert.ok(limited.after > 86000, limited.after);
-  await assertRejected(400, /daily upload quota\): is 3145728; the limit is 2097152/, userToken, 'upload', file(3 << 20));
+  await assertRejected(
+    400,
+    /daily upload quota\): is 3145728; the limit is 2097152/,
+    userToken,
+    'upload',
+    file(3 << 20),
+  );
   await callOk(token('bob'), 'upload', file(1 << 20));
   await callOk(keys.all, 'upload', { as: 'ann', ...file(3 << 20) }); // the backend has no quota
 });

@@ -112,7 +112,11 @@ test('a rejection names the field, the actual size and the limit', async () => {
       { ...text, attachments: [{ ref: 'r', name: '文'.repeat(256) }] },
       'attachments.name: is 256 characters long; the limit is 255',
     ],
-    ['upload', { to: 'bob', content_type: `a/${x(254)}`, size: 1 }, 'content_type: is 256 bytes long; the limit is 255'],
+    [
+      'upload',
+      { to: 'bob', content_type: `a/${x(254)}`, size: 1 },
+      'content_type: is 256 bytes long; the limit is 255',
+    ],
     ['message.react', { chat: 'c', seq: 1, reaction: x(65) }, 'reaction: is 65 characters long; the limit is 64'],
     ['chat.create', { members: ['bob', x(300)] }, 'members: is 300 bytes long; the limit is 255 (item 2)'],
     ['profile', { name: '文'.repeat(65) }, 'name: is 65 characters long; the limit is 64'],

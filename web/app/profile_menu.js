@@ -93,8 +93,10 @@ function saveVisibility(what, change) {
 function openVisibility(what, at) {
   const { to, except } = visibilityOf(what);
   // A comma separates IDs, unless it is part of a known ID.
-  const idsIn = (/** @type {string} */ word) => (except.includes(word) || model.names.isKnown(word) ? word : word.split(','));
-  const save = (/** @type {string} */ text) => saveVisibility(what, { except: text.split(/\s+/).flatMap(idsIn).filter(Boolean) });
+  const idsIn = (/** @type {string} */ word) =>
+    except.includes(word) || model.names.isKnown(word) ? word : word.split(',');
+  const save = (/** @type {string} */ text) =>
+    saveVisibility(what, { except: text.split(/\s+/).flatMap(idsIn).filter(Boolean) });
   const question = { label: t.theirIds, action: t.save, max: EXCEPT_MAX, value: except.join(' '), isId: true };
   openMenu({ at, title: t.mayKnow(t.know[what]) }, [
     ...Object.entries(t.knownTo).map(([circle, label]) => ({
