@@ -133,7 +133,10 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
         ob->fsm->error = err == MESH_NOT_FOUND ? ob->fsm->error : MESH_CORRUPT;
         return UINT64_MAX;
     }
-    return entry->erased ? 1 : store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
+    if (entry->erased || entry->n_erased_users > 0) {
+        return 1;
+    }
+    return store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
 }
 
 /* Adds a former member as an update-only recipient. An inbox on this shard references the chat's own rows, so it needs

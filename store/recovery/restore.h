@@ -8,7 +8,8 @@
  *   - The inbox's shard was copied later, so the inbox has entries that the chat does not. New entries would reuse
  *     their sequence numbers and be rejected as duplicates. The inbox's position is therefore rewound to the last
  *     existing entry that the member may read. If there is none, the chat is removed from the member's chat list.
- *     The extra entries stay in the inbox but are never read after the resync.
+ *     The extra entries stay in the inbox but are never read after the resync. Their copies are emptied
+ *     (store/recovery/restore_copies.h).
  *   - The chat's shard was copied later, so the chat has entries that are in neither the inbox nor the outbox. The
  *     last entry that the member may read is added to the outbox again. When it is delivered, the `prev` check
  *     detects the gap, and the missing entries are sent too.

@@ -16,6 +16,7 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/unread.h"
 #include "store/kv/key.h"
+#include "store/recovery/restore_copies.h"
 
 #define REDELIVERIES_PER_ROW 1024 /* items in one outbox row */
 #define TABLE_POSITIONS 'u'
@@ -476,6 +477,7 @@ mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, siz
     m->redelivery_arena = mesh_arena_new();
     for (m->at = 0; m->at < n && n > 1 && err == MESH_OK; m->at++) {
         err = repair_shard(m);
+        err = err == MESH_OK ? restore_copies_repair(ring, shards, m->at) : err;
     }
     mesh_arena_destroy(&m->arena);
     mesh_arena_destroy(&m->redelivery_arena);

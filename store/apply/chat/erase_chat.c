@@ -11,6 +11,7 @@
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/user/erase.h"
 
@@ -127,6 +128,42 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     }
 }
 
+/* Has the other shards remove the user's name from their copies of the chat's entries. The name can be there even if
+ * the user has no message to delete. The last entry of the user's membership is marked and delivered again, because a
+ * delivery follows the recipients through slot moves, and is accepted only after the entries before it. Returns false
+ * if the budget is used up. */
+static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget *left)
+{
+    Mesh__Entry *entry;
+    const store_member *member = store_chat_member(chat, user);
+    uint64_t end = member != NULL ? store_member_end(member, chat->head_seq) : 0;
+    if (mesh_ring_level(fsm->ring) < STORE_GROUP_LEVEL_REFERENCES || !fsm->sweep.counting || end <= chat->expired_seq) {
+        return true;
+    }
+    if (left->texts == 0) {
+        return false;
+    }
+    left->texts--;
+    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, chat->id, end, &entry);
+    if (err != MESH_OK) {
+        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+        return true;
+    }
+    char **users = mesh_arena_alloc(fsm->arena, (entry->n_erased_users + 1) * sizeof *users);
+    size_t n = 0;
+    for (size_t i = 0; i < entry->n_erased_users; i++) {
+        users[n] = entry->erased_users[i];
+        n += strcmp(users[n], user) != 0 ? 1 : 0;
+    }
+    users[n] = user;
+    entry->erased_users = users;
+    entry->n_erased_users = n + 1;
+    store_entry_save(fsm, chat, entry);
+    store_entry_resolve_send(fsm->arena, chat, entry);
+    store_entry_enqueue(fsm, entry);
+    return true;
+}
+
 static void queue_continuation(store_fsm *fsm, const Mesh__Marks *marks, Mesh__Erasing rest)
 {
     Mesh__Marks again = *marks;
@@ -171,7 +208,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
            left->texts > 0 && left->copies > 0) {
         erase_entry(fsm, chat, marks->user, at.from++, left);
     }
-    if (at.from == 0 || at.from <= at.upto) {
+    if (at.from == 0 || at.from <= at.upto || !announce(fsm, chat, marks->user, left)) {
         queue_continuation(fsm, marks, at);
     } else {
         report_done(fsm, marks);

@@ -18,24 +18,34 @@ static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameR
     return err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
 }
 
-void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
+static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
 {
     Store__EraseNameRow job = STORE__ERASE_NAME_ROW__INIT;
     store_key key;
     mesh_slot slot = mesh_id_slot(fsm->hash_key, entry->chat);
-    if (store_fsm_owns(fsm, slot) || !mesh_qid_valid(entry->sender)) {
+    if (store_fsm_owns(fsm, slot) || !mesh_qid_valid(user)) {
         return; /* the copies of a local chat contain no entries */
     }
-    store_key_erase_name(&key, slot, entry->chat, entry->sender);
+    store_key_erase_name(&key, slot, entry->chat, user);
     if (load_job(fsm, &key, &job) == MESH_CORRUPT) {
         return;
     }
     job.chat = entry->chat;
-    job.user = entry->sender;
+    job.user = user;
     job.after = 0;
     job.upto = mesh_max(job.upto, entry->seq);
     store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
     fsm->sweep.has_name_jobs = true;
+}
+
+void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
+{
+    if (entry->erased) {
+        schedule(fsm, entry, entry->sender);
+    }
+    for (size_t i = 0; i < entry->n_erased_users; i++) {
+        schedule(fsm, entry, entry->erased_users[i]);
+    }
 }
 
 /* Returns true if the job is finished. */

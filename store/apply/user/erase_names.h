@@ -7,7 +7,7 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Starts or restarts the job for an entry that has `erased` set. It covers the entry's sender, and the chat's entries
+/* Starts or restarts a job for each user that the entry reports as erased, if any. The job covers the chat's entries
  * up to this one. */
 void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry);
 

@@ -56,9 +56,7 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
     if (target.seq != 0) {
         store_copy_add(fsm, entry->chat, target.seq, missing ? NULL : &target, rows);
     }
-    if (entry->erased) {
-        store_erase_names_schedule(fsm, entry);
-    }
+    store_erase_names_schedule(fsm, entry);
 }
 
 bool store_inbox_row_is_blank(const Mesh__Entry *row)

@@ -1,0 +1,83 @@
+/* Compares each copy of a chat entry in a backup with its original on the chat's shard. */
+#include "store/recovery/restore_copies.h"
+
+#include "mesh/wire.h"
+#include "store.pb-c.h"
+
+typedef struct repairer {
+    const mesh_ring *ring;
+    restore_shard *shards, *shard;
+    mesh_arena *arena; /* for one copy */
+    mesh_buf value;
+} repairer;
+
+static mesh_err unpack(repairer *m, const ProtobufCMessageDescriptor *desc, mesh_slice value, ProtobufCMessage **row_p)
+{
+    return mesh_wire_unpack(desc, value, m->arena, row_p) == MESH_OK ? MESH_OK : MESH_CORRUPT;
+}
+
+/* Leaves the entry's bytes in m->value. *entry_p is NULL if there is no such row. */
+static mesh_err get_entry(repairer *m, const restore_shard *shard, const store_key *key, ProtobufCMessage **entry_p)
+{
+    *entry_p = NULL;
+    mesh_err err = store_kv_get(shard->kv, store_key_slice(key), &m->value);
+    err = err == MESH_OK ? unpack(m, &mesh__entry__descriptor, mesh_buf_slice(&m->value), entry_p) : err;
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+static bool is_same_version(const Mesh__Entry *copy, const Mesh__Entry *original)
+{
+    return copy != NULL && original != NULL && copy->id == original->id && copy->deleted == original->deleted &&
+           copy->edited_seq == original->edited_seq;
+}
+
+static mesh_err repair_copy(repairer *m, const store_key *key, const char *chat, Store__CopyRow *row)
+{
+    ProtobufCMessage *copy, *original;
+    store_key long_key, original_key;
+    mesh_slot slot = mesh_ring_slot(m->ring, chat);
+    uint64_t seq = store_key_number(store_key_slice(key));
+    store_key_copy_long(&long_key, slot, chat, seq);
+    store_key_entry(&original_key, slot, chat, seq);
+    mesh_slice packed = { row->entry.data, row->entry.len };
+    mesh_err err =
+        row->is_long ? get_entry(m, m->shard, &long_key, &copy) : unpack(m, &mesh__entry__descriptor, packed, &copy);
+    err = err == MESH_OK ? get_entry(m, &m->shards[mesh_ring_shard(m->ring, slot)], &original_key, &original) : err;
+    if (err != MESH_OK || is_same_version((const Mesh__Entry *)copy, (const Mesh__Entry *)original)) {
+        return err;
+    }
+    row->entry = (ProtobufCBinaryData){ 0 };
+    row->is_long = original != NULL; /* an entry of any size may have its own row */
+    if (row->is_long) {
+        store_kv_batch_put(m->shard->extra, store_key_slice(&long_key), mesh_buf_slice(&m->value));
+    } else {
+        store_kv_batch_delete(m->shard->extra, store_key_slice(&long_key));
+    }
+    restore_put_row(m->shard, key, row);
+    return MESH_OK;
+}
+
+mesh_err restore_copies_repair(const mesh_ring *ring, restore_shard *shards, size_t at)
+{
+    repairer m = { .ring = ring, .shards = shards, .shard = &shards[at], .arena = mesh_arena_new() };
+    mesh_err err = MESH_OK;
+    store_key key;
+    store_key_copies(&key);
+    store_kv_iter *it = store_kv_iter_new(m.shard->kv, store_key_slice(&key));
+    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
+        ProtobufCMessage *message = NULL;
+        mesh_arena_reset(m.arena);
+        store_key_from(&key, store_kv_iter_key(it));
+        const char *chat = store_key_numbered_id(&key);
+        err = chat != NULL ? unpack(&m, &store__copy_row__descriptor, store_kv_iter_value(it), &message) : MESH_CORRUPT;
+        Store__CopyRow *row = (Store__CopyRow *)message;
+        if (err == MESH_OK && (row->is_long || row->entry.len > 0)) {
+            err = repair_copy(&m, &key, chat, row);
+        }
+    }
+    err = err == MESH_OK ? store_kv_iter_status(it) : err;
+    store_kv_iter_destroy(&it);
+    mesh_arena_destroy(&m.arena);
+    mesh_buf_fini(&m.value);
+    return err;
+}
