@@ -68,6 +68,9 @@ TEST(removed_member_does_not_see_later_edits)
     assert_int_equal(asked->answer->page->n_messages, 3);
     assert_string_equal(asked->answer->page->messages[1]->body, "");
     assert_false(has_received(bob, "bob is a bore"));
+    sim_op *forward = sim_forward(bob, "ann", g, seq); /* must not store an empty message */
+    WITHIN(s, 500, forward->state == OP_REFUSED);
+    assert_int_equal(forward->code, FAULT_NOT_FOUND);
     scenario_end(&s);
 }
 

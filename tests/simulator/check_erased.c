@@ -33,18 +33,6 @@ static bool is_change_of(const Client__Message *m, uint64_t seq)
            (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED);
 }
 
-/* Returns true if a member may have left the chat. Former members may keep their copies, and absences from a direct
- * chat are not recorded. */
-static bool has_former_member(const check_chat *chat)
-{
-    bool left = chat->unsure[chat->people[0]] || chat->unsure[chat->people[1]];
-    for (size_t i = 0; i < chat->n && !left; i++) {
-        left = chat->entries[i]->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REMOVED ||
-               chat->entries[i]->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_LEFT;
-    }
-    return left;
-}
-
 /* Returns true if the text may legitimately remain because it was forwarded, reported or sent again. */
 static bool may_remain(const check *k, const sim_op *send)
 {
@@ -75,20 +63,15 @@ static bool is_gone(check *k, const sim_op *op)
     for (size_t i = sent->seq; i < chat->n && !gone; i++) {
         gone = is_change_of(chat->entries[i], sent->seq);
     }
-    return gone && !has_former_member(chat) && !may_remain(k, op);
+    return gone && !may_remain(k, op);
 }
 
-/* The tables to search. Table 'x' is skipped: it holds copies of texts for inboxes, and they may remain after all
- * members have moved to other shards. */
-#define TABLES "abcdefghijklmnopqrstuvwyz"
-/* TABLES without the inbox table 'i'. Used for chats with former members, whose inboxes on other shards may keep a
- * deleted text. */
-#define TABLES_OF_CHATS "abcdefghjklmnopqrstuvwyz"
+#define TABLES "XYabcdefghijklmnopqrstuvwxyz"
 
 /* Returns the table of a row that contains the text, or NULL if no row does. */
-static const char *find_text(const sim_node *store, mesh_slice text, const char *all, char key[2])
+static const char *find_text(const sim_node *store, mesh_slice text, char key[2])
 {
-    const uint8_t *tables = (const uint8_t *)all;
+    const uint8_t *tables = (const uint8_t *)TABLES;
     const char *found = NULL;
     for (size_t t = 0; tables[t] && !found; t++) {
         store_kv_iter *it = store_kv_iter_new(store->store->fsm->kv, (mesh_slice){ &tables[t], 1 });
@@ -116,7 +99,7 @@ void sim_check_erased(check *k)
         text_in_row(op->request->send->body, strlen(op->request->send->body), &text);
         for (uint32_t shard = 0; shard < k->s->conf.shards; shard++) {
             const char *leader = sim_leader(k->s, shard);
-            if (leader && find_text(sim_node_find(k->s, leader), mesh_buf_slice(&text), TABLES, table)) {
+            if (leader && find_text(sim_node_find(k->s, leader), mesh_buf_slice(&text), table)) {
                 sim_violation(k->s, "%s still has the original text of %s %" PRIu64 ", in table %s", leader,
                               sim_sent(op)->chat, sim_sent(op)->seq, table);
             }
@@ -139,7 +122,7 @@ void sim_check_user_erased(sim *s, const char *user)
         text_in_row(r->send->body, strlen(r->send->body), &text);
         for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
             const char *leader = sim_leader(s, shard);
-            if (leader && find_text(sim_node_find(s, leader), mesh_buf_slice(&text), TABLES_OF_CHATS, table)) {
+            if (leader && find_text(sim_node_find(s, leader), mesh_buf_slice(&text), table)) {
                 sim_violation(s, "%s was erased, and %s still has %s %" PRIu64 ", in table %s", user, leader,
                               sim_sent(op)->chat, sim_sent(op)->seq, table);
             }
