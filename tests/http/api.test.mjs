@@ -2,7 +2,6 @@
 // the OpenAPI and AsyncAPI documents with third-party validators.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { subscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
@@ -487,17 +486,21 @@ test('an EventSource keeps reconnecting while the edge is full', async (t) => {
   t.after(() => full.kill().then(() => full.stop()));
   // A full edge stops listening, and rejects the connections in its backlog. Pause it to fill the backlog.
   full.child.kill('SIGSTOP');
-  const sockets = Array.from({ length: 4 }, () => net.connect(full.port, '127.0.0.1').on('error', () => {}));
+  const sockets = Array.from({ length: 5 }, () => net.connect(full.port, '127.0.0.1').on('error', () => {}));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));
-  const connected = new Promise((done) => subscribe('undici:client:sendHeaders', done));
-  // Another host name prevents the reuse of an open connection.
-  const source = eventSources[4](`http://localhost:${full.port}/v1/events?device=reader`, {
-    Authorization: `Bearer ${full.token('ann')}`,
+  // The first request uses the fifth connection, which exceeds the limit.
+  const excess = sockets.pop();
+  const agents = [Object.assign(new http.Agent(), { createConnection: () => excess })];
+  const source = new EventSource4(`${full.url}/v1/events?device=reader`, {
+    async fetch(to, options) {
+      const headers = { ...options.headers, Authorization: `Bearer ${full.token('ann')}` };
+      const response = await request(full.port, to.pathname + to.search, { headers, agent: agents.pop() });
+      return new Response(response.text, response);
+    },
   });
   t.after(() => source.close());
   const types = [];
   source.onmessage = ({ data: text }) => types.push(JSON.parse(text).type);
-  await connected;
   full.child.kill('SIGCONT');
   await once(source, 'error');
   for (const socket of sockets) socket.destroy();
