@@ -43,7 +43,7 @@
  * - all devices of a user have the same state (check_state.c)
  * - all required push notifications were sent, and none for messages that were read (check_push.c)
  *
- * A run with --model has a different workload (changes.c) and a different checker.
+ * One run in MODEL_ONE_IN, and every run with --model, has a different workload (changes.c) and a different checker.
  * It compares a reference model with three devices per user and with all rows (tests/simulator/model.h).
  *
  * Throughout the run, invariants.c checks that a term has one leader, that committed entries never change, and that
@@ -64,6 +64,7 @@
 #define TRACE_LINES 120
 #define TWICE_EVERY 25
 #define ASKS_MAX 64
+#define MODEL_ONE_IN 3    /* without --keep, the reference model checks one run in this many */
 #define RESTORE_ONE_IN 12 /* one run in this many restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
@@ -298,7 +299,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.shards = asked_shards ? asked_shards : chosen.shards;
     p.replicas = asked_replicas ? asked_replicas : chosen.replicas;
     p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* number of push nodes; 0 in a third of the runs */
-    bool modelled = asked_model;
+    bool modelled = asked_model || (!asked_keep && seed % MODEL_ONE_IN == 0);
     p.keeps = asked_keep && !modelled;
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0; /* half of the runs truncate their logs constantly */
     current_seed = seed;
