@@ -289,7 +289,9 @@ void plan_changes(plan *p)
     if (p->rough) {
         plan_noise(p);
     }
-    for (unsigned steps = 30 + plan_pick(p, 90), gap_ms = 5 + plan_pick(p, 60); steps > 0; steps--) {
+    /* A few runs are long enough that acks trim the inboxes. */
+    for (unsigned steps = plan_pick(p, 10) ? 30 + plan_pick(p, 90) : 300, gap_ms = 5 + plan_pick(p, 60); steps > 0;
+         steps--) {
         step(&w);
         if (plan_pick(p, 1000) < p->rough) {
             plan_fault(p);

@@ -40,6 +40,7 @@
  * - unread and mention counts match a recount (check_list.c)
  * - no user sees messages from a blocked user (check_people.c)
  * - no row contains a deleted text (check_erased.c)
+ * - a shard keeps a copy of a message only while an inbox references it (check_copies.c)
  * - all devices of a user have the same state (check_state.c)
  * - all required push notifications were sent, and none for messages that were read (check_push.c)
  *
@@ -336,6 +337,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     if (p.keeps && *sim_violations(p.s) == 0) {
         run_retention_phase(&p);
     }
+    sim_check_copies(p.s);
     if (forget_s > 0 && *sim_violations(p.s) == 0) {
         sim_check_logs(p.s, 2000 * (mesh_ms)forget_s);
     }

@@ -429,6 +429,8 @@ void sim_settle(sim *s);
 void sim_check(sim *s); /* after sim_settle: verifies all guarantees as a client and reports violations */
 /* Checks that replicas with the same applied index hold the same non-Raft rows. May be called at any time. */
 void sim_check_replicas(sim *s);
+/* After sim_settle: checks that each copy of a message counts exactly the inbox rows that reference it. */
+void sim_check_copies(sim *s);
 
 #define SIM_EPOCH_MS 1000000
 #define SIM_WALL_MS 1795305600000
