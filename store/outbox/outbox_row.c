@@ -117,6 +117,20 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     return err == MESH_OK ? entry : NULL;
 }
 
+/* A store of level 5 packs unknown fields after `before`, so it would overwrite them when it links the inbox row. */
+Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
+{
+    if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) >= STORE_GROUP_LEVEL_REFERENCES ||
+        (entry->ref_count == 0 && !entry->ref_imported)) {
+        return entry;
+    }
+    Mesh__Entry *copy = mesh_arena_alloc(ob->arena, sizeof *copy);
+    *copy = *entry;
+    copy->ref_count = 0;
+    copy->ref_imported = false;
+    return copy;
+}
+
 /* ---- recipients ---- */
 
 /* Returns the lowest seq whose copies are outdated by entry `seq`, or UINT64_MAX if former members need no update. An

@@ -107,6 +107,8 @@ const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
 /* Reads a chat entry into the arena. Returns NULL if it does not exist, or on corruption, which also sets
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
+/* Returns the entry, or a copy in the arena without the fields that a shard of this cluster may not support. */
+Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry);
 /* Returns the recipients of an entry grouped by route, for all routes (STORE_SPLIT_ALL) or for route `only`. inbox_seqs
  * is NULL or parallel to the chat's members. An edit or deletion also goes to the former members who may have a copy of
  * the message (Recipient.update_only). */

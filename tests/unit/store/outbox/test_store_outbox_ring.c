@@ -1,7 +1,10 @@
 /* Tests deferred deliveries (see test_store_outbox_deferred.c) while users move between routers and shards. */
+#include "mesh/version.h"
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
+#include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/outbox.h"
+#include "tests/fixtures/store/two_shards.h"
 
 /* Returns the number of pending deliveries on all routes to a shard. */
 static size_t backlog_to(const post *p, size_t shard)
@@ -252,4 +255,31 @@ TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
     post_pass(p, 9000);
     post_assert_all_there(p);
     post_destroy(p);
+}
+
+/* A store of level 5 overwrites the end of an entry that has unknown fields, and then cannot read the inbox row. */
+TEST(deliveries_have_no_new_fields_below_cluster_level_6)
+{
+    pair *p = pair_new();
+    harness *r = p->shards[0];
+    const char *chat = pair_name_on_shard(p, "room", 0), *ann = pair_name_on_shard(p, "ann", 0);
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    fixture_attach(r, &attach, ann, "phone"); /* raises the level of this shard */
+    assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
+    assert_int_equal(store_core_cluster_level(r->core), 0);
+    fixture_create(r, ann, chat, "c", pair_name_on_shard(p, "bob", 1), MESH__HISTORY_RULE__HISTORY_ALL);
+    uint64_t seq = fixture_post_text(r, ann, chat, "one")->sent->seq;
+    ASSERT_KIND(change_edit(r, ann, fixture_qualify(r, chat), seq, "two"), SENT);
+    ASSERT_KIND(change_do(r, ann, fixture_qualify(r, chat), MESH__CHANGE_OP__CHANGE_DELETE, seq), SENT);
+    pair_settle(p);
+    unsigned changes = 0;
+    for (size_t i = 0; i < r->n_seen; i++) {
+        const Mesh__Msg *msg = r->seen[i].msg;
+        if (msg->body_case == MESH__MSG__BODY_DELIVER && msg->deliver->entry->ref_seq == seq) {
+            assert_int_equal(msg->deliver->entry->ref_count, 0);
+            changes++;
+        }
+    }
+    assert_true(changes >= 2);
+    pair_destroy(p);
 }
