@@ -94,9 +94,11 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
   await ben.locator('.event', { hasText: 'Ava made you an admin' }).waitFor();
   await chooseForChat(ben, 'Group info');
   await ben.selectOption('[data-rule=post]', 'admin');
-  await row(cid, 'Lunch')
+  await openChat(cid, 'Lunch');
+  await cid
     .getByText('Ben changed the chat settings: admins can send messages, add members, edit group info, pin messages')
     .waitFor();
+  await cid.evaluate(() => document.querySelector('#back').click());
   await cid.reload(); // after a reload, the permissions must come from the chat list
   await openChat(cid, 'Lunch');
   await cid.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();
