@@ -216,10 +216,11 @@ static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;
     mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
     if (err == MESH_NOT_FOUND) { /* send the row without a body */
-        store_entry_log_missing(fsm, (*entry_p)->chat, (*entry_p)->seq);
         (*entry_p)->body_elsewhere = (*entry_p)->body_elsewhere && !legacy;
-        if (store_retention_rules_is_expired(fsm, (*entry_p)->chat, (*entry_p)->seq)) {
+        if (store_retention_rules_reference_expired(fsm, *entry_p)) {
             store_retention_rules_tombstone(*entry_p);
+        } else {
+            store_entry_log_missing(fsm, (*entry_p)->chat, (*entry_p)->seq);
         }
         return MESH_OK;
     }

@@ -52,6 +52,16 @@ bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat_id, uint6
     return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->expired_seq;
 }
 
+bool store_retention_rules_reference_expired(store_fsm *fsm, const Mesh__Entry *row)
+{
+    mesh_slot slot = mesh_id_slot(fsm->hash_key, row->chat);
+    bool moved_away = !store_fsm_owns(fsm, slot) && fsm->slots[slot].move > 0;
+    if (row->reference && moved_away) {
+        return store_retention_rules_stored_ms(row) + DAY_MS < store_retention_clock_now(fsm);
+    }
+    return store_retention_rules_is_expired(fsm, row->chat, row->seq);
+}
+
 /* Edits, reactions and other changes (ENTRY_EDITED and later kinds) count as content too, because they describe a
  * message that has expired. */
 bool store_retention_rules_has_content(const Mesh__Entry *row)
@@ -71,6 +81,7 @@ void store_retention_rules_tombstone(Mesh__Entry *row)
     row->forwarded = NULL;
     row->rules = NULL;
     row->role = MESH__ROLE__ROLE_NONE;
-    row->mention_all = row->off = row->noted = row->body_elsewhere = row->reference = row->counted = row->erased = false;
+    row->mention_all = row->off = row->noted = row->body_elsewhere = row->reference = row->counted = row->erased =
+        false;
     row->ref_seq = row->thread = row->plain = row->edited_ms = row->edited_seq = 0;
 }

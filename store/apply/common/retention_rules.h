@@ -28,6 +28,10 @@ bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_m
 /* Returns true if the entry was deleted by retention. This is known only for chats on this shard. */
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat, uint64_t seq);
 
+/* Returns true if retention explains why the entry that this inbox row references is missing. A chat can expire before
+ * the inbox does and then move to another shard. For such a chat, any entry that is old enough counts as expired. */
+bool store_retention_rules_reference_expired(store_fsm *fsm, const Mesh__Entry *row);
+
 /* Returns true if the row has content that expiry must remove. Used for the last row of a chat or inbox, which is
  * turned into a tombstone instead of being deleted. */
 bool store_retention_rules_has_content(const Mesh__Entry *row);

@@ -177,12 +177,15 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
     if (err != MESH_NOT_FOUND) {
         return err == MESH_OK ? store_entry_resolve_inbox(fsm, arena, user, entry) : err;
     }
-    store_entry_log_missing(fsm, entry->chat, entry->seq);
+    bool expired = store_retention_rules_reference_expired(fsm, entry);
+    if (!expired) {
+        store_entry_log_missing(fsm, entry->chat, entry->seq);
+    }
     entry->ref_seq = entry->reference && !store_copy_merge_is_change(entry) ? 0 : entry->ref_seq;
     entry->reference = entry->counted = entry->body_elsewhere = false;
     /* Without its content, a change or a membership entry would be misread. For example, a deletion for one member
      * would look like a deletion for all. */
-    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || store_retention_rules_is_expired(fsm, entry->chat, entry->seq)) {
+    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || expired) {
         store_retention_rules_tombstone(entry);
     }
     return MESH_OK;

@@ -1,5 +1,6 @@
 /* Tests inbox rows as references: a shard keeps one copy of a message, and old text never comes back. */
 #include "mesh/version.h"
+#include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
 #include "store/recovery/restore_copies.h"
@@ -284,6 +285,32 @@ TEST(shard_keeps_no_copy_after_the_chat_and_its_members_have_left)
     pair_destroy(c.p);
 }
 
+/* The retention scan has reached the chat, but not yet the inboxes. */
+TEST(entry_that_expired_before_its_chat_moved_is_not_reported_as_missing)
+{
+    cast c = cast_new(1, 0);
+    post(&c, CANARY);
+    post(&c, "the last entry stays");
+    c.home->now.wall += 3LL * 24 * 3600 * 1000;
+    Mesh__Expire expire = MESH__EXPIRE__INIT;
+    expire.id = c.chat;
+    expire.keep_days = 1;
+    MESH_MSG(msg, EXPIRE, expire, &expire);
+    msg.key = c.chat;
+    store_leader_log(c.home->core, &msg);
+    fixture_turn(c.home);
+    pair_settle(c.p);
+    assert_int_equal(rows_with(&c, CANARY), 0);
+    pair_move(c.p, c.chat, 1);
+    assert_true(inbox(&c, c.ann, 2)->deleted);
+    pair_move(c.p, fixture_qualify(c.home, c.members[0]), 1);
+    assert_true(inbox(&c, c.members[0], 2)->deleted);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(mesh_stats_get(c.p->shards[i]->core->fsm->stats, STORE_M_ABSENT), 0);
+    }
+    pair_destroy(c.p);
+}
+
 /* The rows are written as on a cluster with one shard, so they are not counted when the move starts. */
 TEST(inbox_from_before_the_second_shard_survives_a_move_of_the_chat)
 {
@@ -507,7 +534,8 @@ TEST(unconverted_rows_do_not_serve_outdated_text)
         }
         fixture_sleep(r, 2000);
     }
-    assert_int_equal(fixture_rows(r, "X"), 2 * STORE_INBOX_SWEEP_ROWS + 2); /* none for the deleted message or its deletion */
+    assert_int_equal(fixture_rows(r, "X"),
+                     2 * STORE_INBOX_SWEEP_ROWS + 2); /* none for the deleted message or its deletion */
 }
 
 /* ---- cost ---- */
