@@ -15,11 +15,12 @@ static bool is_overdue(const edge_core *core, mesh_ms now)
 
 mesh_ms edge_stall_tick(edge_core *core, mesh_ms now)
 {
+    mesh_ms limit = core->ttl_ms > EDGE_STALL_MIN_MS ? core->ttl_ms : EDGE_STALL_MIN_MS;
     if (is_overdue(core, now)) {
-        mesh_log(MESH_WARN, "edge_stalled", "ms=%" PRId64, now - core->stall_at + EDGE_STALL_MS);
+        mesh_log(MESH_WARN, "edge_stalled", "ms=%" PRId64, now - core->stall_at + limit);
         core->stall_drained_at = now + EDGE_STALL_DRAIN_MS;
     }
-    core->stall_at = now + EDGE_STALL_MS;
+    core->stall_at = now + limit;
     return now + EDGE_STALL_TICK_MS;
 }
 

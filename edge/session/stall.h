@@ -4,17 +4,19 @@
  * write, it could undo a newer one that was already acknowledged.
  *
  * The edge cannot see how long a request waited in the listen queue, a socket buffer or the TLS relay. It therefore
- * watches its own event loop. After a pause of EDGE_STALL_MS, it rejects every write with FAULT_UNAVAILABLE for
+ * watches its own event loop. After a pause of router.ttl_ms, it rejects every write with FAULT_UNAVAILABLE for
  * EDGE_STALL_DRAIN_MS, while it reads that input. Clients that are still waiting retry. A write is checked when it is
  * read, because it may then be held for a token check that outlasts this period. It is checked again when it is sent to
- * a router, because it may have been held since before the stall. */
+ * a router, because it may have been held since before the stall.
+ *
+ * A shorter pause is not a stall. It is normal on a busy host, and no request has reached its timeout yet. */
 #ifndef EDGE_STALL_H
 #define EDGE_STALL_H
 
 #include "client.pb-c.h"
 #include "edge/session/session.h"
 
-#define EDGE_STALL_MS 1000      /* a pause of this length between two turns is a stall */
+#define EDGE_STALL_MIN_MS 1000  /* a shorter pause is never a stall, even if router.ttl_ms is lower */
 #define EDGE_STALL_DRAIN_MS 500 /* writes are rejected for this long after a stall */
 #define EDGE_STALL_TICK_MS 250  /* longest sleep of an idle edge, so that idleness is not mistaken for a stall */
 

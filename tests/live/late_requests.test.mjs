@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { Cluster, freePort, sleep, until } from '../lib/cluster.mjs';
 import { Poller, request } from '../lib/poller.mjs';
 
-const STALL_MS = 1200; // longer than EDGE_STALL_MS, but too short for the router to disconnect the edge
+const STALL_MS = 1200; // longer than the timeout of edge2, but too short for the router to disconnect the edge
 const ports = {};
 let cluster;
 
@@ -14,6 +14,7 @@ before(async () => {
     ports[name] = await freePort(0);
     cluster.env[name] = { EDGE_PORT: ports[name] };
   }
+  cluster.env.edge2.ROUTER_TTL_MS = 1000;
   for (const name of cluster.names()) cluster.start(name);
   for (const port of [ports.edge2, ports.edge1]) {
     cluster.port = port;

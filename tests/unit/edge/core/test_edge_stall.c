@@ -1,5 +1,6 @@
 /* Tests that an edge rejects the writes that waited while it was stalled. */
 #include "edge/core/api_request.h"
+#include "edge/session/core_state.h"
 #include "edge/session/stall.h"
 #include "tests/fixtures/edge/edge.h"
 
@@ -19,7 +20,7 @@ static void run(world *w, mesh_ms ms)
 static void stall(world *w)
 {
     run(w, 0);
-    w->now.mono += EDGE_STALL_MS;
+    w->now.mono += w->core->ttl_ms;
 }
 
 static void post(world *w, const char *name, const char *body)
@@ -40,7 +41,7 @@ EDGE_TEST(websocket_writes_are_rejected_until_the_input_is_drained)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    run(w, 3 * EDGE_STALL_MS); /* an idle edge is not stalled */
+    run(w, 3 * w->core->ttl_ms); /* an idle edge is not stalled */
     send_json(w, id, BLOCK);
     edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     stall(w);
@@ -52,6 +53,19 @@ EDGE_TEST(websocket_writes_are_rejected_until_the_input_is_drained)
     send_json(w, id, "{\"type\":\"blocks\",\"id\":6}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS);
     run(w, 1);
+    send_json(w, id, BLOCK);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
+}
+
+EDGE_TEST(pause_within_the_request_timeout_rejects_nothing)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    run(w, 0);
+    w->now.mono += w->core->ttl_ms - 1;
+    send_json(w, id, BLOCK);
+    edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
+    run(w, 0);
     send_json(w, id, BLOCK);
     edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
 }
