@@ -36,7 +36,8 @@ struct store_delivery {
     uint64_t reached;
     bool gap;    /* the last response reported a gap */
     bool filled; /* the last attempt was preceded by the missing entries */
-    /* With former members, the recipients can exceed the limit of one append. They are then sent in pages, in ID order. */
+    /* With former members, the recipients can exceed the limit of one append. They are then sent in pages, in ID order.
+     */
     mesh_qid page_after; /* the last recipient of the last confirmed page; empty at first */
     mesh_qid page_end;   /* the last recipient of the page in flight; empty if no page follows */
     char chat[];
