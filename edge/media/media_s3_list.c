@@ -154,7 +154,7 @@ static bool read_use(const char *note, edge_media_use *use)
     for (char *word = strtok_r(text, "~", &rest); word != NULL && n < 6; word = strtok_r(NULL, "~", &rest)) {
         words[n++] = word;
     }
-    if (n != (use->seq > 0 ? 2 : 5) || !read_id(words, &use->chat)) {
+    if (n != (use->seq > 0 ? 2 : 5) || !read_id(words, &use->chat) || !mesh_qid_chat_valid(use->chat.s)) {
         return false;
     }
     if (use->seq == 0) {

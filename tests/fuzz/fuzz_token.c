@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const edge_jwt_rules rules = { .keys = keys, .audience = "parley", .skew_s = 60 };
     if (strlen((const char *)token.data) <= EDGE_JWT_MAX &&
         edge_jwt_check(&rules, (const char *)token.data, INT64_C(1700000000000), &claims, &reason) == MESH_OK) {
-        assert(mesh_id_valid(claims.user));
+        assert(mesh_id_user_valid(claims.user));
         assert(claims.name[0] == '\0' || mesh_content_name(claims.name, MESH_USER_NAME_MAX));
         assert(claims.exp_ms > INT64_C(1700000000000) - 61000);
     }

@@ -51,14 +51,15 @@ TEST(qualified_id_needs_a_valid_tenant_and_id)
     assert_int_equal(mesh_qid_make("default", "alice", &q), MESH_OK);
     assert_string_equal(q.s, "default/alice");
     assert_string_equal(mesh_qid_bare(q.s), "alice");
-    assert_int_equal(mesh_qid_make("default", "a/b", &q), MESH_MALFORMED);
+    assert_int_equal(mesh_qid_make("default", "a b", &q), MESH_MALFORMED);
     assert_int_equal(mesh_qid_make("De", "a", &q), MESH_MALFORMED);
     assert_string_equal(q.s, "default/alice"); /* unchanged */
     assert_true(mesh_qid_valid("t/x"));
     assert_false(mesh_qid_valid("t/"));
     assert_false(mesh_qid_valid("/x"));
     assert_false(mesh_qid_valid("tx"));
-    assert_false(mesh_qid_valid("t/x/y"));
+    assert_true(mesh_qid_valid("t/x/y")); /* a user ID can contain a slash, but a chat ID cannot */
+    assert_false(mesh_qid_chat_valid("t/x/y"));
     char full[MESH_QID_MAX + 1];
     memset(full, 'a', sizeof full);
     full[MESH_TENANT_MAX] = '/';
