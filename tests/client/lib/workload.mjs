@@ -111,7 +111,13 @@ export class Workload {
     const members = [...new Set([user, other])];
     const { chat } = await this.#backend('chat.create', { client_msg_id: id, name: 'imported', members });
     const start = Date.UTC(2020, 0, 1 + Math.floor(this.#random() * 365), 0, this.log.length);
-    const old = members.map((as, i) => ({ as, as_name: as, client_msg_id: `${id}-${i}`, body: 'old', ts_ms: start + i }));
+    const old = members.map((as, i) => ({
+      as,
+      as_name: as,
+      client_msg_id: `${id}-${i}`,
+      body: 'old',
+      ts_ms: start + i,
+    }));
     const { messages } = await this.#backend('chat.import', { chat, messages: old });
     // A membership change after the import must not move the chat.
     if (user !== other) await this.#backend('chat.remove', { client_msg_id: `${id}-end`, chat, members: [other] });
