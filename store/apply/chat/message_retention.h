@@ -21,11 +21,10 @@
  * A chat's last entry defines its head, so its row is kept as a tombstone without text. The entry of a group's avatar
  * is kept with its file (store/apply/chat/group_avatar.h).
  *
- * Inbox rows are copies of chat entries. They expire according to the shortest retention period among the inbox's chats
+ * Inbox rows reference chat entries. They expire according to the shortest retention period among the inbox's chats
  * (store/apply/user/inbox_retention.h). The inbox loses its oldest rows, and a device that had not received those rows
- * resyncs from the chat list. A shard also keeps copies of long entries from other shards, which its inbox rows
- * reference. These copies expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows, when nothing references them
- * any more.
+ * resyncs from the chat list. A shard's copy of an entry is deleted with the last inbox row that references it
+ * (store/apply/common/copy.h). Legacy copies expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H

@@ -27,9 +27,9 @@
 #define STORE_USER_CONTACTS_MAX 10000
 #define STORE_USER_CONTACTS_EVER 20000
 #define STORE_INBOX_KEEP_MS (30LL * 24 * 3600 * 1000) /* older inbox rows are deleted */
-/* Maximum size in bytes of a message body in an inbox row. A longer body is read from the chat's row. */
+/* Maximum size in bytes of a message body in a legacy inbox row. A longer body is read from the chat's row. */
 #define STORE_INBOX_INLINE 512
-/* A long entry from another shard that goes to at least this many inboxes is stored once and referenced by them. */
+/* Legacy rows: a long entry from another shard that goes to at least this many inboxes is stored only once. */
 #define STORE_COPY_USERS 8
 
 #define STORE_USERS_MAX 100000 /* maximum users in the cache */
