@@ -275,7 +275,8 @@ static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
             store_entry_log_missing(fsm, item->chat, item->seq);
             continue;
         }
-        if (err != MESH_OK || (fsm->level < STORE_GROUP_LEVEL_REFERENCES && store_inbox_legacy_adopted(fsm, entry) != MESH_OK)) {
+        if (err != MESH_OK ||
+            (fsm->level < STORE_GROUP_LEVEL_REFERENCES && store_inbox_legacy_adopted(fsm, entry) != MESH_OK)) {
             return MESH_CORRUPT;
         }
         fsm->pending[fsm->n_pending++] = (store_pending_entry){ .entry = entry };

@@ -29,7 +29,8 @@ size_t store_split_route_of(const store_split *split, mesh_slot slot); /* accord
 /* starts a new grouping; `only` is the route to keep, or STORE_SPLIT_ALL */
 void store_split_begin(store_split *split, size_t only);
 /* Adds a recipient. user must stay valid while the shares are in use. inbox_seq is the entry's position in the user's
- * inbox, or 0 if it is not there yet. Returns the recipient, which is valid until the next call, or NULL if its route is not kept. */
+ * inbox, or 0 if it is not there yet. Returns the recipient, which is valid until the next call, or NULL if its route
+ * is not kept. */
 Mesh__Recipient *store_split_add(store_split *split, const char *user, uint64_t prev, uint64_t inbox_seq);
 /* Returns one share per route that has recipients. The result is valid until the next store_split_begin. */
 store_share *store_split_end(store_split *split, size_t *n_p);

@@ -250,7 +250,8 @@ static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
                                                 ask->keep_days)) {
             break;
         }
-        store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, store_key_number(store_kv_iter_key(it)));
+        store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id,
+                              store_key_number(store_kv_iter_key(it)));
         drop_row(fsm, &key, 0);
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;

@@ -163,7 +163,7 @@ typedef struct store_fsm {
     size_t n_notices, cap_notices;
     size_t notice_work, notice_bytes; /* notice budget used by this entry */
     mesh_arena *row_arena;            /* scratch space for one row at a time */
-    mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
+    mesh_arena *copy_arena;           /* scratch space of store/apply/common/copy.c */
     uint64_t ticket;                  /* identifies the last applied entry's write batch (store_kv_write) */
     mesh_err error;
     mesh_buf scratch;

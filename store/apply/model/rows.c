@@ -13,7 +13,7 @@
 typedef struct row {
     bool hot;
     bool removed; /* deleted by the current log entry */
-    bool dirty; /* listed in store_rows.dirty */
+    bool dirty;   /* listed in store_rows.dirty */
     mesh_buf value;
     size_t key_size;
     uint8_t key[];

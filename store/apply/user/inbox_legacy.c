@@ -10,7 +10,7 @@
 #include "store/apply/user/inbox_row.h"
 
 /* Danger: these values affect how log entries are applied, so they must never change. */
-#define ROWS_PER_INBOX 4096 /* maximum rows read per change from one inbox */
+#define ROWS_PER_INBOX 4096   /* maximum rows read per change from one inbox */
 #define ROWS_PER_CHANGE 65536 /* maximum rows read per change from all inboxes */
 
 /* ---- writing rows ---- */
@@ -163,8 +163,8 @@ static mesh_err rewrite_copies(rewrite *w)
     mesh_slice chat = { from.data, from.size - sizeof w->now.seq };
     store_kv_iter *it = store_kv_iter_new(fsm->kv, chat);
     store_kv_iter_seek(it, store_key_slice(&from));
-    for (size_t left = mesh_min(w->rows, ROWS_PER_INBOX);
-         err == MESH_OK && left > 0 && store_kv_iter_valid(it); left--) {
+    for (size_t left = mesh_min(w->rows, ROWS_PER_INBOX); err == MESH_OK && left > 0 && store_kv_iter_valid(it);
+         left--) {
         err = rewrite_copy(w, store_key_number(store_kv_iter_key(it)));
         store_kv_iter_next(it);
         w->rows--;
@@ -224,8 +224,7 @@ static mesh_err rewrite_inbox(rewrite *w, const char *id)
     if (err == MESH_OK) {
         err = store_entry_position(fsm, fsm->arena, user->slot, id, w->now.chat, &last, &at);
     }
-    for (size_t left = mesh_min(w->rows, ROWS_PER_INBOX); err == MESH_OK && left > 0 && at > user->trimmed;
-         left--) {
+    for (size_t left = mesh_min(w->rows, ROWS_PER_INBOX); err == MESH_OK && left > 0 && at > user->trimmed; left--) {
         store_key key;
         Mesh__Entry *row;
         store_key_inbox(&key, user->slot, id, at);
@@ -288,8 +287,7 @@ mesh_err store_inbox_legacy_adopted(store_fsm *fsm, const Mesh__Entry *entry)
     }
     rewrite w = rewrite_begin(fsm, entry, chat->n_members);
     for (size_t i = 0; i < chat->n_members && err == MESH_OK; i++) {
-        err = edited && !store_member_present(chat->members[i]) ? MESH_OK
-                                                                : rewrite_inbox(&w, chat->members[i]->user);
+        err = edited && !store_member_present(chat->members[i]) ? MESH_OK : rewrite_inbox(&w, chat->members[i]->user);
     }
     return err == MESH_OK ? rewrite_copies(&w) : err;
 }
