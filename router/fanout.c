@@ -45,7 +45,12 @@ static bool owns_all(const router_core *core, const Mesh__Deliver *deliver)
 
 static bool deliver_valid(const Mesh__Deliver *deliver)
 {
-    if (!deliver->entry || deliver->n_users == 0 || !mesh_qid_chat_valid(deliver->entry->chat)) {
+    const Mesh__Entry *entry = deliver->entry;
+    if (!entry || deliver->n_users == 0) {
+        return false;
+    }
+    /* An entry that carries notices has a recipient in `chat`, which can be a user. */
+    if (!(entry->n_marks > 0 ? mesh_qid_valid(entry->chat) : mesh_qid_chat_valid(entry->chat))) {
         return false;
     }
     for (size_t i = 0; i < deliver->n_users; i++) {

@@ -15,7 +15,7 @@ before(async () => {
   server = await startServer({
     settings: (data) => ({ MEDIA_DIR: join(data, 'media'), MEDIA_FREE_MIN_MIB: 1, CLUSTER_ACCOUNTS: 'on' }),
   });
-  key = server.command('key', 'make', 'backend', '--user', 'bot|1', '--rights', 'read,send,manage,as,users,export');
+  key = server.command('key', 'make', 'backend', '--user', 'bot|1', '--rights', 'read,send,manage,as,users,export,erase');
   await server.reload('event=api_keys_read');
 });
 
@@ -53,6 +53,15 @@ test('user IDs of identity providers are accepted and returned unchanged', async
   }
   const sorted = USERS.toSorted();
   assert.deepEqual((await as('bob', 'blocks', { after: sorted[0] })).users, sorted.slice(1));
+});
+
+test('erasure, which needs notices between users and chats, finishes for a long user ID', async () => {
+  const user = 'auth0|erased';
+  await as(user, 'send', { to: 'bob', body: 'hi' });
+  await as('bob', 'contact.add', { user });
+  await server.until('the user has the chat', async () => (await as(user, 'chats', {})).chats?.length === 1);
+  await must(key, 'user.erase', { user });
+  await server.until('the erasure is done', async () => (await must(key, 'user.erased', { user })).done);
 });
 
 test('a numeric sub claim and an email address as an account name are accepted', async () => {
