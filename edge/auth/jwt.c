@@ -3,12 +3,12 @@
 
 #include <assert.h>
 #include <jansson.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "edge/auth/api_keys.h"
+#include "mesh/base64.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 
@@ -88,7 +88,8 @@ static bool trim(const char *token, char out[EDGE_JWT_MAX + 1])
     return true;
 }
 
-/* Checks, before any decoding, that the token consists of three non-empty base64url parts. */
+/* Checks, before any decoding, that the token consists of three non-empty base64 parts. RFC 7515 requires base64url
+ * without padding, but some issuers, such as AWS load balancers, add padding. */
 static bool well_formed(const char *token)
 {
     size_t n = strnlen(token, EDGE_JWT_MAX + 1);
@@ -100,8 +101,8 @@ static bool well_formed(const char *token)
             if (i == 0 || token[i - 1] == '.' || i == n - 1) {
                 return false;
             }
-        } else if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-                     c == '_')) {
+        } else if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                     strchr("-_+/=", c) != NULL)) {
             return false;
         }
     }
@@ -117,11 +118,15 @@ static json_t *decode(const char *part, size_t size)
 {
     char text[EDGE_JWT_MAX];
     size_t n;
-    if (sodium_base642bin((uint8_t *)text, sizeof text, part, size, NULL, &n, NULL,
-                          sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0) {
+    if (!mesh_base64_decode(part, size, (uint8_t *)text, sizeof text, &n)) {
         return NULL;
     }
-    json_t *object = json_loadb(text, n, JSON_REJECT_DUPLICATES, NULL);
+    json_error_t error;
+    json_t *object = json_loadb(text, n, JSON_REJECT_DUPLICATES, &error);
+    if (object == NULL && json_error_code(&error) == json_error_numeric_overflow) {
+        /* A claim for another service may exceed 63 bits. A numeric user ID is then rejected, never rounded. */
+        object = json_loadb(text, n, JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
+    }
     if (!json_is_object(object)) {
         json_decref(object);
         return NULL;
@@ -303,7 +308,8 @@ static edge_jwt_reason validate_times(const json_t *claims, mesh_ms now_ms, mesh
     if (exp != MESH_OK) {
         return exp == MESH_NOT_FOUND ? EDGE_JWT_NO_EXP : EDGE_JWT_EXP;
     }
-    if (get_time(claims, "nbf", &nbf_ms) == MESH_MALFORMED) {
+    bool before_1970 = json_number_value(json_object_get(claims, "nbf")) < 0; /* Go's zero time is the year 1 */
+    if (!before_1970 && get_time(claims, "nbf", &nbf_ms) == MESH_MALFORMED) {
         return EDGE_JWT_NBF;
     }
     if (nbf_ms > now_ms + skew_ms) {
@@ -393,8 +399,7 @@ static edge_jwt_reason validate(const char *token, const edge_jwt_rules *rules, 
     json_t *claims = decode(body, (size_t)(end - body));
     edge_jwt_reason reason = EDGE_JWT_MALFORMED;
     if (head != NULL && claims != NULL &&
-        sodium_base642bin(signature, sizeof signature, end + 1, strlen(end + 1), NULL, &n, NULL,
-                          sodium_base64_VARIANT_URLSAFE_NO_PADDING) == 0) {
+        mesh_base64_decode(end + 1, strlen(end + 1), signature, sizeof signature, &n) && n > 0) {
         mesh_slice text = { (const uint8_t *)token, (size_t)(end - token) };
         bool ours = false;
         edge_jwt_keys_signer signer = { 0 };

@@ -237,6 +237,35 @@ static char *sign_by_hand(const char *header, const char *claims, const void *wi
     return token;
 }
 
+TEST(unusual_numbers_in_claims_are_accepted_but_never_rounded_into_a_user_id)
+{
+    static const struct {
+        const char *claims;
+        edge_jwt_reason reason;
+    } rows[] = {
+        { "{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":-62135596800}", EDGE_JWT_GOOD },
+        { "{\"sub\":\"a\",\"exp\":1800000100,\"flags\":18446744073709551615}", EDGE_JWT_GOOD },
+        { "{\"sub\":108204268033311374519,\"exp\":1800000100}", EDGE_JWT_SUB },
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        edge_jwt_claims c;
+        char *token = sign_by_hand("{\"alg\":\"HS256\"}", rows[i].claims, key.data, key.size);
+        assert_int_equal(reason_of(token, NOW, &c), rows[i].reason);
+        free(token);
+    }
+}
+
+TEST(base64_padding_is_accepted_but_is_not_a_signature)
+{
+    edge_jwt_claims c;
+    char *token = sign_by_hand("{\"alg\":\"HS256\"}", "{\"sub\":\"a\",\"exp\":1800000100}", key.data, key.size);
+    strcat(token, "=");
+    assert_int_equal(reason_of(token, NOW, &c), EDGE_JWT_GOOD);
+    memcpy(strrchr(token, '.'), ".==", 4);
+    assert_int_equal(reason_of(token, NOW, &c), EDGE_JWT_MALFORMED);
+    free(token);
+}
+
 /* RFC 7515, section 4.1.11: a token with an unknown critical extension must be rejected. */
 TEST(critical_extensions_are_rejected)
 {
