@@ -55,6 +55,8 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 #define FAULT_DETAIL_BEGUN "begun"     /* denied: import into a chat that already has new messages */
 #define FAULT_DETAIL_LATE "late"       /* denied: the time limit for editing or deleting has passed */
+#define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
+#define FAULT_DETAIL_PINS "pins" /* invalid: the chat has too many pinned messages */
 #define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
 
 typedef struct mesh_fault_info {

@@ -173,6 +173,12 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
     if (strcmp(fault->detail, FAULT_DETAIL_LATE) == 0) {
         return "The time limit for changing this message has passed.";
     }
+    if (strcmp(fault->detail, FAULT_DETAIL_REACTIONS) == 0) {
+        return "reaction: the limit is 3 reactions per member and 20 different reactions per message";
+    }
+    if (strcmp(fault->detail, FAULT_DETAIL_PINS) == 0) {
+        return "seq: the chat has 50 pinned messages, which is the limit";
+    }
     if (strcmp(fault->detail, FAULT_DETAIL_BEGUN) == 0) {
         return "ts_ms: history cannot be imported into a chat that already has new messages";
     }

@@ -107,6 +107,13 @@ test('the longest emoji is a valid reaction', async () => {
   assert.equal((await as('ann', 'history', { chat })).messages[0].reactions.length, 1);
 });
 
+test('a reaction beyond the limit gets an error that names the limit', async () => {
+  const { chat, seq } = await as('ann', 'send', { to: 'bob', body: 'hi' });
+  for (const reaction of 'abc') await as('bob', 'message.react', { chat, seq, reaction });
+  const { message } = await post(server.token('bob'), 'message.react', { chat, seq, reaction: 'd' });
+  assert.match(message, /^reaction: the limit is 3 reactions per member/);
+});
+
 test('a rejection names the field, the actual size and the limit', async () => {
   const x = (n) => 'x'.repeat(n);
   const text = { to: 'bob', body: 'hi' };

@@ -241,6 +241,19 @@ static bool is_late(const store_fsm *fsm, const change *c)
     return ends && c->message != NULL && is_author(c) && !is_in_time(fsm, c);
 }
 
+/* Returns the detail from which the edge words the error message. */
+static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
+{
+    static char late[] = FAULT_DETAIL_LATE, reactions[] = FAULT_DETAIL_REACTIONS, pins[] = FAULT_DETAIL_PINS;
+    if (fault == FAULT_INVALID && c->entry->kind == MESH__ENTRY_KIND__ENTRY_REACTED) {
+        return reactions;
+    }
+    if (fault == FAULT_INVALID && c->entry->kind == MESH__ENTRY_KIND__ENTRY_PINNED) {
+        return pins;
+    }
+    return fault == FAULT_DENIED && is_late(fsm, c) ? late : empty;
+}
+
 void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Change *request = msg->change;
@@ -260,9 +273,8 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     mesh_fault fault = find(fsm, &c);
     fault = fault == FAULT_NONE ? change_message(fsm, &c) : fault;
     if (fault != FAULT_NONE) {
-        static char late[] = FAULT_DETAIL_LATE;
         store_entry_respond_fault(fsm->arena, answer, fault);
-        answer->fault->detail = fault == FAULT_DENIED && is_late(fsm, &c) ? late : answer->fault->detail;
+        answer->fault->detail = detail_of(fsm, &c, fault);
         return;
     }
     uint64_t seq = c.chat->head_seq;
