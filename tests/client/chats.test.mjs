@@ -68,6 +68,11 @@ test('a stale draft update is ignored, but a draft from another device is applie
   assert.equal(after('three and four', 100000), 'three and four', 'an update after the grace period is applied');
 });
 
+test('a user ID that is also a property of every object is a valid title', () => {
+  for (const peer of ['constructor', '__proto__'])
+    assert.equal(look({ ...newChat('d'), kind: 'direct', peer }).title, peer);
+});
+
 test('membership entries update the role, member count and title', () => {
   const chat = chatAfter(
     { kind: 'created', sender: 'ann', users: ['ann', 'bob', 'cat'], name: 'lunch' },

@@ -59,7 +59,7 @@ async function selectTyped() {
     (one) => model.names.of(one).toLowerCase() === user.toLowerCase() && !isIncluded(one),
   );
   if (isIncluded(user)) return set({ problem: t.isInGroup(model.names.of(user)) });
-  if (model.names.isKnown(user) || user in model.client.me.contacts) return select(user);
+  if (model.names.isKnown(user) || Object.hasOwn(model.client.me.contacts, user)) return select(user);
   if (named.length === 1) return select(named[0]);
   if (!USER_ID.test(user)) return set({ problem: t.nobodyCalled(user) });
   set({ isBusy: true });

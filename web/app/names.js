@@ -60,7 +60,7 @@ export class Names {
   }
   /** @param {Record<string, string>} contacts */
   setContacts(contacts) {
-    this.#contacts = contacts;
+    this.#contacts = Object.assign(Object.create(null), contacts); // "constructor" is a valid user ID
     this.version++;
   }
 

@@ -100,7 +100,7 @@ function askContactName(user, at) {
  */
 function contactItems(user, at) {
   const { client } = model;
-  if (!(user in client.me.contacts))
+  if (!Object.hasOwn(client.me.contacts, user))
     return [{ label: t.addContact, run: () => client.addContact(user).catch(showError) }];
   return [
     { label: t.callThem, run: () => askContactName(user, at) },

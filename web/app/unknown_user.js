@@ -18,7 +18,7 @@ const NEAR = 3; // maximum suggestions per ID
  * Returns true if the user is a contact or has a known display name.
  * @param {string} user
  */
-export const isKnown = (user) => model.names.isKnown(user) || user in model.client.me.contacts;
+export const isKnown = (user) => model.names.isKnown(user) || Object.hasOwn(model.client.me.contacts, user);
 
 /** @type {Set<string>} IDs that were already looked up on the server. */
 const asked = new Set();

@@ -354,12 +354,13 @@ export function toPublicChat(record, items, contacts) {
   const chat = { ...record };
   for (const item of items) applyOwn(chat, item);
   const { own } = chat;
+  const contactName = Object.hasOwn(contacts, chat.peer) ? contacts[chat.peer] : ''; // "constructor" is a valid ID
   const role = own.left ? 'none' : chat.role;
   const unread = role === 'none' ? 0 : Math.max(0, chat.count - chat.seen);
   return {
     id: chat.id,
     kind: chat.kind,
-    title: chat.kind === 'direct' ? contacts[chat.peer] || chat.peerName || chat.peer : chat.name || chat.id,
+    title: chat.kind === 'direct' ? contactName || chat.peerName || chat.peer : chat.name || chat.id,
     peer: chat.peer,
     role,
     memberCount: role === 'none' ? 0 : chat.memberCount,
