@@ -122,7 +122,7 @@ static void on_abort(int number)
 
 static void populate(plan *p)
 {
-    static const char *const names[USERS_MAX] = { "ann", "bob", "cyd", "dan", "eve" };
+    static const char *const names[USERS_MAX] = { "ann", "bob|1/a==", "cyd@x.org", "dan", "eve" };
     static const char *const devices[DEVICES_MAX] = { "phone", "laptop", "tab" };
     static const mesh_ms ack_ms[] = { 0, 5, 50, 700 };
     p->users = 2 + plan_pick(p, USERS_MAX - 1);

@@ -1,8 +1,10 @@
 /* The cluster level rises once every node runs this release, reaches every node, and never falls. */
 #include "scenario.h"
 
+#include "edge/common/close_codes.h"
 #include "edge/session/core_state.h"
 #include "mesh/version.h"
+#include "store/core_state.h"
 
 #define LONG_ENOUGH_MS (2 * MESH_PEER_LEVELS_SETTLE_MS)
 
@@ -61,6 +63,21 @@ TEST(one_old_node_of_any_role_keeps_the_level_down_until_it_is_upgraded)
     }
 }
 
+/* The ring carries the level into every log, so a cluster that only serves HTTP requests also reaches it. */
+TEST(every_shard_applies_the_level_although_no_device_attaches)
+{
+    sim *s = cluster("edge2");
+    sim_run(s, LONG_ENOUGH_MS);
+    assert_true(sim_store_at(s, "store6")->fsm->level < STORE_GROUP_LEVEL);
+    sim_kill(s, "edge2");
+    sim_upgrade(s, "edge2");
+    sim_start(s, "edge2");
+    WITHIN(s, LONG_ENOUGH_MS, all_at(s, STORE_GROUP_LEVEL));
+    assert_int_equal(sim_store_at(s, "store1")->fsm->level, STORE_GROUP_LEVEL);
+    assert_int_equal(sim_store_at(s, "store6")->fsm->level, STORE_GROUP_LEVEL);
+    scenario_end(&s);
+}
+
 TEST(store_of_unknown_level_keeps_the_level_down)
 {
     sim *s = cluster("store6");
@@ -101,6 +118,21 @@ TEST(long_user_id_is_rejected_in_a_mixed_cluster_and_accepted_after_the_upgrade)
     sim_client *other = scenario_connect(s, "auth0|123", "phone", "edge2");
     scenario_acked(s, sim_send(ann, "auth0|123", "hello"), 3000);
     WITHIN(s, 1000, other->n_got == 1);
+    scenario_end(&s);
+}
+
+TEST(client_with_a_long_user_id_retries_at_an_edge_that_has_just_started)
+{
+    sim *s = cluster(NULL);
+    sim_kill(s, "router1");
+    sim_kill(s, "router2");
+    restart(s, "edge1");
+    sim_client *c = sim_client_new(s, "auth0|123", "phone");
+    sim_hello(c, "edge1");
+    WITHIN(s, 1000, c->close_code == EDGE_CLOSE_UNAVAILABLE);
+    sim_start(s, "router1");
+    sim_start(s, "router2");
+    WITHIN(s, 10000, sim_live(c));
     scenario_end(&s);
 }
 
