@@ -24,6 +24,9 @@
 
 /* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-format.md). */
 #define TEXT_TABLES "HXYchikmopqxz"
+/* These tables are compacted for all slots. Trimming an inbox deletes copies without a purge, and they are in the slots
+ * of their chats. When the inbox later moves away or expires, the batch no longer touches those slots. */
+#define COPY_TABLES "XY"
 #define OUTBOX 'o' /* outbox keys have no slot; their prefix looks like slot 0 */
 
 /* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
@@ -223,7 +226,7 @@ static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
 
 static bool may_have(const store_kv *kv, char table, unsigned slot)
 {
-    return table == OUTBOX ? slot == 0 : has(&kv->merging, slot);
+    return table == OUTBOX ? slot == 0 : strchr(COPY_TABLES, table) != NULL || has(&kv->merging, slot);
 }
 
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms)

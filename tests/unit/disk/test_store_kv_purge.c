@@ -77,6 +77,41 @@ TEST(purge_removes_deleted_text_from_table_files)
     store_kv_close(&kv);
 }
 
+/* Writes `bytes` of data that cannot be compressed to each of the slots first..last of table 'X'. */
+static void fill_copies(store_kv *kv, unsigned first, unsigned last, size_t bytes)
+{
+    char *value = calloc(1, bytes + 1);
+    uint64_t state = first;
+    for (unsigned slot = first; slot <= last; slot++) {
+        for (size_t i = 0; i < bytes; i++) {
+            state = state * 6364136223846793005u + 1442695040888963407u;
+            value[i] = (char)(state >> 56 | 1);
+        }
+        put(kv, 'X', slot, value, false);
+    }
+    free(value);
+}
+
+/* A copy is in the slot of its chat, and trimming deletes it without a purge. If the inbox then moves away or expires,
+ * the purging batch touches only the slot of the user. */
+TEST(purge_removes_deleted_copies_of_any_slot)
+{
+    const char *path = kv_steps_dir_named("copies");
+    store_kv *kv = kv_log_steps_new(path);
+    for (unsigned deletes = 0; deletes < 2; deletes++) { /* the other rows keep this one in files of its own */
+        fill_copies(kv, 10, 25, KV_COMPACT_BYTES / 16);
+        put(kv, 'X', 26, deletes ? NULL : CANARY, false);
+        fill_copies(kv, 27, 32, KV_COMPACT_BYTES / 16);
+        if (!deletes) {
+            store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'z' << 16);
+        }
+    }
+    put(kv, 'i', 7, NULL, true);
+    run_purge(kv);
+    assert_int_equal(files_with(path, CANARY), 0);
+    store_kv_close(&kv);
+}
+
 /* The purge is throttled to share the disk, but runs fast enough to meet its deadline. */
 TEST(purge_rate_rises_to_meet_the_deadline)
 {
