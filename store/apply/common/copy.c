@@ -125,8 +125,7 @@ static void save(copy *c)
         size_t size = mesh_wire_size(&c->row);
         uint8_t *packed = mesh_arena_alloc_uninit(c->arena, size);
         mesh_wire_pack_to(&c->row, packed, size);
-        (c->exists ? store_rows_put : store_rows_add)(c->fsm->rows, &key, (mesh_slice){ packed, size },
-                                                      STORE_ROW_ENTRY);
+        store_rows_defer(c->fsm->rows, &key, (mesh_slice){ packed, size }, !c->exists);
         c->fsm->has_copies = true;
     } else {
         clear_entry(c);

@@ -13,7 +13,9 @@
 typedef struct row {
     bool hot;
     bool removed; /* deleted by the current log entry */
-    bool dirty;   /* listed in store_rows.dirty */
+    bool dirty; /* listed in store_rows.dirty */
+    bool deferred; /* not in the batch yet; store_rows_commit writes it */
+    bool is_new; /* the key of a deferred row does not exist yet */
     mesh_buf value;
     size_t key_size;
     uint8_t key[];
@@ -123,7 +125,7 @@ static void remember(store_rows *rows, const store_key *key, mesh_slice value, s
         r = row_add(rows, key);
     }
     r->hot = use == STORE_ROW_HOT;
-    r->removed = false;
+    r->removed = r->deferred = false;
     mesh_buf_clear(&r->value);
     mesh_buf_put(&r->value, value.data, value.size);
     row_dirty(rows, r);
@@ -139,6 +141,16 @@ void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, st
 {
     store_kv_batch_add(rows->batch, store_key_slice(key), value);
     remember(rows, key, value, use);
+}
+
+void store_rows_defer(store_rows *rows, const store_key *key, mesh_slice value, bool is_new)
+{
+    const row *earlier = row_find(rows, key);
+    is_new = earlier != NULL && earlier->deferred ? earlier->is_new : is_new;
+    remember(rows, key, value, STORE_ROW_ENTRY);
+    row *r = row_find(rows, key);
+    r->deferred = true;
+    r->is_new = is_new;
 }
 
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use)
@@ -159,6 +171,7 @@ void store_rows_remove(store_rows *rows, const store_key *key)
     r = r != NULL ? r : row_add(rows, key);
     r->hot = false;
     r->removed = true;
+    r->deferred = false;
     row_dirty(rows, r);
     store_rows_delete(rows, key);
 }
@@ -173,6 +186,9 @@ uint64_t store_rows_commit(store_rows *rows)
     for (size_t i = 0; i < rows->n_dirty; i++) {
         row *r = rows->dirty[i];
         r->dirty = false;
+        if (r->deferred) {
+            (r->is_new ? store_kv_batch_add : store_kv_batch_put)(rows->batch, row_key(r), mesh_buf_slice(&r->value));
+        }
         if (!r->hot) {
             row_free(mesh_table_remove(rows->table, row_key(r)));
         }

@@ -30,6 +30,9 @@ typedef enum store_row_use {
 void store_rows_put(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);
 /* Like store_rows_put, for a key that does not exist yet. See store_kv_batch_add. */
 void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);
+/* Like store_rows_put with STORE_ROW_ENTRY, for a row that one log entry may change many times. Only its last value
+ * enters the batch. Set is_new if the key does not exist yet. Delete such a row only with store_rows_remove. */
+void store_rows_defer(store_rows *rows, const store_key *key, mesh_slice value, bool is_new);
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use);
 void store_rows_delete(store_rows *rows, const store_key *key); /* only for rows written as STORE_ROW_ONLY */
 void store_rows_needs_purge(store_rows *rows);                  /* see store_kv_batch_needs_purge */
