@@ -36,6 +36,7 @@ static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
     job.upto = mesh_max(job.upto, entry->seq);
     store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
     fsm->sweep.has_name_jobs = true;
+    fsm->needs_purge = true; /* a copy that was deleted earlier may still be in a file */
 }
 
 void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
