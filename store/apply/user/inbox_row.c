@@ -59,9 +59,19 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
     store_erase_names_schedule(fsm, entry);
 }
 
+/* Returns true for a whole entry that is not a message, changes no copy and has no name or avatar. Below
+ * STORE_GROUP_LEVEL_REFERENCES, an erasure reduces the last row of the user's inbox to this form. */
+static bool is_bare_event(const Mesh__Entry *row)
+{
+    return row->kind != MESH__ENTRY_KIND__ENTRY_TEXT && !store_copy_merge_is_change(row) && !row->body_elsewhere &&
+           !row->erased && row->n_erased_users == 0 && row->name[0] == '\0' && row->n_user_names == 0 &&
+           row->n_attachments == 0;
+}
+
 bool store_inbox_row_is_blank(const Mesh__Entry *row)
 {
-    return !mesh_qid_valid(row->chat) || (!row->reference && row->deleted && row->sender_name[0] == '\0');
+    return !mesh_qid_valid(row->chat) ||
+           (!row->reference && row->sender_name[0] == '\0' && (row->deleted || is_bare_event(row)));
 }
 
 /* A blank row must not be merged. It may look like a deleted message although only this inbox has dropped it. */

@@ -4,7 +4,7 @@
  * else is read from the chat's own row or from this shard's copy (store/apply/common/copy.h). A reply, an edit or a
  * deletion also references its target, because a message's text is stored only with the message itself.
  *
- * Two kinds of row hold no reference: blank rows, which have no text or names and only mark a position, and legacy rows
+ * Two kinds of row hold no reference: blank rows, which have no text or names, and legacy rows
  * (store/apply/user/inbox_legacy.h) that are not converted yet.
  *
  * The functions that write set fsm->error if a row is unreadable. */

@@ -1,6 +1,7 @@
 /* Tests inbox rows as references: a shard keeps one copy of a message, and old text never comes back. */
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
 #include "store/recovery/restore_copies.h"
@@ -246,6 +247,34 @@ TEST(copy_goes_with_the_last_row_that_references_it)
     pair_destroy(c.p);
 }
 
+/* The append at inbox_seq 128 trims 127 expired rows from each inbox. All inboxes reference the same copies. */
+TEST(log_entry_that_trims_many_inboxes_writes_each_copy_once)
+{
+    enum { USERS = 20, ENTRIES = 128, TEXT_BYTES = 900 };
+    harness *r = fixture_ready();
+    char users[256] = "", user[8];
+    for (unsigned i = 0; i <= USERS; i++) {
+        snprintf(user, sizeof user, "u%u", i);
+        attach(r, user, STORE_GROUP_LEVEL);
+        if (i < USERS) {
+            snprintf(users + strlen(users), sizeof users - strlen(users), "%s%s", i > 0 ? " " : "", user);
+        }
+    }
+    uint64_t before = 0;
+    for (uint64_t seq = 1; seq <= ENTRIES; seq++) {
+        Mesh__Entry entry = far_text(r, seq, fixture_body(r, TEXT_BYTES));
+        entry.ts_ms = 1;
+        if (seq < ENTRIES) {
+            append(r, entry, user); /* this inbox is not trimmed, so the copies stay */
+        }
+        before = store_kv_counted(r->kv).row_bytes;
+        append(r, entry, users);
+    }
+    assert_int_equal(fixture_rows(r, "i"), USERS + ENTRIES - 1);
+    assert_in_range(store_kv_counted(r->kv).row_bytes - before, 0, 3 * ENTRIES * TEXT_BYTES);
+    assert_int_equal(entry_at(r, user, 1)->body.len, TEXT_BYTES);
+}
+
 TEST(cluster_with_one_shard_writes_no_copies)
 {
     harness *r = with_bob_and_cat();
@@ -436,6 +465,21 @@ TEST(name_of_an_erased_user_without_messages_leaves_the_copies)
     }
 }
 
+/* A copy with the name may have been deleted with its last reference, and still be in a file. */
+TEST(erased_user_starts_a_purge_even_if_no_copy_has_the_name)
+{
+    cast c = cast_new(1, 1);
+    Mesh__Entry entry = *inbox(&c, c.members[0], 1);
+    char *eve = fixture_qualify(c.home, "eve");
+    uint64_t before = c.there->core->fsm->purge_index;
+    entry.n_erased_users = 1;
+    entry.erased_users = &eve;
+    assert_int_equal(append(c.there, entry, c.members[0]), MESH__APPEND_STATE__APPEND_DUP);
+    pair_settle(c.p);
+    assert_true(c.there->core->fsm->purge_index > before);
+    pair_destroy(c.p);
+}
+
 /* ---- restore ---- */
 
 /* The rows of the chat are set back to before the edit and the last message, as in an earlier backup. */
@@ -508,6 +552,31 @@ TEST(conversion_applies_deletions_that_the_legacy_search_missed)
     fixture_sleep(r, 300);
     assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_true(entry_at(r, "bob", 1)->deleted);
+}
+
+/* Below level 6, an erasure removes the names from the last row of the user's inbox, whichever entry it is. */
+TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
+{
+    harness *r = fixture_ready();
+    Mesh__Entry entry = far_change(r, MESH__ENTRY_KIND__ENTRY_RENAMED, 1, 0, "");
+    entry.name = mesh_arena_strdup(r->arena, "Hikers");
+    entry.sender_name = mesh_arena_strdup(r->arena, NAME);
+    attach(r, "bob", STORE_GROUP_LEVEL_APPS);
+    attach(r, "cat", STORE_GROUP_LEVEL_APPS);
+    append(r, entry, "bob cat");
+    Mesh__Erase ask = MESH__ERASE__INIT;
+    ask.user = fixture_qualify(r, "bob");
+    MESH_MSG(msg, ERASE, erase, &ask);
+    msg.key = ask.user;
+    ASSERT_KIND(fixture_call(r, &msg), ERASE_TOLD);
+    store_user *bob;
+    assert_int_equal(store_users_get(r->core->fsm->users, ask.user, &bob), MESH_OK);
+    assert_true(store_inbox_drop(r->core->fsm, bob, 1)); /* the last step of the erasure */
+    attach(r, "zed", STORE_GROUP_LEVEL);
+    fixture_sleep(r, 300);
+    assert_false(store_inbox_sweep_pending(r->core->fsm));
+    assert_string_equal(entry_at(r, "cat", 1)->sender_name, NAME);
+    assert_string_equal(entry_at(r, "cat", 1)->name, "Hikers");
 }
 
 TEST(unconverted_rows_do_not_serve_outdated_text)
