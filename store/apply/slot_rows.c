@@ -12,6 +12,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/fsm_state.h"
+#include "store/apply/user/erase_names.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/kv/kv_rows.h"
 
@@ -224,6 +225,7 @@ static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *
         }
         return MESH_OK;
     }
+    err = err == MESH_OK ? store_erase_names_apply(fsm, arena, *entry_p) : err;
     return err == MESH_OK && legacy ? store_entry_resolve_inbox(fsm, arena, user, *entry_p) : err;
 }
 

@@ -1,8 +1,11 @@
 /* Runs the jobs that remove erased users' names from copies. */
 #include "store/apply/user/erase_names.h"
 
+#include <string.h>
+
 #include "mesh/num.h"
 #include "store/apply/common/copy.h"
+#include "store/apply/common/entry_resolve.h"
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameRow *job)
@@ -92,4 +95,36 @@ bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left)
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
     store_kv_iter_destroy(&it);
     return found;
+}
+
+static void apply_job(const Store__EraseNameRow *job, Mesh__Entry *entry)
+{
+    static char none[] = "";
+    if (entry->seq <= job->upto) {
+        (void)store_entry_resolve_erase_name(entry, job->user);
+    }
+    if (entry->quote != NULL && entry->quote->seq <= job->upto && strcmp(entry->quote->sender, job->user) == 0) {
+        entry->quote->sender_name = none;
+    }
+}
+
+mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+{
+    store_key prefix;
+    mesh_err err = MESH_OK;
+    if (!fsm->sweep.has_name_jobs || !mesh_qid_valid(entry->chat)) {
+        return MESH_OK;
+    }
+    store_key_erase_name(&prefix, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, "");
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
+        ProtobufCMessage *job;
+        err = mesh_wire_unpack(&store__erase_name_row__descriptor, store_kv_iter_value(it), arena, &job);
+        if (err == MESH_OK) {
+            apply_job((const Store__EraseNameRow *)job, entry);
+        }
+    }
+    err = err == MESH_OK ? store_kv_iter_status(it) : err;
+    store_kv_iter_destroy(&it);
+    return err == MESH_OK ? MESH_OK : MESH_CORRUPT;
 }

@@ -1,6 +1,7 @@
 /* Tests inbox rows as references: a shard keeps one copy of a message, and old text never comes back. */
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/slot_rows.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
@@ -477,6 +478,27 @@ TEST(erased_user_starts_a_purge_even_if_no_copy_has_the_name)
     assert_int_equal(append(c.there, entry, c.members[0]), MESH__APPEND_STATE__APPEND_DUP);
     pair_settle(c.p);
     assert_true(c.there->core->fsm->purge_index > before);
+    pair_destroy(c.p);
+}
+
+TEST(inbox_that_moves_before_the_names_are_removed_carries_none)
+{
+    cast c = cast_new(1, 1);
+    Mesh__Entry entry = fixture_entry(c.there, c.chat, 2, "eve", "hello");
+    entry.sender_name = mesh_arena_strdup(c.there->arena, NAME);
+    append(c.there, entry, c.members[0]);
+    entry.n_erased_users = 1;
+    entry.erased_users = &entry.sender;
+    append(c.there, entry, c.members[0]);
+    assert_int_equal(change_count_rows_with(c.there, NAME), 1);
+    mesh_buf rows = { 0 };
+    bool last;
+    mesh_slot slot = mesh_ring_slot(c.there->core->fsm->ring, fixture_qualify(c.there, c.members[0]));
+    assert_int_equal(store_slot_part(c.there->core->fsm, c.there->arena, slot, (mesh_slice){ 0 }, &rows, &last),
+                     MESH_OK);
+    assert_non_null(memmem(rows.data, rows.size, "hello", strlen("hello")));
+    assert_null(memmem(rows.data, rows.size, NAME, strlen(NAME)));
+    mesh_buf_fini(&rows);
     pair_destroy(c.p);
 }
 
