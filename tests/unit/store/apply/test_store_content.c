@@ -75,11 +75,7 @@ TEST(wide_values_are_not_logged_below_cluster_level_6)
     msg.key = typed.chat;
     ASSERT_FAULT(fixture_call(r, &msg), FAULT_UNAVAILABLE);
     ASSERT_FAULT(fixture_hello(r, "auth0|123", "phone", 0, UINT64_MAX), FAULT_UNAVAILABLE);
-    Mesh__RingSet set = MESH__RING_SET__INIT;
-    set.level = STORE_GROUP_LEVEL_REFERENCES;
-    MESH_MSG(raise, RING_SET, ring_set, &set);
-    store_leader_log(r->core, &raise);
-    fixture_run(r);
+    fixture_raise_cluster_level(r);
     ASSERT_KIND(fixture_hello(r, "auth0|123", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_destroy(r);
 }

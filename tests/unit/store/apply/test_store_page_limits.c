@@ -322,10 +322,11 @@ static Mesh__Msg *send_with(harness *r, fields f)
 TEST(send_fields_are_limited)
 {
     harness *r = fixture_ready();
-    ASSERT_KIND(send_with(r, (fields){ 64, 64, 1, 1024, 255, 64 }), SENT);
+    fixture_raise_cluster_level(r);
+    ASSERT_KIND(send_with(r, (fields){ 64, 255, 1, 1024, 255, 255 }), SENT);
     ASSERT_KIND(send_with(r, (fields){ 5, 5, 10, 5, 5, 5 }), SENT);
-    static const fields beyond[] = { { 65, 5, 1, 5, 5, 5 },   { 5, 65, 1, 5, 5, 5 },  { 5, 5, 11, 5, 5, 5 },
-                                     { 5, 5, 1, 1025, 5, 5 }, { 5, 5, 1, 5, 256, 5 }, { 5, 5, 1, 5, 5, 65 } };
+    static const fields beyond[] = { { 65, 5, 1, 5, 5, 5 },   { 5, 256, 1, 5, 5, 5 }, { 5, 5, 11, 5, 5, 5 },
+                                     { 5, 5, 1, 1025, 5, 5 }, { 5, 5, 1, 5, 256, 5 }, { 5, 5, 1, 5, 5, 256 } };
     for (size_t i = 0; i < sizeof beyond / sizeof *beyond; i++) {
         ASSERT_FAULT(send_with(r, beyond[i]), FAULT_INVALID);
     }

@@ -1,4 +1,5 @@
 /* Tests reactions, pins, group avatars, replies, mentions, forwarding, and the roles and permissions of a group. */
+#include "mesh/msg/content_check.h"
 #include "mesh/version.h"
 #include "store/apply/chat/reactions.h"
 #include "store/core_state.h"
@@ -39,7 +40,10 @@ TEST(reactions_are_counted_and_bounded)
     assert_true(seen->reactions[0]->mine);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "", false), FAULT_INVALID);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "a\tb", false), FAULT_INVALID);
-    ASSERT_FAULT(change_react(r, "bob", "g", 2, "0123456789012345678901234567890123", false), FAULT_MALFORMED);
+    char overlong[MESH_REACTION_MAX + 2] = "";
+    memset(overlong, 'x', MESH_REACTION_MAX + 1);
+    fixture_raise_cluster_level(r);
+    ASSERT_FAULT(change_react(r, "bob", "g", 2, overlong, false), FAULT_INVALID);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
     assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 0);
     assert_int_equal(fixture_rows(r, "r"), 0);
