@@ -8,6 +8,8 @@ import { newChat, toPublicChat, confirmDraft, applyOwn, applyState, applySummary
  * @typedef {import('./index.js').Me} Me
  */
 
+const BLOCK_RECHECKS = 10; // maximum requests for a chat list that reflects a block
+
 /** @returns {Me} */
 export const newMe = () => ({ settings: {}, audience: {}, status: {}, blocked: [], contacts: {} });
 
@@ -167,7 +169,15 @@ export class ChatCache {
 
   /** @param {import('./protocol.js').Summary} summary @param {string} me @param {boolean} [isBehind] */
   applySummary(summary, me, isBehind) {
-    applySummary(this.edit(summary.chat), summary, me, isBehind);
+    const chat = this.edit(summary.chat);
+    applySummary(chat, summary, me, isBehind);
+    // A block reaches the chat's shard after the `state` frame was sent, so the summary may not reflect it yet.
+    chat.rechecks = chat.rechecks && !this.#reflectsBlock(chat) ? chat.rechecks - 1 : 0;
+    if (chat.rechecks > 0) chat.outdated = true;
+  }
+  /** @param {ChatRecord} chat A direct chat. */
+  #reflectsBlock({ role, peer, own }) {
+    return (role === 'none') === (Boolean(own.left) || this.#me.blocked.includes(peer));
   }
   /** @param {import('./protocol.js').ChatState} state @param {number} now */
   applyState(state, now) {
@@ -179,6 +189,12 @@ export class ChatCache {
     const me = withChanges(this.#me, frame);
     if (me !== this.#me) this.#touchMe();
     this.#me = me;
+    // No entry reports that blocking has ended or resumed the user's membership of a direct chat.
+    const peers = new Set([...(frame.blocked ?? []), ...(frame.unblocked ?? [])]);
+    if (peers.size === 0) return;
+    for (const chat of this.#chats.values())
+      if (chat.kind === 'direct' && peers.has(chat.peer) && (chat.outdated || !this.#reflectsBlock(chat)))
+        Object.assign(this.edit(chat.id), { outdated: true, rechecks: BLOCK_RECHECKS });
   }
 
   /**

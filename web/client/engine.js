@@ -441,7 +441,8 @@ export class Engine {
     this.#cache.applyChanges(frame);
     const rows = this.#cache.takeDirtyRows();
     this.#emitUpdates();
-    if (frame.chats?.some((/** @type {Frame} */ { chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
+    const isOutdated = frame.chats?.some((/** @type {Frame} */ { chat }) => this.#cache.get(chat)?.outdated);
+    if (isOutdated || frame.blocked || frame.unblocked) this.#listing.complete();
     await this.#options.rows.write({ put: rows });
     await this.#moveCursor({ stateSeq: frame.stateSeq });
   }

@@ -109,6 +109,8 @@ export interface ChatRecord {
   unavailable: boolean;
   /** True if the entries do not determine the chat's details, so that they must be fetched from the chat list. */
   outdated?: boolean;
+  /** How many more summaries to request while they do not reflect a change of the block list. */
+  rechecks?: number;
   importedMs?: number;
   request: boolean;
   own: ChatState;

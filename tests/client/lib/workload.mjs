@@ -24,6 +24,7 @@ const WEIGHTS = {
   role: 1,
   readAll: 1,
   import: 1,
+  block: 3,
 };
 const OPERATIONS = Object.entries(WEIGHTS).flatMap(([name, weight]) => Array(weight).fill(name));
 
@@ -85,6 +86,7 @@ export class Workload {
       remove: () => client.removeMembers(id, [other]),
       leave: () => client.leave(id),
       role: () => client.setRole(id, other, this.#pick(['admin', 'member', 'owner'])),
+      block: () => (other === client.user ? undefined : client.block(other, !client.me.blocked.includes(other))),
       readAll: () => client.readAll(),
       rename: () => client.rename(id, `name ${this.log.length}`),
     };
