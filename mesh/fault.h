@@ -53,11 +53,11 @@ typedef enum mesh_fault {
 /* Values of a Fault's `detail` field. This one accompanies FAULT_NOT_LEADER when a store has closed its database
  * because its disk is full. */
 #define FAULT_DETAIL_DISK_FULL "disk_full"
-#define FAULT_DETAIL_BEGUN "begun"     /* denied: import into a chat that already has new messages */
-#define FAULT_DETAIL_LATE "late"       /* denied: the time limit for editing or deleting has passed */
+#define FAULT_DETAIL_BEGUN "begun"         /* denied: import into a chat that already has new messages */
+#define FAULT_DETAIL_LATE "late"           /* denied: the time limit for editing or deleting has passed */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
-#define FAULT_DETAIL_PINS "pins" /* invalid: the chat has too many pinned messages */
-#define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
+#define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */
+#define FAULT_DETAIL_BLOCKED "blocked"     /* denied: the user has blocked the other member of this direct chat */
 
 typedef struct mesh_fault_info {
     mesh_fault code;

@@ -15,7 +15,15 @@ before(async () => {
   server = await startServer({
     settings: (data) => ({ MEDIA_DIR: join(data, 'media'), MEDIA_FREE_MIN_MIB: 1, CLUSTER_ACCOUNTS: 'on' }),
   });
-  key = server.command('key', 'make', 'backend', '--user', 'bot|1', '--rights', 'read,send,manage,as,users,export,erase');
+  key = server.command(
+    'key',
+    'make',
+    'backend',
+    '--user',
+    'bot|1',
+    '--rights',
+    'read,send,manage,as,users,export,erase',
+  );
   await server.reload('event=api_keys_read');
 });
 
