@@ -117,6 +117,9 @@ size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *pro
                 "matches no content type; use entries such as image/* or application/pdf");
     check_words(&c, "edge.token_audience", is_literal, no_pattern);
     check_words(&c, "edge.token_issuer", is_literal, no_pattern);
+    if (!is_literal(mesh_conf_str(conf, "push.apns_apps"))) {
+        report(&c, "push.apns_apps", mesh_conf_str(conf, "push.apns_apps"), "is not a pattern; list exact bundle IDs");
+    }
     check_not_empty(&c, "edge.token_audience", "matches no audience; use * to accept any");
     check_not_empty(&c, "edge.token_audience_claims", "names no claim");
     check_not_empty(&c, "edge.token_user_claim", "names no claim");

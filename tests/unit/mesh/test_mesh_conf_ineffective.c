@@ -20,6 +20,8 @@ TEST(ineffective_values_are_reported)
         { "edge.token_audience", " ", 1 },
         { "edge.token_audience_claims", "", 1 },
         { "edge.token_issuer", "https://id.example", 1 },
+        { "push.apns_apps", "com.example.chat", 0 },
+        { "push.apns_apps", "*", 1 },
         { "edge.tls_key", "key.pem", 1 },
         { "media.s3_clean", "0", 0 },
         { "media.s3_clean", "1", 1 },
