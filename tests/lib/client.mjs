@@ -15,8 +15,9 @@ const BACKOFF_CAP_MS = 10000;
 export class Client {
   // recorder: receives every ack before the client handles it.
   // patient: also retry requests that fail with `retry: later`.
-  constructor(cluster, user, { device = 'd1', name, recorder, cursor, patient = false } = {}) {
-    Object.assign(this, { cluster, user, device, recorder, cursor, patient });
+  // features: the optional protocol features to list in `hello`.
+  constructor(cluster, user, { device = 'd1', name, recorder, cursor, patient = false, features } = {}) {
+    Object.assign(this, { cluster, user, device, recorder, cursor, patient, features });
     this.token = cluster.token(user, { name });
     this.entries = [];
     this.hints = []; // typing and read.by events, in order of arrival
@@ -135,6 +136,7 @@ export class Client {
             token: this.token,
             device: this.device,
             attempt: this.attempt,
+            features: this.features,
             ...cursor,
           }),
         );

@@ -4,7 +4,7 @@
 //
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
-// other.
+// other. Messages are also replied to, edited and deleted in each phase, while their readers are offline.
 //
 //   make -s MODE=asan && PARLEY=build/asan/parley node --test tests/live/long/upgrade.test.mjs
 import assert from 'node:assert/strict';
@@ -16,6 +16,7 @@ import { after, before, test } from 'node:test';
 import { Client } from '../../lib/client.mjs';
 import { Cluster, now, parley, run, sleep, until } from '../../lib/cluster.mjs';
 import { Load } from '../../lib/load.mjs';
+import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
@@ -27,6 +28,7 @@ const HOLD_MS = Number(process.env.HOLD_MS ?? 3000); // minimum duration of each
 const begin = now();
 let cluster,
   load,
+  changes,
   replay,
   over,
   broken,
@@ -256,10 +258,15 @@ before(async () => {
 after(async () => {
   over = true;
   load?.stop();
+  changes?.stop();
   await cluster?.stop({ quiet: true });
 });
 
-step('the cluster runs on the previous version', () => mixed('all previous', () => previous));
+step('the cluster runs on the previous version', async () => {
+  await mixed('all previous', () => previous);
+  changes = await MessageChanges.start(cluster, { rounds: 5, devices: ['after-roll', 'after-restart'] });
+  await changes.round('before');
+});
 
 step('a roll to an incompatible release stops at the first node', async () => {
   install(apart);
@@ -296,6 +303,7 @@ step('a shard works with a new leader and old followers', async () => {
   await swap(first, parley);
   await done(parley, 'cluster', 'transfer-leader', '1', first);
   await mixed('shard 1: leader new, followers old', asInstalled);
+  await changes.round('mixed stores');
 });
 
 step('slots move between mixed-version shards while a leader is killed', async () => {
@@ -320,6 +328,7 @@ step('values that need cluster level 6 are rejected while a store runs the previ
     if (asInstalled(name) !== parley) await swap(name, parley);
   }
   for (const message of await tryWideValues()) assert.match(message, /until every node of the cluster is upgraded/);
+  await changes.round('new edges and routers');
 });
 
 step('replicas of both versions hold the same rows', async () => {
@@ -334,16 +343,39 @@ step('replicas of both versions hold the same rows', async () => {
 
 step('parley cluster roll upgrades all nodes', async () => {
   install(parley);
-  await done(parley, 'cluster', 'roll');
+  const converts = () => cluster.names('store').some((name) => cluster.log(name).includes('event=inbox_conversion'));
+  await Promise.all([
+    done(parley, 'cluster', 'roll'),
+    until('a shard starts its conversion', converts, 300000, details).then(() => changes.round('rolling')),
+  ]);
   await mixed('all new', () => parley);
   await kill(await leader(0));
   await mixed('all new, after a kill', () => parley);
 });
 
+step('the levels rise and the conversion of inboxes finishes', async () => {
+  const { level } = numbers();
+  const atLevel = (metric, name) => new RegExp(`^parley_${metric}\\{node="${name}"\\} ${level}$`, 'm');
+  const reports = (metric, name) =>
+    until(`${name} reports ${metric} ${level}`, () => atLevel(metric, name).test(cluster.metrics()), 60000, details);
+  for (const name of cluster.names()) await reports(`${cluster.nodes[name].role}_cluster_level`, name);
+  for (const shard of [0, 1]) {
+    await reports('store_level', await leader(shard));
+    // A replica that catches up from a snapshot logs nothing. compareReplicas() shows that it has the same rows.
+    const state = (name) => [...cluster.log(name).matchAll(/event=inbox_conversion .*state=(\w+)/g)].at(-1)?.[1];
+    const finished = () => stores(shard).filter((name) => state(name) === 'finished').length >= 2;
+    await until(`shard ${shard} has converted its inboxes`, finished, 60000, details);
+  }
+});
+
 step('values that need cluster level 6 are accepted after the upgrade', async () => {
-  const ready = () => cluster.metrics().match(/^parley_edge_cluster_level\S* [1-9]/gm)?.length === 2;
-  await until('both edges know the cluster level', ready, 60000, details);
   assert.deepEqual(await tryWideValues(), Array(5).fill('accepted'));
+});
+
+step('devices that were offline during the upgrade receive only current text', async () => {
+  await changes.round('after');
+  await changes.changeMessagesOfFormerMembers();
+  log(`offline devices received ${await changes.checkCatchUp('after-roll')} entries`);
 });
 
 // Downgrades all nodes. Unless the level was raised, this version writes nothing that the previous one cannot read.
@@ -410,8 +442,10 @@ step('the cluster restarts on this version after a full stop', async () => {
   await mixed('all new', () => parley);
   await load.settle(120000);
   await load.check();
+  await changes.checkCatchUp('after-restart');
   await compareReplicas('at the end');
   over = true;
   load.stop();
+  changes.stop();
   await cluster.stop();
 });
