@@ -124,7 +124,12 @@ export class MessageChanges {
       for (const client of clients) {
         const mine = ends.filter((_, i) => this.chats[i].readers.includes(client.user));
         const has = (end) => client.entries.some(({ chat, seq }) => chat === end.chat && seq === end.seq);
-        await until(`${client.user} has caught up`, () => mine.every(has), 60000, () => JSON.stringify(client.seen));
+        await until(
+          `${client.user} has caught up`,
+          () => mine.every(has),
+          60000,
+          () => JSON.stringify(client.seen),
+        );
         this.checkEntries(client);
       }
     } finally {
