@@ -386,6 +386,19 @@ async function downgrade() {
   await kill(await leader(1));
 }
 
+// Checks that the raised cluster level also prevents the downgrade of a node that has no data.
+async function expectOldRouterRejected(name) {
+  const refusals = () =>
+    cluster.names('store').flatMap((store) => cluster.log(store).match(/event=hello_refused/g) ?? []);
+  await green('all nodes are up');
+  const earlier = refusals().length;
+  install(previous, [name]);
+  await kill(name);
+  await until(`a store rejects ${name}`, () => refusals().length > earlier, 60000, details);
+  install(parley, [name]);
+  await kill(name);
+}
+
 // Checks that a downgrade fails after STORE_GROUP_LEVEL was raised. The store needs unapplied log entries that
 // the previous version does not know. The test creates them by connecting new clients while the store is paused.
 async function expectDowngradeRejected() {
@@ -407,8 +420,16 @@ async function expectDowngradeRejected() {
   );
   log(`${name} refuses to start as the previous version and logs why`);
   install(parley, [name]);
-  // The store needs a rebuild: the old version applied the earlier entries and dropped row fields unknown to it.
-  await rebuild(name);
+  if (cluster.tail(name).includes('event=data_refused')) {
+    // The old version changed nothing, so the store continues with its data.
+    node.held = false;
+    cluster.start(name);
+    supervise(name);
+  } else {
+    // The store needs a rebuild: the old version applied the earlier entries and dropped row fields unknown to it.
+    await rebuild(name);
+  }
+  await expectOldRouterRejected('router3');
   await mixed('upgraded again', () => parley);
 }
 
