@@ -74,8 +74,8 @@ variant() { # NAME BUILD_DIR
     rm -rf "$dir"
     mkdir -p "$dir/build/$mode"
     cp -a "${source[@]}" "$dir/"
-    if [ -d "build/$mode" ]; then
-        tar -C "build/$mode" --exclude=./tests --exclude=./log --exclude=./parley -cf - . | tar -C "$dir/build/$mode" -xf -
+    if [ -d "build/$mode" ]; then # the POSIX format keeps exact timestamps, which make compares
+        tar --format=posix -C "build/$mode" --exclude=./tests --exclude=./log --exclude=./parley -cf - . | tar -C "$dir/build/$mode" -xf -
     fi
     cd "$dir"
     wire=$(number mesh/version.h LINK_VERSION)
