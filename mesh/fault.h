@@ -57,6 +57,9 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_LATE "late"           /* denied: the time limit for editing or deleting has passed */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
 #define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */
+#define FAULT_DETAIL_BLOCKS "blocks"       /* invalid: the user has blocked too many users */
+#define FAULT_DETAIL_CONTACTS "contacts"   /* invalid: the user has too many contacts */
+#define FAULT_DETAIL_JOINS "joins"         /* invalid: a new member has joined this chat too often */
 #define FAULT_DETAIL_BLOCKED "blocked"     /* denied: the user has blocked the other member of this direct chat */
 
 typedef struct mesh_fault_info {

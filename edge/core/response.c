@@ -167,20 +167,23 @@ static void put_erased(const edge_ctx *ctx, const Mesh__EraseTold *from)
 /* Returns a specific error message for the fault, or "" to use the default. */
 static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
 {
-    if (strcmp(fault->detail, FAULT_DETAIL_BLOCKED) == 0) {
-        return "You have blocked this user.";
-    }
-    if (strcmp(fault->detail, FAULT_DETAIL_LATE) == 0) {
-        return "The time limit for changing this message has passed.";
-    }
-    if (strcmp(fault->detail, FAULT_DETAIL_REACTIONS) == 0) {
-        return "reaction: the limit is 3 reactions per member and 20 different reactions per message";
-    }
-    if (strcmp(fault->detail, FAULT_DETAIL_PINS) == 0) {
-        return "seq: the chat has 50 pinned messages, which is the limit";
-    }
-    if (strcmp(fault->detail, FAULT_DETAIL_BEGUN) == 0) {
-        return "ts_ms: history cannot be imported into a chat that already has new messages";
+    static const struct {
+        const char *detail, *message;
+    } messages[] = {
+        { FAULT_DETAIL_BLOCKED, "You have blocked this user." },
+        { FAULT_DETAIL_LATE, "The time limit for changing this message has passed." },
+        { FAULT_DETAIL_REACTIONS,
+          "reaction: the limit is 3 reactions per member and 20 different reactions per message" },
+        { FAULT_DETAIL_PINS, "seq: the chat has 50 pinned messages, which is the limit" },
+        { FAULT_DETAIL_BEGUN, "ts_ms: history cannot be imported into a chat that already has new messages" },
+        { FAULT_DETAIL_BLOCKS, "user: you have blocked 10,000 users, which is the limit; unblocked users count too" },
+        { FAULT_DETAIL_CONTACTS, "user: the limit is 10,000 contacts, or 20,000 including former contacts" },
+        { FAULT_DETAIL_JOINS, "members: one of these users has joined this chat 64 times, which is the limit" },
+    };
+    for (size_t i = 0; i < sizeof messages / sizeof *messages; i++) {
+        if (strcmp(fault->detail, messages[i].detail) == 0) {
+            return messages[i].message;
+        }
     }
     if (fault->code == FAULT_NO_SUCH_USER && fault->n_users == 1 && mesh_qid_valid(fault->users[0])) {
         char *text = mesh_arena_alloc(turn->arena, MESH_QID_MAX + 32);

@@ -418,7 +418,11 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
                        : !store_member_present(e.by) ? FAULT_DENIED
                                                      : check_edit(fsm, &e);
     if (fault != FAULT_NONE) {
+        static char joins[] = FAULT_DETAIL_JOINS;
         store_entry_respond_fault(fsm->arena, answer, fault);
+        if (fault == FAULT_INVALID && request->op == MESH__EDIT_OP__EDIT_ADD) {
+            answer->fault->detail = joins;
+        }
         return;
     }
     if (e.n_users == 0 && !e.changes) {

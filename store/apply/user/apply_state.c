@@ -145,6 +145,16 @@ static mesh_fault apply_set(store_fsm *fsm, store_user *user, const Mesh__StateS
     }
 }
 
+/* Returns the detail that tells the edge which limit an invalid request has reached, or "" if none. */
+static char *limit_of(const Mesh__StateSet *set)
+{
+    static char blocks[] = FAULT_DETAIL_BLOCKS, contacts[] = FAULT_DETAIL_CONTACTS, none[] = "";
+    if (set->op == MESH__STATE_OP__STATE_BLOCK && names_another(set)) {
+        return blocks;
+    }
+    return set->op == MESH__STATE_OP__STATE_CONTACT && names_another(set) ? contacts : none;
+}
+
 void store_apply_state_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__StateSet *set = msg->state_set;
@@ -158,5 +168,6 @@ void store_apply_state_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_respond_done(fsm->arena, answer);
     } else {
         store_entry_respond_fault(fsm->arena, answer, fault == FAULT_NONE ? FAULT_UNAVAILABLE : fault);
+        answer->fault->detail = fault == FAULT_INVALID ? limit_of(set) : answer->fault->detail;
     }
 }

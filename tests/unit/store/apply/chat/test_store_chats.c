@@ -192,7 +192,9 @@ TEST(rejoining_a_group_is_limited)
         ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
         ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
     }
-    ASSERT_FAULT(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_INVALID);
+    const Mesh__Msg *again = fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "bob");
+    ASSERT_FAULT(again, FAULT_INVALID);
+    assert_string_equal(again->fault->detail, FAULT_DETAIL_JOINS);
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);

@@ -56,6 +56,7 @@ TEST(number_of_contacts_is_limited)
         fixture_clear_seen(r);
     }
     ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
+    assert_string_equal(fixture_contact(r, "ann", "more", true)->fault->detail, FAULT_DETAIL_CONTACTS);
     /* an existing contact can still be renamed */
     ASSERT_KIND(fixture_contact_named(r, "ann", person(r, 7), "Seven"), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "more"), "0");
