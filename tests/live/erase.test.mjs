@@ -138,7 +138,7 @@ test('invalid arguments are rejected', async () => {
   for (const words of [
     ['erase'],
     ['export', '--user', 'ann'],
-    ['erase', '--user', 'no/user'],
+    ['erase', '--user', 'no user'],
     ['forget', '--user', 'ann'],
   ]) {
     assert.equal((await command('user', ...words)).code, 2, words.join(' '));

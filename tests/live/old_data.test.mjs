@@ -43,6 +43,10 @@ for (const format of FORMATS) {
     const { extended, settings, chats, sent, offline, users } = JSON.parse(
       readFileSync(path(`format-${format}.json`), 'utf8'),
     );
+    // The old servers counted unread messages in chats that the user had left. The correct count is 0.
+    for (const chat of Object.values(users).flatMap((user) => user.chats)) {
+      if ((chat.role ?? 'none') === 'none') chat.unread = 0;
+    }
     const data = tempDir('old-data');
     execFileSync('tar', ['--no-same-owner', '-xmzf', path(`format-${format}.tar.gz`), '-C', data]);
     const server = await startServer({ data, settings, ready: ({ output }) => output.includes('parley is up') });
