@@ -308,10 +308,10 @@ test('a token for another user rejects mutations, which are sent later with a va
   await assert.rejects(vic.live(), { name: 'closed' });
   const again = await enter('vic', { file });
   await until('the outbox is empty', () => again.pending.length === 0 && again.directWith('wes'));
-  assert.deepEqual(
-    (await again.history(again.directWith('wes').id)).messages.map(({ body }) => body),
-    ['early', 'late'],
-  );
+  // A resync can empty the outbox before the inbox entries of its messages arrive.
+  const bodies = async () => (await again.history(again.directWith('wes').id)).messages.map(({ body }) => body);
+  await until('the messages have arrived', async () => (await bodies()).length >= 2);
+  assert.deepEqual(await bodies(), ['early', 'late']);
   await again.close();
 });
 
