@@ -33,7 +33,7 @@ static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
     if (store_message_type_level(msg) > known_level(core)) {
         return FAULT_UNAVAILABLE; /* a voter runs an older release or has not reported its level */
     }
-    mesh_wide_value wide;
+    mesh_wide_value wide = { 0 };
     if (mesh_ring_level(core->fsm->ring) < STORE_GROUP_LEVEL_REFERENCES && mesh_wide_values_find(msg, true, &wide)) {
         return FAULT_UNAVAILABLE; /* a node runs an older release, or the ring with the new level has not arrived yet */
     }

@@ -133,7 +133,7 @@ static uint32_t refuse_wide(const edge_ctx *ctx, const mesh_wide_value *value, u
 
 uint32_t edge_field_check_level(const edge_ctx *ctx, const Client__Request *request)
 {
-    mesh_wide_value value;
+    mesh_wide_value value = { 0 };
     return has_level(ctx) || !mesh_wide_values_find(request, false, &value) ? FAULT_NONE
                                                                             : refuse_wide(ctx, &value, FAULT_INVALID);
 }
