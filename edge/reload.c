@@ -10,6 +10,7 @@
 
 #include "edge/auth/jwks_fetch.h"
 #include "edge/auth/key_files.h"
+#include "edge/core/key_wait.h"
 #include "edge/handler/app_user.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
@@ -61,6 +62,10 @@ static void refetch_keys(edge_reload *r, mesh_ms now)
         edge_core_clear_key_missing(r->core);
         r->refetch_at = now + EDGE_JWKS_REFETCH_MS;
     }
+    bool allowed = r->fetch != NULL && now >= r->refetch_at;
+    edge_key_wait_set_fetch(r->core, edge_jwks_fetch_is_running(r->fetch) ? EDGE_KEY_FETCH_RUNNING
+                                     : allowed                            ? EDGE_KEY_FETCH_ALLOWED
+                                                                          : EDGE_KEY_FETCH_NONE);
 }
 
 mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)

@@ -15,6 +15,7 @@
 #include "edge/auth/key_files.h"
 #include "edge/auth/password_worker.h"
 #include "edge/common/timezones.h"
+#include "edge/core/key_wait.h"
 #include "edge/handler/moderation.h"
 #include "edge/http/http_media.h"
 #include "edge/listener.h"
@@ -254,6 +255,8 @@ static mesh_ms turn(void *arg, mesh_time now)
     mesh_ms next = edge_stall_tick(s->core, now.mono);
     bool more = mesh_link_receive(s->link, now);
     more = mesh_hint_socket_receive(s->hints, now) || more;
+    next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
+    next = mesh_earlier(next, edge_key_wait_turn(s->core, now, s->out));
     next = mesh_earlier(next, edge_core_turn(s->core, now, s->out));
     edge_moderation_client_turn(s->moderation, now);
     edge_ws_flush(s->ws, now);
@@ -268,7 +271,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     next = mesh_earlier(next, edge_media_conns_tick(s->files, now.mono));
     next = mesh_earlier(next, edge_media_tick(s->media, now.mono));
     next = mesh_earlier(next, edge_media_gc_turn(s->media_gc, now));
-    next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
+    next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono)); /* again: edge_ws_resume handles input */
     if (s->state == SERVE_DRAIN) {
         size_t left = edge_ws_sockets(s->ws) + edge_core_sessions(s->core) + edge_media_conns_count(s->files);
         if (left == 0 || now.mono >= s->stop_at) {

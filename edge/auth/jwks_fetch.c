@@ -94,6 +94,11 @@ bool edge_jwks_fetch_now(edge_jwks_fetch *f)
     return true;
 }
 
+bool edge_jwks_fetch_is_running(const edge_jwks_fetch *f)
+{
+    return f != NULL && f->running;
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     edge_jwks_fetch_now(timer->data);

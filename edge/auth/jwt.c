@@ -111,6 +111,41 @@ static bool well_formed(const char *token)
 
 /* ---- decoding and header ---- */
 
+/* Returns the size of the string, number or other single character at the start of some JSON text. */
+static size_t element_size(const char *text, size_t n)
+{
+    size_t i = 1;
+    if (text[0] == '"') {
+        while (i < n && text[i] != '"') {
+            i += text[i] == '\\' ? 2 : 1;
+        }
+        return i < n ? i + 1 : n;
+    }
+    bool number = text[0] == '-' || (text[0] >= '0' && text[0] <= '9');
+    while (number && i < n && text[i] != '\0' && strchr("0123456789+-.eE", text[i]) != NULL) {
+        i++;
+    }
+    return i;
+}
+
+/* Copies JSON text, and turns each integer that jansson cannot represent into a string. A user ID of more than 63 bits
+ * thus keeps all its digits. */
+static void quote_big_integers(const char *text, size_t n, mesh_buf *out)
+{
+    for (size_t i = 0, size; i < n; i += size) {
+        size = element_size(text + i, n - i);
+        json_error_t error;
+        bool number = size >= 19 && text[i] != '"' && memchr(text + i, 'e', size) == NULL &&
+                      memchr(text + i, 'E', size) == NULL && memchr(text + i, '.', size) == NULL;
+        json_t *value = number ? json_loadb(text + i, size, JSON_DECODE_ANY, &error) : NULL;
+        bool big = number && value == NULL && json_error_code(&error) == json_error_numeric_overflow;
+        json_decref(value);
+        mesh_buf_put(out, "\"", big ? 1 : 0);
+        mesh_buf_put(out, text + i, size);
+        mesh_buf_put(out, "\"", big ? 1 : 0);
+    }
+}
+
 /* Decodes one part of a token into a JSON object, which the caller releases with json_decref. Returns NULL if the part
  * is invalid. Duplicate keys are rejected because other parsers might interpret them differently. Null values are
  * removed, so that they count as absent. */
@@ -124,8 +159,10 @@ static json_t *decode(const char *part, size_t size)
     json_error_t error;
     json_t *object = json_loadb(text, n, JSON_REJECT_DUPLICATES, &error);
     if (object == NULL && json_error_code(&error) == json_error_numeric_overflow) {
-        /* A claim for another service may exceed 63 bits. A numeric user ID is then rejected, never rounded. */
-        object = json_loadb(text, n, JSON_REJECT_DUPLICATES | JSON_DECODE_INT_AS_REAL, NULL);
+        mesh_buf quoted = { 0 };
+        quote_big_integers(text, n, &quoted);
+        object = json_loadb((const char *)quoted.data, quoted.size, JSON_REJECT_DUPLICATES, NULL);
+        mesh_buf_fini(&quoted);
     }
     if (!json_is_object(object)) {
         json_decref(object);
@@ -427,4 +464,15 @@ mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms 
     }
     *out = claims;
     return MESH_OK;
+}
+
+bool edge_jwt_needs_new_key(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms)
+{
+    json_t *head = decode(token, strcspn(token, "."));
+    const char *kid = json_string_value(json_object_get(head, "kid"));
+    bool known = kid != NULL && edge_jwt_keys_has_kid(rules->keys, kid);
+    json_decref(head);
+    edge_jwt_claims claims;
+    edge_jwt_reason reason;
+    return !known && edge_jwt_check(rules, token, now_ms, &claims, &reason) != MESH_OK && edge_jwt_lacks_key(reason);
 }

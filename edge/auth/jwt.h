@@ -96,6 +96,8 @@ bool edge_jwt_lacks_key(edge_jwt_reason reason);
  * *reason and leaves *out unchanged. */
 MESH_MUST mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms, edge_jwt_claims *out,
                                   edge_jwt_reason *reason);
+/* Returns true if no key verifies the token and no key has its kid. A token with a known kid is not verified. */
+bool edge_jwt_needs_new_key(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms);
 
 /* ---- edge/auth/jwt_sign.c ---- */
 

@@ -333,3 +333,13 @@ edge_jwt_keys_verdict edge_jwt_keys_find_signer(const edge_jwt_keys *keys, const
     }
     return verdict;
 }
+
+bool edge_jwt_keys_has_kid(const edge_jwt_keys *keys, const char *kid)
+{
+    for (size_t i = 0; i < keys->n; i++) {
+        if (keys->all[i].kid != NULL && strcmp(keys->all[i].kid, kid) == 0) {
+            return true;
+        }
+    }
+    return false;
+}

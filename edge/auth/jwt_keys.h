@@ -82,5 +82,6 @@ typedef struct edge_jwt_keys_signer { /* describes the JWK Set key that verified
  * result is EDGE_JWT_KEYS_SIGNED. */
 edge_jwt_keys_verdict edge_jwt_keys_find_signer(const edge_jwt_keys *keys, const char *alg, const char *kid,
                                                 mesh_slice text, mesh_slice signature, edge_jwt_keys_signer *signer);
+bool edge_jwt_keys_has_kid(const edge_jwt_keys *keys, const char *kid);
 
 #endif

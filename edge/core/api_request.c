@@ -13,6 +13,7 @@
 #include "edge/common/metrics.h"
 #include "edge/core/core.h"
 #include "edge/core/dispatch.h"
+#include "edge/core/key_wait.h"
 #include "edge/core/long_poll.h"
 #include "edge/core/sse.h"
 #include "edge/handler/hello.h"
@@ -57,9 +58,10 @@ bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_
         return false;
     }
     bool good = edge_jwt_check(&core->token_rules, text, now.wall, &claims, &reason) == MESH_OK;
-    core->key_missing = core->key_missing || (!good && edge_jwt_lacks_key(reason));
+    bool lacks_key = !good && edge_jwt_lacks_key(reason);
+    core->key_missing = core->key_missing || lacks_key;
     edge_auth_throttle_record(core, address, text, good, now);
-    return good;
+    return good || (lacks_key && edge_key_wait_is_open(core));
 }
 
 /* ---- closed connections ---- */
@@ -68,6 +70,7 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
 {
     edge_session *s = mesh_table_get(core->callers, mesh_table_u64(&caller));
     if (s == NULL) {
+        edge_key_wait_forget(core, caller);
         return;
     }
     edge_http_session_await(core, s, 0);
@@ -208,6 +211,9 @@ static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_api
 {
     if (!edge_http_session_has_capacity(core)) {
         return MESH_FULL;
+    }
+    if (edge_key_wait_is_open(core) && edge_key_wait_hold_call(turn, core, call, edge_http_session_token(turn, call))) {
+        return MESH_OK;
     }
     edge_session *s = edge_http_session_open(turn, core, call);
     mesh_stats_add(core->stats, EDGE_METRIC_CALLS, 1);

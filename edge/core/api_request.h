@@ -14,8 +14,8 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-/* Returns true if the token or API key is valid. Only an authenticated request may have a body larger than
- * EDGE_HELLO_FRAME_MAX. `address` is the client address, as in edge_api_request. */
+/* Returns true if the token or API key is valid, or if the token can wait for its key (edge/core/key_wait.h). Only
+ * such a request may have a body larger than EDGE_HELLO_FRAME_MAX. `address` is the client address, as in edge_api_request. */
 bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);

@@ -10,6 +10,7 @@
 #include "edge/api/login.h"
 #include "edge/common/metrics.h"
 #include "edge/core/dispatch.h"
+#include "edge/core/key_wait.h"
 #include "edge/core/session_cleanup.h"
 #include "edge/handler/discovery.h"
 #include "edge/handler/moderation.h"
@@ -74,6 +75,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->on_close = edge_session_cleanup_closed;
     edge_login_init(core, now);
     edge_token_cache_init(core);
+    edge_key_wait_init(core);
     edge_moderation_init(core);
     edge_auth_throttle_init(core);
     core->tenants = mesh_table_new(NULL);
@@ -121,6 +123,7 @@ void edge_core_destroy(edge_core **core_p)
     edge_rate_user_fini(core);
     edge_login_fini(core);
     edge_token_cache_fini(core);
+    edge_key_wait_fini(core);
     edge_moderation_fini(core);
     edge_auth_throttle_fini(core);
     edge_rate_tenant_fini(core);
@@ -248,6 +251,10 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
         return;
     }
     s->client_seen_at = now.mono;
+    if (s->waits_for_key) {
+        edge_key_wait_hold_more(&turn, core, s, bytes);
+        return;
+    }
     edge_codec_reader reader;
     edge_codec_open(&reader, s->codec, bytes);
     for (unsigned n = 0; s->state != EDGE_CLOSED; n++) {
@@ -258,7 +265,7 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
         char detail[96];
         mesh_slice frame = reader.rest;
         mesh_err err = edge_codec_request(&reader, core->arena, &request, &id, &fault, detail, sizeof detail);
-        if (err == MESH_AGAIN) {
+        if (err == MESH_AGAIN || (err == MESH_OK && edge_key_wait_hold_first(&turn, core, s, request, frame))) {
             break;
         }
         mesh_stats_add(core->stats, EDGE_METRIC_FRAMES, 1);

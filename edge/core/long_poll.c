@@ -10,6 +10,7 @@
 #include "edge/common/features.h"
 #include "edge/common/metrics.h"
 #include "edge/core/core.h"
+#include "edge/core/key_wait.h"
 #include "edge/core/sse.h"
 #include "edge/handler/hello.h"
 #include "edge/session/core_state.h"
@@ -51,6 +52,11 @@ static bool is_events(const edge_api_request *call)
     return call->get;
 }
 
+static const char *token_of(const mesh_turn *turn, const Client__Hello *hello, const edge_api_request *call)
+{
+    return hello->token[0] != '\0' ? hello->token : edge_http_session_token(turn, call);
+}
+
 /* Returns true if the poll continues session s. Its `hello` must acknowledge one of the session's last two responses,
  * and must have the inbox cursor that the client had after that response. */
 static bool is_next(const edge_session *s, const Client__Hello *hello)
@@ -85,8 +91,7 @@ static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Cli
     bool resumable = s != NULL && s->web != NULL && s->web->long_poll && s->web->sse == is_events(call) &&
                      s->codec == call->codec && s->state != EDGE_CLOSED && s->device != NULL &&
                      strcmp(s->device, hello->device) == 0 && is_next(s, hello);
-    const char *token = hello->token[0] != '\0' ? hello->token : edge_http_session_token(turn, call);
-    return resumable && edge_hello_renew(turn, core, s, token) ? s : NULL;
+    return resumable && edge_hello_renew(turn, core, s, token_of(turn, hello, call)) ? s : NULL;
 }
 
 /* Responds to a poll with an error, using a temporary session. */
@@ -168,6 +173,9 @@ mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_
     edge_codec_open(&reader, call->codec, call->body);
     if (edge_codec_request(&reader, turn->arena, &first, &id, &fault, detail, sizeof detail) == MESH_OK &&
         first->body_case == CLIENT__REQUEST__BODY_HELLO) {
+        if (edge_key_wait_hold_call(turn, core, call, token_of(turn, first->hello, call))) {
+            return MESH_OK;
+        }
         is_patient = first->hello->patient;
         s = find_last(turn, core, first->hello, call);
     }

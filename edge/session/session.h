@@ -138,6 +138,7 @@ struct edge_session {
     edge_auth_gate *gate; /* non-NULL until the user's store has accepted the token */
     bool token_new;       /* another attach is needed, because the store may not have received this token */
     bool attach_pending;  /* an attach has been sent, and none has succeeded since */
+    bool waits_for_key;   /* input is held: edge/core/key_wait.h */
     uint64_t hello_id;
     uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
     unsigned features; /* edge_feature bits */

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT, exportJWK, generateKeyPair } from 'jose';
 import { tempDir } from '../lib/cluster.mjs';
+import { Connection } from '../lib/connection.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const dir = tempDir('jwks');
@@ -19,13 +20,13 @@ const serveKeys =
   (...kids) =>
   (_, response) =>
     response.end(JSON.stringify({ keys: kids.map((kid) => keys[kid].jwk) }));
-const mint = (kid) =>
-  new SignJWT({ sub: 'ann', aud: 'parley' })
+const mint = (kid, claims) =>
+  new SignJWT({ sub: 'ann', aud: 'parley', ...claims })
     .setProtectedHeader({ alg: 'ES256', kid })
     .setExpirationTime('1h')
     .sign(keys[kid].privateKey);
-const statusWithKey = async (kid) =>
-  (await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid)}` } })).status;
+const statusWithKey = async (kid, claims) =>
+  (await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid, claims)}` } })).status;
 
 async function start(t, settings) {
   server = await startServer({
@@ -120,8 +121,71 @@ test('a token with an unknown kid causes one fetch, and further ones are rate li
   const before = fetches;
   const began = performance.now();
   respond = serveKeys('two');
-  await server.until('the new key is accepted', async () => (await statusWithKey('two')) === 200);
+  assert.equal(await statusWithKey('two'), 200);
   for (let i = 0; i < 20; i++) assert.equal(await statusWithKey('one'), 401);
   const allowed = 1 + Math.floor((performance.now() - began) / 10000);
   assert.ok(fetches - before <= allowed, `${fetches - before} fetches`);
+});
+
+// Starts a server that has fetched the key `one`. The provider then publishes the key `two`.
+async function startBeforeRotation(t, settings) {
+  respond = serveKeys('one');
+  await start(t, { EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1', ...settings });
+  await server.logged(/event=token_keys_read[^]*event=token_keys_read/);
+  respond = serveKeys('one', 'two');
+}
+
+// Opens a WebSocket and sends each frame as a message. Returns the types of the responses by request ID.
+function connect(t, ...frames) {
+  const responses = {};
+  const connection = new Connection(server.address(), {
+    open: () => {
+      for (const frame of frames) connection.send(JSON.stringify(frame));
+    },
+    text: (text) => {
+      for (const line of text.split('\n').filter(Boolean)) responses[JSON.parse(line).id] = JSON.parse(line).type;
+    },
+    close: () => {},
+  });
+  t.after(() => connection.drop());
+  return responses;
+}
+
+test('the first tokens with a new key wait for one fetch, on every transport', async (t) => {
+  await startBeforeRotation(t);
+  const fetching = new Promise((done) => (respond = (_, response) => done(response)));
+  const before = fetches;
+  const token = await mint('two');
+  const hello = (device, token) => ({ type: 'hello', id: 1, device, token });
+  const send = { type: 'send', id: 2, to: 'bob', client_msg_id: 'm', body: 'hi' };
+  const post = (path, body, options) => fetch(`${server.url}/v1/${path}`, { method: 'POST', body, ...options });
+  const headers = { Authorization: `Bearer ${token}` };
+  const fresh = connect(t, hello('a', token), send);
+  const provided = await fetching;
+  const old = connect(t, hello('b', await mint('one')), { type: 'refresh', id: 2, token });
+  const large = post('send', JSON.stringify({ to: 'bob', client_msg_id: 'n', body: 'x'.repeat(30000) }), { headers });
+  const poll = post('poll', JSON.stringify(hello('c', token)));
+  await assert.rejects(post('chats', '{}', { headers, signal: AbortSignal.timeout(200) }), { name: 'TimeoutError' });
+  assert.equal(await statusWithKey('one'), 200); // other tokens do not wait
+  serveKeys('one', 'two')(null, provided);
+  assert.deepEqual([(await large).status, (await poll).status], [200, 200]);
+  await server.until('both WebSockets have their responses', () => fresh[2] && old[2]);
+  assert.deepEqual([fresh[1], fresh[2], old[2]], ['welcome', 'ack', 'done']);
+  assert.equal(fetches, before + 1);
+});
+
+test('a token is rejected after 5 s if the provider does not respond', async (t) => {
+  await startBeforeRotation(t);
+  respond = () => {};
+  assert.equal(await statusWithKey('two'), 401);
+  assert.doesNotMatch(server.log, /token_keys_not_fetched/); // the fetch is still running
+});
+
+test('keys from a JWKS URL are valid only for its tenants', async (t) => {
+  await startBeforeRotation(t, { CLUSTER_TENANTS: 'default acme shop', EDGE_TOKEN_JWKS_URL_TENANTS: 'acme shop' });
+  for (const kid of ['one', 'two']) {
+    const statuses = [];
+    for (const tenant of ['acme', 'shop', 'default', undefined]) statuses.push(await statusWithKey(kid, { tenant }));
+    assert.deepEqual(statuses, [200, 200, 401, 401]);
+  }
 });

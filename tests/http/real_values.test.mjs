@@ -1,6 +1,7 @@
 // Tests that values from real systems fit the limits: user IDs of identity providers, media types, file names and emoji.
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { createHmac, randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { startServer } from '../lib/server.mjs';
@@ -77,6 +78,17 @@ test('a numeric sub claim and an email address as an account name are accepted',
   assert.equal((await as('1234567890', 'history', { chat })).messages[0].sender, '1234567890');
   const account = await must(null, 'account.create', { user: 'eve@example.org', password: 'long enough' });
   await must(account.token, 'chats', {});
+});
+
+test('a numeric sub claim of more than 63 bits keeps all its digits', async () => {
+  const id = '108204268033311374519';
+  const claims = `{"name":"a \\" ${id}","sub":${id},"exp":${Math.floor(Date.now() / 1000) + 3600}}`;
+  const text = ['{"alg":"HS256"}', claims].map((part) => Buffer.from(part).toString('base64url')).join('.');
+  const secret = readFileSync(join(server.data, 'token.key'), 'utf8').trim();
+  const token = `${text}.${createHmac('sha256', secret).update(text).digest('base64url')}`;
+  const { chat } = await must(token, 'send', { to: 'bob', body: 'hi' });
+  const [message] = (await as('bob', 'history', { chat })).messages;
+  assert.deepEqual([message.sender, message.sender_name], [id, `a " ${id}`]);
 });
 
 test('a group of 1,000 users with the longest IDs receives the longest message', async () => {

@@ -245,7 +245,9 @@ TEST(unusual_numbers_in_claims_are_accepted_but_never_rounded_into_a_user_id)
     } rows[] = {
         { "{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":-62135596800}", EDGE_JWT_GOOD },
         { "{\"sub\":\"a\",\"exp\":1800000100,\"flags\":18446744073709551615}", EDGE_JWT_GOOD },
-        { "{\"sub\":108204268033311374519,\"exp\":1800000100}", EDGE_JWT_SUB },
+        { "{\"sub\":108204268033311374519,\"exp\":1800000100}", EDGE_JWT_GOOD },
+        { "{\"sub\":108204268033311374519.5,\"exp\":1800000100}", EDGE_JWT_SUB },
+        { "{\"sub\":\"a\",\"exp\":108204268033311374519}", EDGE_JWT_EXP },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         edge_jwt_claims c;

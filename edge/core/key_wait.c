@@ -1,0 +1,173 @@
+/* Queue of the input that waits for a fetch of the JWK Set. */
+#include "edge/core/key_wait.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "edge/core/api_request.h"
+#include "edge/core/core.h"
+#include "edge/limit/auth_throttle.h"
+#include "edge/session/core_state.h"
+#include "edge/session/http_session.h"
+#include "mesh/alloc.h"
+#include "mesh/fault.h"
+
+typedef struct held {
+    TAILQ_ENTRY(held) link;
+    edge_api_request call; /* for a WebSocket message, `caller` is 0 and only `body` is set */
+    edge_session_id session;
+    bool late; /* arrived during the fetch, which may therefore have missed its key */
+    size_t size;
+    uint8_t bytes[];
+} held;
+
+struct edge_key_wait {
+    TAILQ_HEAD(, held) queue;
+    size_t n, bytes;
+    mesh_ms until;
+    edge_key_fetch fetch;
+    bool releasing;
+};
+
+void edge_key_wait_init(edge_core *core)
+{
+    core->key_wait = mesh_alloc(sizeof *core->key_wait);
+    TAILQ_INIT(&core->key_wait->queue);
+}
+
+static void drop(struct edge_key_wait *wait, held *h)
+{
+    TAILQ_REMOVE(&wait->queue, h, link);
+    wait->n--;
+    wait->bytes -= h->size;
+    free(h);
+}
+
+void edge_key_wait_fini(edge_core *core)
+{
+    for (held *h = TAILQ_FIRST(&core->key_wait->queue), *next; h != NULL; h = next) {
+        next = TAILQ_NEXT(h, link);
+        free(h);
+    }
+    free(core->key_wait);
+}
+
+void edge_key_wait_set_fetch(edge_core *core, edge_key_fetch fetch)
+{
+    core->key_wait->fetch = fetch;
+}
+
+bool edge_key_wait_is_open(const edge_core *core)
+{
+    return core->key_wait->fetch != EDGE_KEY_FETCH_NONE && !core->key_wait->releasing && !core->draining;
+}
+
+static mesh_slice copy(held *h, mesh_slice from)
+{
+    uint8_t *to = h->bytes + h->size;
+    if (from.size > 0) {
+        memcpy(to, from.data, from.size);
+    }
+    h->size += from.size;
+    return (mesh_slice){ to, from.size };
+}
+
+static bool hold(const mesh_turn *turn, edge_core *core, const edge_api_request *call, edge_session_id session)
+{
+    struct edge_key_wait *wait = core->key_wait;
+    size_t size = call->name.size + call->query.size + call->token.size + call->last_event.size + call->body.size;
+    if (wait->n >= EDGE_KEY_WAIT_MAX || wait->bytes + size > EDGE_KEY_WAIT_BYTES_MAX) {
+        return false;
+    }
+    held *h = mesh_alloc(sizeof *h + size);
+    h->call = *call;
+    h->call.name = copy(h, call->name);
+    h->call.query = copy(h, call->query);
+    h->call.token = copy(h, call->token);
+    h->call.last_event = copy(h, call->last_event);
+    h->call.body = copy(h, call->body);
+    h->session = session;
+    h->late = wait->fetch == EDGE_KEY_FETCH_RUNNING;
+    core->key_missing = core->key_missing || !h->late;
+    if (wait->n++ == 0) {
+        wait->until = turn->now.mono + EDGE_KEY_WAIT_MS;
+    }
+    wait->bytes += size;
+    TAILQ_INSERT_TAIL(&wait->queue, h, link);
+    return true;
+}
+
+static bool has_to_wait(const mesh_turn *turn, const edge_core *core, uint64_t address, const char *token)
+{
+    return token != NULL && edge_key_wait_is_open(core) && edge_auth_throttle_allows(core, address, token, turn->now) &&
+           edge_jwt_needs_new_key(&core->token_rules, token, turn->now.wall);
+}
+
+bool edge_key_wait_hold_call(const mesh_turn *turn, edge_core *core, const edge_api_request *call, const char *token)
+{
+    return has_to_wait(turn, core, call->address, token) && hold(turn, core, call, 0);
+}
+
+bool edge_key_wait_hold_first(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *first,
+                              mesh_slice frames)
+{
+    const char *token = NULL;
+    if (first->body_case == CLIENT__REQUEST__BODY_HELLO && s->state == EDGE_HELLO) {
+        token = first->hello->token[0] != '\0' ? first->hello->token : s->token;
+    } else if (first->body_case == CLIENT__REQUEST__BODY_REFRESH && s->state != EDGE_HELLO) {
+        token = first->refresh->token;
+    }
+    s->waits_for_key = s->web == NULL && has_to_wait(turn, core, s->address, token) &&
+                       hold(turn, core, &(edge_api_request){ .body = frames }, s->id);
+    return s->waits_for_key;
+}
+
+void edge_key_wait_hold_more(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames)
+{
+    if (s->state != EDGE_CLOSED && !hold(turn, core, &(edge_api_request){ .body = frames }, s->id)) {
+        edge_session_close(turn, core, s, EDGE_CLOSE_FLOOD);
+    }
+}
+
+void edge_key_wait_forget(edge_core *core, uint64_t caller)
+{
+    held *h = TAILQ_FIRST(&core->key_wait->queue);
+    while (h != NULL && h->call.caller != caller) {
+        h = TAILQ_NEXT(h, link);
+    }
+    if (h != NULL) {
+        drop(core->key_wait, h);
+    }
+}
+
+static void release(const mesh_turn *turn, edge_core *core, const held *h)
+{
+    bool key_missing = core->key_missing;
+    edge_session *s = h->call.caller == 0 ? edge_session_find(core, h->session) : NULL;
+    if (s != NULL) {
+        s->waits_for_key = false;
+        edge_core_input(core, s->id, h->call.body, turn->now, turn->out);
+    } else if (h->call.caller != 0 && edge_api_request_take(core, &h->call, turn->now, turn->out) != MESH_OK) {
+        edge_session_error(turn, core, edge_http_session_open(turn, core, &h->call), 0, FAULT_BUSY, NULL);
+    }
+    if (!h->late) { /* this token has had its fetch */
+        core->key_missing = key_missing;
+    }
+}
+
+mesh_ms edge_key_wait_turn(edge_core *core, mesh_time now, mesh_out *out)
+{
+    struct edge_key_wait *wait = core->key_wait;
+    if (wait->n > 0 && wait->fetch == EDGE_KEY_FETCH_RUNNING && now.mono < wait->until && !core->draining) {
+        return wait->until;
+    }
+    const mesh_turn turn = { now, out, core->arena };
+    wait->releasing = true;
+    for (held *h = TAILQ_FIRST(&wait->queue), *next; h != NULL; h = next) {
+        next = TAILQ_NEXT(h, link);
+        release(&turn, core, h);
+        drop(wait, h);
+    }
+    wait->releasing = false;
+    return MESH_NEVER;
+}
