@@ -78,7 +78,7 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
             return ACCEPT_ONE;
         }
     }
-    unsigned how = (edge_conn_limit_loopback(address) ? EDGE_TLS_PLAIN_TOO : 0) |
+    unsigned how = (edge_conn_limit_loopback(address) ? EDGE_TLS_ALLOW_PLAIN : 0) |
                    (l->conf.proxy_protocol && edge_conn_limit_trusted(address) ? EDGE_TLS_PROXY : 0);
     if (l->tls != NULL && edge_tls_accept(l->tls, fd, how, &fd) != MESH_OK) {
         edge_conn_limit_drop(l->addresses, address);
@@ -99,7 +99,7 @@ static void stop_listening(edge_listener *l, int max_replies)
     }
     uv_poll_stop(l->poll);
     shutdown(l->fd, SHUT_RD);
-    /* bind again, because shutdown releases an ephemeral port */
+    /* Bind again, because shutdown() releases the port if the kernel chose it (port 0). */
     int rc = bind(l->fd, (struct sockaddr *)&l->self, l->self_size);
     (void)rc;
 }

@@ -46,8 +46,8 @@ void edge_listener_stop(edge_listener *listener); /* Closes the port. Open HTTP 
 void edge_listener_reload(edge_listener *listener); /* reloads the TLS certificate */
 /* Sends the response to an API request. Takes ownership of reply->body. */
 void edge_listener_reply(edge_listener *listener, edge_reply *reply);
-/* Removes a socket from the connection counts. Call this after closing a socket that was handed off to a WebSocket or
- * file transfer. */
+/* Decrements the connection counts for one socket. Call this after closing a socket that was handed off to the
+ * WebSocket server or to a file transfer. */
 void edge_listener_release(edge_listener *listener, edge_conn_limit *address);
 /* Handles timeouts. Returns the next deadline. */
 mesh_ms edge_listener_tick(edge_listener *listener, mesh_ms now);

@@ -1,8 +1,12 @@
 /* Garbage collection of uploaded files in `media.dir` or in an S3 bucket.
  *
- * One cycle: sweep (worker thread), query the stores about the references until all respond or the timeout expires,
- * then settle (worker thread). The last two steps repeat for files that have more references to check. New references
- * are recorded in a separate job, because a sweep can be slow and clients are waiting for their acks. */
+ * One cycle has three steps:
+ * 1. Sweep: a worker thread scans files and collects the messages that reference them.
+ * 2. Query: the edge asks the stores whether those messages exist, until all respond or the timeout expires.
+ * 3. Settle: a worker thread keeps or deletes each file.
+ * Steps 2 and 3 repeat for files that have more references to check.
+ *
+ * New references are recorded in a separate job, because a sweep can be slow and clients are waiting for their acks. */
 #include "edge/media_gc.h"
 
 #include <assert.h>
@@ -36,15 +40,16 @@ struct edge_media_gc {
     mesh_time retention_clock;
     mesh_ms query_deadline; /* deadline of the store queries; 0 if none are in flight */
     size_t n_responses;
-    unsigned shelf; /* the subdirectory that the current sweep scans */
+    unsigned subdir; /* the subdirectory that the current sweep scans */
     /* While the job that records references is running, only its thread may access the next four fields. */
     uv_work_t marking;
-    edge_media_named named[EDGE_MEDIA_MARKS];
+    edge_media_pending_use named[EDGE_MEDIA_MARKS];
     mesh_err errs[EDGE_MEDIA_MARKS];
     size_t n_named;
     /* While a sweep or settle job is running, only its thread may access the fields below. */
     uv_work_t sweeping;
-    mesh_ms wall;                           /* time of the sweep; for a directory, by the retention clock */
+    /* Start time of the sweep. For a directory, it comes from the retention clock (edge/media/media_clock.h). */
+    mesh_ms wall;
     mesh_ms clock;                          /* system clock at the start of the sweep */
     mesh_ms own;                            /* this edge's estimate of the retention time; see edge_media_clock_tick */
     edge_media_use uses[EDGE_MEDIA_CHECKS]; /* message references being checked, grouped by file */
@@ -54,7 +59,7 @@ struct edge_media_gc {
     edge_media_use more[EDGE_MEDIA_CHECKS]; /* references to check in the next round */
     size_t n_more;
     size_t n_deleted;
-    long status; /* HTTP status of a bucket sweep */
+    long status; /* S3 only: HTTP status of the sweep's last failed request, or 200 */
 };
 
 /* ---- worker threads ---- */
@@ -71,10 +76,11 @@ static void mark(uv_work_t *request)
     }
 }
 
-/* Queues the next batch of a file's references, those after `last`, for checking. Call this when none of the messages
- * up to `last` exists any more. Returns true if it queued any references. Sets *is_clear to false if the remaining
- * references are unreadable or do not fit in the batch. */
-static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_clear)
+/* Queues the next batch of a file's references for checking, starting after the reference `last`. Call this when all
+ * messages up to `last` were found to be missing. Returns true if any references were queued. Sets *is_known to
+ * false if the next batch is unreadable or does not fit in the queue, so that it is unknown whether the file is in
+ * use. */
+static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_known)
 {
     edge_media_metadata file;
     if (gc->dir != NULL) {
@@ -82,16 +88,16 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
     } else {
         edge_media_s3_gc_read(gc->bucket, last, &file);
     }
-    *is_clear = !file.is_unreadable && gc->n_more + file.n_uses <= EDGE_MEDIA_CHECKS;
-    if (*is_clear) {
+    *is_known = !file.is_unreadable && gc->n_more + file.n_uses <= EDGE_MEDIA_CHECKS;
+    if (*is_known) {
         memcpy(gc->more + gc->n_more, file.uses, file.n_uses * sizeof *file.uses);
         gc->n_more += file.n_uses;
     }
-    return *is_clear && file.n_uses > 0;
+    return *is_known && file.n_uses > 0;
 }
 
-/* Keeps or deletes each checked file given the stores' responses. A file is in use if any response says so.
- * Otherwise, if a response is missing, the file is checked again later. */
+/* Keeps or deletes each checked file according to the stores' responses. A file is in use if any of its messages
+ * still exists. If none was found but a response is missing, the file is checked again later. */
 static void settle(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
@@ -128,8 +134,8 @@ static void sweep(uv_work_t *request)
         return;
     }
     gc->wall = edge_media_clock_now(gc->dir, gc->own, gc->wall);
-    gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->shelf, gc->wall);
-    gc->n_uses = edge_media_usage_due(gc->dir, gc->shelf, gc->wall, gc->uses, EDGE_MEDIA_CHECKS);
+    gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->subdir, gc->wall);
+    gc->n_uses = edge_media_usage_due(gc->dir, gc->subdir, gc->wall, gc->uses, EDGE_MEDIA_CHECKS);
 }
 
 /* ---- event loop ---- */
@@ -177,7 +183,7 @@ static void on_marked(uv_work_t *request, int status)
 
 static void start_marks(edge_media_gc *gc)
 {
-    edge_media_named *named = gc->named;
+    edge_media_pending_use *named = gc->named;
     gc->n_named = 0;
     while (gc->n_named < EDGE_MEDIA_MARKS && edge_handle_media_next(gc->core, &named[gc->n_named])) {
         gc->n_named++;
@@ -255,7 +261,7 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (gc == NULL) {
         return MESH_NEVER;
     }
-    /* read the retention clock on the first turn, before any upload */
+    /* Read the retention clock on the first call, because uploads are timestamped with it. */
     if (gc->dir != NULL && gc->retention_clock.wall == 0) {
         gc->retention_clock = (mesh_time){ now.mono, edge_media_clock_now(gc->dir, 0, now.wall) };
         edge_handle_media_set_clock(gc->core, gc->retention_clock);
@@ -263,7 +269,8 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (!gc->is_marking) {
         start_marks(gc);
     }
-    if (gc->is_sweeping) { /* the job's completion triggers the next turn */
+    /* No deadline is needed, because the event loop calls this function again when the job completes. */
+    if (gc->is_sweeping) {
         return MESH_NEVER;
     }
     collect_responses(gc);
@@ -279,7 +286,7 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
         gc->wall = gc->clock = now.wall;
         gc->own = gc->retention_clock.wall + now.mono - gc->retention_clock.mono;
         gc->retention_clock.mono = now.mono;
-        gc->shelf = (gc->shelf + 1) % EDGE_MEDIA_SHELVES;
+        gc->subdir = (gc->subdir + 1) % EDGE_MEDIA_SUBDIRS;
         gc->is_sweeping = true;
         start(gc, &gc->sweeping, sweep, on_swept);
     }
@@ -296,7 +303,7 @@ edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const edge_media *media, edge_co
     gc->core = core;
     gc->out = out;
     /* Derive the first subdirectory from the time, so that an edge that restarts often still scans all of them. */
-    gc->shelf = (unsigned)(mesh_clock_now().wall / EDGE_MEDIA_SWEEP_MS % EDGE_MEDIA_SHELVES);
+    gc->subdir = (unsigned)(mesh_clock_now().wall / EDGE_MEDIA_SWEEP_MS % EDGE_MEDIA_SUBDIRS);
     return gc;
 }
 

@@ -29,7 +29,7 @@ typedef struct edge_media_gc edge_media_gc;
 /* All arguments must outlive the returned object. */
 edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const edge_media *media, edge_core *core, mesh_out *out);
 void edge_media_gc_destroy(edge_media_gc **gc_p); /* waits for running jobs */
-/* Call this once per turn; gc may be NULL. Returns the next deadline. */
+/* Call this once per event loop iteration; gc may be NULL. Returns the next deadline. */
 mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now);
 
 #endif

@@ -54,8 +54,9 @@ static bool read_api_keys(edge_reload *r)
     return read;
 }
 
-/* Fetches the JWK Set if a token matched no key. The rate limit delays the fetch and never drops it. Forged tokens
- * therefore cannot keep the edge from loading a new key. */
+/* Fetches the JWK Set again if a token matched no key. Such fetches are rate limited, but a fetch over the limit is
+ * only delayed, not dropped. An attacker who sends forged tokens therefore cannot keep the edge from loading a new
+ * key. */
 static void refetch_keys(edge_reload *r, mesh_ms now)
 {
     if (edge_core_key_missing(r->core) && now >= r->refetch_at && edge_jwks_fetch_now(r->fetch)) {

@@ -1,8 +1,8 @@
-/* Event loop of an edge node: connects the mesh links and the client sockets to the core.
+/* Event loop of an edge node: connects the links to other nodes and the client sockets to the core.
  *
- * Client sockets are read in the loop's poll phase. Each turn then receives from the links, runs the core's timers,
- * writes to the clients and sends to the mesh. Everything produced since the previous turn is batched into one frame
- * per peer. */
+ * Client sockets are read in libuv's poll phase. Each loop iteration (a turn) then receives from the links, runs the
+ * core's timers, writes to the clients and sends to other nodes. All messages for one node since the previous
+ * iteration are batched into one frame. */
 #include "edge/serve.h"
 
 #include <assert.h>
@@ -35,7 +35,8 @@
 /* Maximum number of file descriptors that the edge uses. libwebsockets allocates a table row for each possible
  * descriptor, and fails above 10 million rows. */
 #define FILES_MAX 1000000
-/* Descriptors reserved for links and for a store in the same process; at most a tenth of the limit. */
+/* File descriptors that are not available for client sockets. They are reserved for links to other nodes, and for a
+ * store in the same process. At most a tenth of the process limit is reserved. */
 #define SPARE_FILES 900
 
 typedef enum serve_state { SERVE_RUN, SERVE_DRAIN, SERVE_STOPPED } serve_state;
@@ -246,7 +247,7 @@ static void start_drain(serve *s, mesh_time now)
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
-    if (s->state == SERVE_STOPPED) { /* the remaining turns only close handles */
+    if (s->state == SERVE_STOPPED) { /* the edge has stopped; the loop keeps running only to close libuv handles */
         return MESH_NEVER;
     }
     if (s->state == SERVE_RUN && mesh_loop_stopping()) {

@@ -64,7 +64,8 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     s->rights = key->rights;
     s->by_key = true;
     s->web->as_other = strcmp(user, key->user) != 0;
-    s->issued_ms = INT64_MAX;    /* revoking the user's tokens must not affect API keys */
+    /* The latest possible issue time, so that revoking the user's tokens never affects an API key. */
+    s->issued_ms = INT64_MAX;
     s->token_until = MESH_NEVER; /* no expiry is needed: the session lasts for only one request */
     edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(core, s);

@@ -76,7 +76,7 @@ void edge_api_users_revoke(const edge_ctx *ctx, const Client__UserRevoke *revoke
     }
 }
 
-/* ---- erase: revoke, wait, erase ---- */
+/* ---- erasure: revoke the tokens, wait for messages in flight, then erase the data ---- */
 
 /* Handles the store's response to the token revocation, and schedules the erasure of the user's data.
  * edge_api_users_due starts the erasure later. */
@@ -86,7 +86,7 @@ static bool on_tokens_revoked(const edge_ctx *ctx, const Mesh__Msg *response, me
         return false;
     }
     ctx->session->web->erase = mesh_strdup(edge_multi_step_request(ctx, saved)->user_erase->user);
-    ctx->session->web->erase_at = ctx->turn->now.mono + EDGE_ERASE_QUIET_MS;
+    ctx->session->web->erase_at = ctx->turn->now.mono + EDGE_ERASE_DELAY_MS;
     edge_session_schedule(ctx->core, ctx->session);
     return true;
 }

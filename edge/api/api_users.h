@@ -6,7 +6,7 @@
 #include "edge/session/ctx.h"
 
 /* Delay between revoking a user's tokens and erasing their data, so that messages in flight are stored first. */
-#define EDGE_ERASE_QUIET_MS 2000
+#define EDGE_ERASE_DELAY_MS 2000
 
 /* Starts the scheduled erasure. Called at s->web->erase_at. */
 void edge_api_users_due(const mesh_turn *turn, edge_core *core, edge_session *s);

@@ -146,7 +146,7 @@ static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at
         history.chat = chat;
         history.after = at->seq;
         history.from_start = true;
-        /* this special limit marks the read as an export; see store/apply/read/read_history.c */
+        /* The store recognizes an export by this special limit; see store/apply/read/read_history.c. */
         history.limit = UINT32_MAX;
         msg.body_case = MESH__MSG__BODY_HISTORY;
         msg.history = &history;
@@ -201,7 +201,8 @@ static void take_messages(const mesh_turn *turn, const char *user, const Mesh__P
     next->kind = from->has_more && from->n_entries > 0 ? 'm' : 'c';
 }
 
-/* Converts a store response into page and advances *next. Returns false for a fault that ends the export. */
+/* Converts a store response into `page`, and advances the export cursor *next. Returns false if the response is an
+ * error that ends the export. */
 static bool take(const mesh_turn *turn, const Mesh__Msg *answer, Client__Exported *page, place *next)
 {
     switch (answer->body_case) {

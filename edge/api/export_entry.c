@@ -10,8 +10,8 @@ static bool is_user(const char *qid, const char *user)
     return strcmp(edge_client_event_bare(qid), user) == 0;
 }
 
-/* Removes every user except `user` from `list`, and the matching items from the parallel array `names`. Returns the new
- * length of `list`. */
+/* Removes every user except `user` from `list`. `names` has the display names of those users in the same order, and
+ * is filtered in the same way. Returns the new length of `list`. */
 static size_t keep_user(const char *user, char **list, size_t n, char **names, size_t *n_names)
 {
     size_t at = 0;

@@ -11,8 +11,9 @@
 
 #include "mesh/wire.h"
 
-/* Redacts entry in place. Returns false if the user neither wrote it nor is referred to by it. user is an unqualified
- * ID, and entry must come from an export read (store/apply/read/read_history.c). */
+/* Redacts `entry` in place for the export of `user`, an ID without the tenant. Returns true if the entry belongs in
+ * the export: the user wrote it, or it refers to the user. The entry must come from an export read
+ * (store/apply/read/read_history.c). */
 bool edge_export_entry(const char *user, Mesh__Entry *entry);
 
 #endif

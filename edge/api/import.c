@@ -55,7 +55,7 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
     return edge_handle_message(ctx, &send, to, fault);
 }
 
-/* Returns the warning for a batch with messages that are not in time order, or "". */
+/* Returns a warning for the client if the batch's messages were not in time order. Otherwise returns "". */
 static char *order_warning(mesh_arena *arena, const Mesh__SentMany *sent)
 {
     size_t n = 0, first = 0;

@@ -71,8 +71,8 @@ static bool is_http_request(const edge_session *s)
     return s->web != NULL && !s->web->long_poll;
 }
 
-/* Checks that the account request is a single HTTP request and that `enabled` is true. If not, responds with an error
- * and returns false. */
+/* Returns true if the account request may run: `enabled` must be true, and the request must have arrived as its own
+ * HTTP request. Otherwise responds with an error and returns false. */
 static bool check_available(const edge_ctx *ctx, bool enabled)
 {
     if (!is_http_request(ctx->session)) {
@@ -91,8 +91,9 @@ static bool is_password(const char *password)
     return n >= EDGE_PASSWORD_MIN && n <= EDGE_PASSWORD_MAX;
 }
 
-/* Returns true if a login may try this password. Its Unicode form can differ from the form in which it was set, and one
- * form can have three times as many bytes as another. */
+/* Returns true if this password has a plausible length for a login. The limits are three times looser for non-ASCII
+ * text. The client may send another Unicode normalization form than when it set the password, and one form can have
+ * three times as many bytes as another. */
 static bool may_be_password(const char *password)
 {
     size_t n = strlen(password);
@@ -142,8 +143,8 @@ static bool reject_if_throttled(const edge_ctx *ctx)
     return true;
 }
 
-/* Rejects the request and returns true if it would set a password for an API key's own user. A backend that forgot the
- * field `as` would otherwise create a login with access to all of the backend's chats. */
+/* Rejects the request and returns true if it would set a password for an API key's own user. This happens when a
+ * backend forgets the field `as`. That password would give access to all of the backend's chats. */
 static bool reject_app_user(const edge_ctx *ctx)
 {
     bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
@@ -217,7 +218,8 @@ static bool to_lower(char *id)
     return changed;
 }
 
-/* Starts a sign-up or login: validates the fields and binds the unauthenticated session to the claimed user. */
+/* Starts a sign-up or login. Validates the fields, and sets the session's user to the ID in the request, although
+ * the password has not been verified yet. */
 static void enter(const edge_ctx *ctx, const char *tenant, const char *user, struct edge_login_request *in)
 {
     mesh_qid qid, typed;
@@ -257,7 +259,8 @@ void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGI
     sodium_bin2hex(out, EDGE_LOGIN_DIGEST, hash, sizeof hash);
 }
 
-/* Returns why a verified code cannot be exchanged for a token of this user and device, or NULL if it can. */
+/* Checks whether a one-time code with a valid signature may be exchanged for a token of this user and device.
+ * Returns NULL if it may, or else the error message. */
 static const char *code_error(const edge_core *core, const edge_jwt_claims *code, const char *user, const char *device)
 {
     if (!edge_app_user_allows(core, user, code)) {
@@ -305,7 +308,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    /* A code exchange is not counted in logins->n. Setting job_started keeps edge_login_drop from decrementing it. */
+    /* logins->n counts only requests with a password, so this request was never added to it. Set job_started, so
+     * that edge_login_drop does not decrement that count. */
     own->job_started = true;
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
@@ -316,9 +320,9 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     Mesh__CodeUse use = MESH__CODE_USE__INIT;
     use.user = s->user;
     use.token = &token;
-    /* The store accepts a used code again only as a retry with the same request ID. Include the device in that ID, so
-     * that a second device cannot reuse the code. The second device's token would otherwise stay valid after the first
-     * device logs out. */
+    /* The store accepts a code a second time only if the request ID is the same, which means a retry. Include the
+     * device in that ID, so that a second device cannot reuse the code. Otherwise the second device would get a
+     * token that stays valid after the first device logs out. */
     char request[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;
@@ -342,12 +346,12 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
 
 /* ---- logout ---- */
 
-/* Returns when the store may discard the revocation of the session's token; 0 means never. */
+/* Returns the time until which the store must remember that the session's token is revoked; 0 means forever. */
 static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
 {
     if (strncmp(s->jti, EDGE_LOGIN_CODE_JTI, strlen(EDGE_LOGIN_CODE_JTI)) == 0) {
-        /* Keep the revocation forever, because a retried code exchange issues a token with the same jti and a later
-         * expiry. */
+        /* This token came from a one-time code. Keep its revocation forever, because exchanging the code again
+         * issues a token with the same ID (jti) and a later expiry. */
         return 0;
     }
     return (uint64_t)(s->web->token_ends_ms + core->token_rules.skew_s * 1000);

@@ -30,7 +30,7 @@
 typedef struct edge_logins { /* state of all account requests; one instance per edge core */
     TAILQ_HEAD(, edge_password_job) jobs;
     size_t n;        /* password requests in progress */
-    uint32_t job_ms; /* moving average of the job duration */
+    uint32_t job_ms; /* moving average of the duration of a password job */
     edge_token_bucket attempts[EDGE_LOGIN_ROWS];
 } edge_logins;
 

@@ -11,14 +11,16 @@
 struct edge_login_request { /* state of one account request */
     Client__Request__BodyCase kind;
     char *password, *new_password; /* plaintext passwords, as sent by the client */
-    char *device, *name;           /* device that the token is bound to (empty for any), and display name */
-    char *typed_id;                /* the user ID as typed, if it has capitals; otherwise NULL */
-    bool typed_id_queried;         /* the store was also queried for typed_id */
+    /* `device` is the only device that may use the new token, or empty for any device. `name` is the display name. */
+    char *device, *name;
+    /* The user ID as the client typed it, before conversion to lower case. NULL if it had no capitals. */
+    char *typed_id;
+    bool typed_id_queried; /* the second account query, which uses typed_id, has been sent */
     char hash[EDGE_PASSWORD_HASH];
     bool exists; /* the account exists */
     bool resets; /* the backend is resetting the password without the old one */
-    /* Selects who decrements core->logins->n for this request: the completion of the password job if true, and
-     * edge_login_drop if false. */
+    /* True once the password job has started. The job's completion then decrements core->logins->n, the count of
+     * password requests in progress. While this is false, edge_login_drop decrements the count instead. */
     bool job_started;
     mesh_ms revoked_ms;
     edge_jwt_claims code; /* claims of the one-time code being exchanged */

@@ -76,8 +76,9 @@ edge_password_job *edge_login_next(edge_core *core)
 
 /* ---- results ---- */
 
-/* Restricts a token to what its one-time code grants. The token gets the code's iat, so later revocations of the user
- * or device apply to it. Its jti is derived from the code's jti, so retrying the exchange does not undo a logout. */
+/* Copies the restrictions of a one-time code into the token that is issued for it. The token gets the code's issue
+ * time (iat), so any revocation since then also applies to the token. The token's ID (jti) is derived from the
+ * code's ID, so exchanging the code again after a logout yields a token that is still revoked. */
 static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *code)
 {
     char digest[EDGE_LOGIN_DIGEST];
@@ -130,7 +131,7 @@ static void refuse(const edge_ctx *ctx)
         return;
     }
     bool makes = ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
-    /* true for requests other than sign-up and login, whose client is already authenticated */
+    /* True if the client is already authenticated, which is the case for every request except sign-up and login. */
     bool known = ctx->session->web->login->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN;
     edge_ctx_error(ctx,
                    makes   ? FAULT_CONFLICT
@@ -179,7 +180,7 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
     mesh_arena_reset(core->arena);
     edge_session *s = edge_session_find(core, job->session);
     core->logins->job_ms = (3 * core->logins->job_ms + job->took_ms) / 4 + 1;
-    if (s != NULL && s->state == EDGE_SINGLE_REQUEST) { /* otherwise the client has disconnected */
+    if (s != NULL && s->state == EDGE_SINGLE_REQUEST) { /* Continue only if the client is still connected. */
         const edge_ctx ctx = { &turn, core, s, EDGE_JSON_CALL_ID };
         const struct edge_login_request *in = s->web->login;
         if (job->out_of_memory) {
@@ -191,9 +192,11 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
         } else if (!job->matches || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
-            refuse(&ctx); /* the ID is reserved for an API key, even if the account is older than the key */
+            /* An API key acts as this user, so a password login is not allowed, even if the account is older than
+             * the key. */
+            refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
-                   /* An API key's user ID is reserved even before the key's first request. */
+                   /* Reject a sign-up with the user ID of an API key, even if the key has not been used yet. */
                    edge_api_keys_have_user(&core->api_keys, s->user, true)) {
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists) {

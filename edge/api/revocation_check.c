@@ -20,8 +20,8 @@ struct edge_held_request {
     uint8_t bytes[];
 };
 
-/* Sets the sender name for the request's messages. `as_name` takes precedence, then the name from the store, then the
- * name in the token, which may be outdated. */
+/* Sets the sender name for the messages that the request creates. The order of precedence is: the field `as_name`,
+ * the name from the user's store, and last the name in the token, which may be outdated. */
 static void take_name(edge_session *s, const char *name)
 {
     bool as_name = s->by_key && s->name != NULL;
@@ -52,7 +52,8 @@ static void hold(edge_core *core, edge_session *s, const edge_api_request *call)
     s->web->held = held;
 }
 
-/* Sends msg to the user's store on behalf of the saved request. Returns false if the client got an error instead. */
+/* Sends msg to the user's store for the HTTP request that is being held. If msg cannot be sent, responds to the
+ * client with an error and returns false. */
 static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__Msg *msg, Mesh__Msg__BodyCase answer,
                 edge_on_response *on_response)
 {
@@ -64,7 +65,7 @@ static bool ask(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__M
     return r != NULL;
 }
 
-bool edge_revocation_check_adds(const edge_core *core)
+bool edge_revocation_check_registers_users(const edge_core *core)
 {
     return mesh_conf_int(core->conf, "cluster.users") != 0 || mesh_conf_int(core->conf, "cluster.accounts") != 0;
 }
@@ -85,7 +86,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     blocks.user = s->user;
     blocks.limit = 1;
     blocks.token = &about;
-    blocks.came = edge_revocation_check_adds(core);
+    blocks.came = edge_revocation_check_registers_users(core);
     MESH_MSG(msg, BLOCKS, blocks, &blocks);
     if (core->held_bytes + call->body.size > EDGE_REVOCATION_CHECK_HELD_MAX) {
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, NULL);
@@ -97,7 +98,8 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     return false;
 }
 
-/* Whether the held request is `account.delete`. A retry of that request must not register the deleted user again. */
+/* Returns true if the held request is `account.delete`. That request skips the automatic registration of unknown
+ * users, because a retry would otherwise register the deleted user again. */
 static bool ends_account(const struct edge_held_request *held)
 {
     static const char name[] = "account.delete";
@@ -112,7 +114,7 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     }
     const char *name = answer->block_list->name;
     s->web->held->user_name = name[0] != '\0' ? mesh_strdup(name) : NULL;
-    if (!edge_revocation_check_adds(core) || answer->block_list->came) {
+    if (!edge_revocation_check_registers_users(core) || answer->block_list->came) {
         return false;
     }
     if (s->web->as_other && (mesh_conf_int(core->conf, "cluster.users") != 0 || ends_account(s->web->held))) {

@@ -1,15 +1,17 @@
-/* Token revocation check for single HTTP requests. These requests have no attach, so the edge queries the user's store
- * and runs the request when the store responds. An accepted token is cached for EDGE_REVOCATION_CHECK_MS.
+/* Checks that the token of a single HTTP request has not been revoked.
  *
- * The store's response also contains the user's display name, which messages carry. The edge therefore queries the
- * store for writes with an API key as well.
+ * A WebSocket session gets this check when it attaches to its inbox, but a single HTTP request never attaches. The
+ * edge therefore holds the request, queries the user's store, and runs the request when the store responds. An
+ * accepted token is cached for EDGE_REVOCATION_CHECK_MS.
  *
- * With `cluster.users = known`, the query also checks the existence of the user that an API key acts as. A mistyped
- * user ID then causes an error.
- *
- * With `cluster.users = known`, or with accounts enabled, a user's first request registers the user. Some users never
- * attach, because they only use HTTP or only the backend acts for them. Without this registration, anyone could sign up
- * with such a user's ID. */
+ * The same query has three other purposes:
+ * - It returns the user's display name, which messages carry. The edge therefore also sends it for writes with an
+ * API key.
+ * - With `cluster.users = known`, it checks that the user that an API key acts as exists. A mistyped user ID then
+ * causes an error.
+ * - With `cluster.users = known`, or with accounts enabled, it lets the edge register a user on their first request.
+ * Some users never attach, because they use only HTTP or only the backend acts for them. If they were not registered
+ * here, anyone could sign up with their ID. */
 #ifndef EDGE_REVOCATION_CHECK_H
 #define EDGE_REVOCATION_CHECK_H
 
@@ -21,19 +23,21 @@
 
 /* Returns true if the cluster registers unknown users on their first request. In that case, every request with an API
  * key also queries the user's store. */
-bool edge_revocation_check_adds(const edge_core *core);
-/* Returns true if the token of s is cached and the request can run now. Otherwise saves a copy of the request for
- * edge_revocation_check_take and queries the store, whose response goes to on_response. If the query cannot be sent,
- * responds with an error. */
+bool edge_revocation_check_registers_users(const edge_core *core);
+/* Starts the revocation check for the token of s. Returns true if the request can run now, because the token is in
+ * the cache of accepted tokens. Otherwise returns false, saves a copy of the request for edge_revocation_check_take,
+ * and queries the store. The store's response goes to on_response. If the query cannot be sent, the client gets an
+ * error. */
 bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                                edge_on_response *on_response);
-/* Registers an unknown user before the request runs, if edge_revocation_check_adds is true. Call this when the store
- * has accepted the token. Returns true if the request must not run now: either the registration was sent and its
- * response will go to on_response, or the client got an error. */
+/* Registers the user before the request runs, if the user is unknown and edge_revocation_check_registers_users is true.
+ * Call this when the store has accepted the token. Returns false if the request can run now. Returns true if the
+ * registration was sent, in which case its response goes to on_response. Also returns true if the client got an
+ * error. */
 bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                edge_on_response *on_response);
 /* Called when the store has accepted the token. Caches that result and returns the request that was saved during the
- * check. The returned request is valid until the end of this turn. */
+ * check. The returned request is valid until the end of this event loop iteration. */
 edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_revocation_check_drop(edge_core *core, edge_session *s); /* frees the saved request, if any */
 

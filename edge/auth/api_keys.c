@@ -57,7 +57,7 @@ static bool is_reserved(const edge_api_keys *keys, const char *qid)
     return found;
 }
 
-/* Reserves the user ID of a revoked key. qid must be a valid qualified ID. */
+/* Adds the user ID of a revoked API key to the reserved IDs. qid must be a valid ID with its tenant prefix. */
 static void reserve(edge_api_keys *keys, const char *qid)
 {
     if (is_reserved(keys, qid)) {

@@ -34,8 +34,9 @@ typedef struct edge_api_key {
 typedef struct edge_api_keys { /* the set of API keys; a zero-initialized struct is an empty set */
     edge_api_key all[EDGE_API_KEYS_MAX];
     size_t n;
-    /* The users of revoked keys, oldest first. They stay reserved because they still own the chats that those keys
-     * created. The file has a line "#reserved TENANT/USER" for each, which older versions read as a comment. */
+    /* The users that revoked keys acted as, oldest first. These IDs stay reserved because they still own the chats
+     * that the keys created. The key file has a line "#reserved TENANT/USER" for each ID, which older versions read
+     * as a comment. */
     mesh_qid reserved[EDGE_API_KEYS_MAX];
     size_t n_reserved;
 } edge_api_keys;
@@ -45,7 +46,8 @@ bool edge_api_key_has_prefix(mesh_slice text);
 /* Authenticates the text of a key. Returns the matching key, or NULL. */
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text);
 const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL if not found */
-/* Returns true if qid is the default user of any key. With any_case, user IDs are compared case-insensitively. */
+/* Returns true if any key acts as the user qid (an ID with its tenant prefix) by default. With any_case, user IDs
+ * are compared case-insensitively. */
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case);
 /* Returns true if the given user is the default user of a current or revoked key. */
 bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);

@@ -32,7 +32,7 @@ static mesh_slice bytes_of(const json_t *jwk, const char *name, uint8_t *out)
     return (mesh_slice){ out, n };
 }
 
-/* Returns true if the key's `use` and `alg` allow signatures with this algorithm. */
+/* Returns true if the JWK fields `use` and `alg` allow this key to verify signatures of the given algorithm. */
 static bool is_for(const json_t *jwk, const char *alg)
 {
     const char *use = text_of(jwk, "use"), *named = text_of(jwk, "alg");

@@ -12,10 +12,11 @@
 #include "mesh/loop.h"
 
 #define EDGE_JWKS_FETCH_MS (5 * 60 * 1000)
-#define EDGE_JWKS_REFETCH_MS 10000 /* minimum interval between the fetches that unknown keys cause */
-#define EDGE_JWKS_RETRY_MS 15000   /* retry delay after a failure */
-#define EDGE_JWKS_CONNECT_MS 5000  /* connect timeout, including the TLS handshake */
-#define EDGE_JWKS_ANSWER_MS 10000  /* timeout for the whole request */
+/* Minimum interval between the extra fetches that are triggered by tokens signed with an unknown key. */
+#define EDGE_JWKS_REFETCH_MS 10000
+#define EDGE_JWKS_RETRY_MS 15000  /* retry delay after a failure */
+#define EDGE_JWKS_CONNECT_MS 5000 /* connect timeout, including the TLS handshake */
+#define EDGE_JWKS_ANSWER_MS 10000 /* timeout for the whole request */
 
 typedef struct edge_jwks_fetch edge_jwks_fetch;
 /* Called on the event loop thread with the fetched set, which is valid during the call only. Returning false marks the

@@ -63,7 +63,9 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
 
 bool edge_jwt_lacks_key(edge_jwt_reason reason)
 {
-    /* A new key can also use a new algorithm. If the token or an old key has no kid, the signature check fails. */
+    /* A token signed with an unknown key can fail in three ways: its key ID (kid) is unknown, no key has its
+     * algorithm, or its signature matches no key. The last happens if the token or one of the current keys has no
+     * kid. */
     return reason == EDGE_JWT_KID || reason == EDGE_JWT_ALGORITHM || reason == EDGE_JWT_SIGNATURE;
 }
 
@@ -193,8 +195,9 @@ static bool has_word(const char *words, const char *word)
     return false;
 }
 
-/* Checks typ, a media type whose "application/" prefix is optional (RFC 7515, 4.1.9). This rejects tokens for other
- * purposes, such as logout+jwt and dpop+jwt. */
+/* Returns true if the `typ` header allows the token to be used for login. `typ` is a media type whose "application/"
+ * prefix is optional (RFC 7515, 4.1.9). This check rejects tokens for other purposes, such as logout+jwt and
+ * dpop+jwt. */
 static bool is_login_type(const json_t *typ)
 {
     static const char prefix[] = "application/";
@@ -205,10 +208,11 @@ static bool is_login_type(const json_t *typ)
     return typ == NULL || (name != NULL && (strcasecmp(name, "JWT") == 0 || strcasecmp(name, "at+jwt") == 0));
 }
 
-/* Validates the header and the signature. Sets *ours if the application signed the token with the server's own key;
- * otherwise *signer describes the key. */
+/* Validates the token's header and signature. Sets *app_signed to true if the application signed the token with the
+ * server's own key. Otherwise *signer describes the JWK Set key that signed it. */
 static edge_jwt_reason validate_header(const json_t *head, const json_t *claims, const edge_jwt_rules *rules,
-                                       mesh_slice text, mesh_slice signature, bool *ours, edge_jwt_keys_signer *signer)
+                                       mesh_slice text, mesh_slice signature, bool *app_signed,
+                                       edge_jwt_keys_signer *signer)
 {
     static const edge_jwt_reason reasons[] = { [EDGE_JWT_KEYS_SIGNED] = EDGE_JWT_GOOD,
                                                [EDGE_JWT_KEYS_SIGNED_TEXT] = EDGE_JWT_GOOD,
@@ -226,17 +230,17 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* Decide whether the application itself signed the token. A key in a JWK Set that looks like a token.key may be the
-     * application's previous key or an identity provider's secret. The iss claim tells them apart: a provider's tokens
-     * have it, and the application's tokens do not. */
-    *ours = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
-            (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
+    /* Decide whether the application itself signed the token. A JWK Set may contain a secret that has the format of
+     * a token.key file. That secret is either the application's previous key or a key of an identity provider. The
+     * iss claim distinguishes the two cases, because only a provider's tokens have it. */
+    *app_signed = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
+                  (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
     const json_t *crit = json_object_get(head, "crit");
     if (rules->codes) {
-        return *ours && json_array_size(crit) == 1 &&
+        return *app_signed && json_array_size(crit) == 1 &&
                        has_word(EDGE_JWT_ONCE, json_string_value(json_array_get(crit, 0)))
                    ? EDGE_JWT_GOOD
                    : EDGE_JWT_TYPE;
@@ -276,7 +280,7 @@ static bool is_for_us(const json_t *aud, const char *audience)
     return found;
 }
 
-/* Returns the first of the space-separated `names` that the token has, or NULL. */
+/* `names` is a space-separated list of claim names. Returns the first of these claims that the token has, or NULL. */
 static const json_t *first_claim(const json_t *claims, const char *names)
 {
     const json_t *claim = NULL;
@@ -345,7 +349,8 @@ static edge_jwt_reason validate_times(const json_t *claims, mesh_ms now_ms, mesh
     if (exp != MESH_OK) {
         return exp == MESH_NOT_FOUND ? EDGE_JWT_NO_EXP : EDGE_JWT_EXP;
     }
-    bool before_1970 = json_number_value(json_object_get(claims, "nbf")) < 0; /* Go's zero time is the year 1 */
+    /* Ignore a negative nbf. Issuers written in Go may send their zero time, which is in the year 1. */
+    bool before_1970 = json_number_value(json_object_get(claims, "nbf")) < 0;
     if (!before_1970 && get_time(claims, "nbf", &nbf_ms) == MESH_MALFORMED) {
         return EDGE_JWT_NBF;
     }
@@ -377,37 +382,39 @@ static const char *read_user(const json_t *claim, char digits[DIGITS_SIZE])
 static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rules *rules,
                                        const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
-    bool ours = provider == NULL;
-    /* An HS256 key in a local JWK Set may be a previous token.key. Claims that restrict the application's own tokens
-     * therefore also restrict tokens signed with such a key. */
-    bool restricts = ours || (provider->secret && provider->set.local);
+    bool app_signed = provider == NULL;
+    /* Decide whether to enforce the claims with which the application restricts its own tokens. They also apply to a
+     * token signed with an HS256 key from the local JWK Set file, because that key may be the application's previous
+     * token.key. */
+    bool restricts = app_signed || (provider->secret && provider->set.local);
     char digits[DIGITS_SIZE];
-    const char *user = read_user(json_object_get(claims, ours ? "sub" : rules->user_claim), digits);
-    const char *name = json_string_value(json_object_get(claims, ours ? "name" : rules->name_claim));
+    const char *user = read_user(json_object_get(claims, app_signed ? "sub" : rules->user_claim), digits);
+    const char *name = json_string_value(json_object_get(claims, app_signed ? "name" : rules->name_claim));
     if (user == NULL || !mesh_id_user_valid(user)) {
         return EDGE_JWT_SUB;
     }
     edge_jwt_reason reason =
-        read_tenant(json_object_get(claims, "tenant"), ours ? "" : provider->set.tenants, out->tenant);
+        read_tenant(json_object_get(claims, "tenant"), app_signed ? "" : provider->set.tenants, out->tenant);
     if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
-    if (read_rights(json_object_get(claims, ours ? "rights" : rules->rights_claim), &out->rights) != EDGE_JWT_GOOD) {
+    if (read_rights(json_object_get(claims, app_signed ? "rights" : rules->rights_claim), &out->rights) !=
+        EDGE_JWT_GOOD) {
         return EDGE_JWT_RIGHTS;
     }
     unsigned rights;
-    if (!ours && restricts && read_rights(json_object_get(claims, "rights"), &rights) == EDGE_JWT_GOOD) {
+    if (!app_signed && restricts && read_rights(json_object_get(claims, "rights"), &rights) == EDGE_JWT_GOOD) {
         out->rights &= rights;
     }
-    if (!ours && !is_issuer(claims, rules->issuer)) {
+    if (!app_signed && !is_issuer(claims, rules->issuer)) {
         return EDGE_JWT_ISSUER;
     }
     reason = check_audience(claims, rules->audience, provider);
     if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
-    out->ours = ours;
-    out->app = ours && json_is_true(json_object_get(claims, "app"));
+    out->app_signed = app_signed;
+    out->app = app_signed && json_is_true(json_object_get(claims, "app"));
     memcpy(out->user, user, strlen(user) + 1);
     if (name != NULL && mesh_content_name(name, MESH_USER_NAME_MAX)) {
         memcpy(out->name, name, strlen(name) + 1);
@@ -438,10 +445,11 @@ static edge_jwt_reason validate(const char *token, const edge_jwt_rules *rules, 
     if (head != NULL && claims != NULL &&
         mesh_base64_decode(end + 1, strlen(end + 1), signature, sizeof signature, &n) && n > 0) {
         mesh_slice text = { (const uint8_t *)token, (size_t)(end - token) };
-        bool ours = false;
+        bool app_signed = false;
         edge_jwt_keys_signer signer = { 0 };
-        reason = validate_header(head, claims, rules, text, (mesh_slice){ signature, n }, &ours, &signer);
-        reason = reason == EDGE_JWT_GOOD ? validate_claims(claims, rules, ours ? NULL : &signer, now_ms, out) : reason;
+        reason = validate_header(head, claims, rules, text, (mesh_slice){ signature, n }, &app_signed, &signer);
+        reason =
+            reason == EDGE_JWT_GOOD ? validate_claims(claims, rules, app_signed ? NULL : &signer, now_ms, out) : reason;
     }
     json_decref(head);
     json_decref(claims);

@@ -30,8 +30,8 @@ typedef struct edge_jwt_claims {
     mesh_ms exp_ms;                   /* expiry in Unix milliseconds */
     mesh_ms issued_ms;                /* issue time (iat) in Unix milliseconds; 0 if absent, invalid or in the future */
     char jti[MESH_JTI_MAX + 1];       /* token ID; empty if absent or too long */
-    bool ours;                        /* signed by the application itself, not with a key from a JWK Set */
-    bool app;                         /* the token has the claim `app` set to true, and `ours` is true */
+    bool app_signed;                  /* signed by the application itself, not with a key from a JWK Set */
+    bool app;                         /* the application signed the token and set its claim `app` to true */
     unsigned rights;                  /* permission bits (edge/auth/permissions.h) */
     char device[MESH_ID_MAX + 1];     /* the only device that may use the token; empty for any */
 } edge_jwt_claims;
@@ -51,8 +51,8 @@ typedef struct edge_jwt_rules { /* validation settings; all pointers are borrowe
 
 typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in edge/auth/jwt.c */
                                EDGE_JWT_GOOD,
-                               /* The caller, not edge_jwt_check, detects this reason, EDGE_JWT_TENANT_UNKNOWN and
-                                * EDGE_JWT_OTHER_USER. */
+                               /* edge_jwt_check never returns this reason, EDGE_JWT_TENANT_UNKNOWN or
+                                * EDGE_JWT_OTHER_USER. Its caller detects these three cases. */
                                EDGE_JWT_ABSENT,
                                EDGE_JWT_API_KEY, /* an API key was sent instead of a token */
                                EDGE_JWT_MALFORMED,
@@ -77,7 +77,8 @@ typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in e
                                EDGE_JWT_EXPIRED,
                                EDGE_JWT_OTHER_USER,
                                EDGE_JWT_OTHER_DEVICE,
-                               EDGE_JWT_APP,     /* set by the caller: the token is for the user of an API key */
+                               /* Set by the caller: the token names a user ID that is reserved for an API key. */
+                               EDGE_JWT_APP,
                                EDGE_JWT_REVOKED, /* reported by the user's store */
                                EDGE_JWT_REASONS
 } edge_jwt_reason;
@@ -89,7 +90,8 @@ typedef struct edge_jwt_refusal {
 } edge_jwt_refusal;
 
 const edge_jwt_refusal *edge_jwt_refusal_get(edge_jwt_reason reason); /* reason must not be EDGE_JWT_GOOD */
-/* Returns true if a key that the server does not have yet could make the token valid. */
+/* Returns true if this rejection reason may mean that the token was signed with a key that the server has not loaded
+ * yet. */
 bool edge_jwt_lacks_key(edge_jwt_reason reason);
 
 /* Validates a token of at most EDGE_JWT_MAX bytes at the Unix time now_ms. If it is rejected, returns MESH_DENIED, sets

@@ -21,7 +21,7 @@ typedef enum key_alg { HS256, RS256, ES256, EDDSA, UNKNOWN } key_alg;
 
 typedef struct key {
     key_alg alg;
-    bool text;     /* a token.key, added by edge_jwt_keys_add_text */
+    bool text;     /* the key comes from a token.key file; see edge_jwt_keys_add_text */
     bool previous; /* the token.key from before a rotation; never used for signing */
     edge_jwt_keys_set set;
     char *kid;      /* NULL if the key has no ID */

@@ -13,7 +13,9 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-#define EDGE_JWT_KEYS_MAX 24        /* maximum keys in a set, which bounds verification time; a token.key counts as 4 */
+/* Maximum keys in a set, which bounds the verification time. A token.key counts as 4 keys, because it is added in
+ * several forms; see edge_jwt_keys_add_text. */
+#define EDGE_JWT_KEYS_MAX 24
 #define EDGE_JWT_KEYS_SECRET_MIN 32 /* minimum bytes in an HS256 key (RFC 7518, 3.2) */
 #define EDGE_JWT_KEYS_RSA_MIN 2048  /* minimum RSA key size in bits (RFC 7518, 3.3) */
 #define EDGE_JWT_KEYS_RSA_MAX 8192
@@ -33,8 +35,9 @@ MESH_MUST mesh_err edge_jwt_keys_add_rsa(edge_jwt_keys *keys, const char *kid, m
 MESH_MUST mesh_err edge_jwt_keys_add_p256(edge_jwt_keys *keys, const char *kid, mesh_slice x, mesh_slice y); /* ES256 */
 MESH_MUST mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *kid, mesh_slice x);            /* EdDSA */
 
-/* Adds the key from a token.key file. `secret` is its non-empty text without the newline. Applications read that file
- * in different ways, so this adds each form: the text alone, with LF, with CRLF, and hex-decoded. Errors: MESH_FULL. */
+/* Adds the key from a token.key file. `secret` is the file's text without the newline, and must not be empty.
+ * Applications that sign tokens read that file in different ways. This function therefore adds the key in each form:
+ * the text alone, with LF, with CRLF, and hex-decoded. Errors: MESH_FULL. */
 MESH_MUST mesh_err edge_jwt_keys_add_text(edge_jwt_keys *keys, mesh_slice secret);
 
 /* Like edge_jwt_keys_add_text, for the token.key from before a key rotation. That key still verifies tokens, but is
@@ -52,7 +55,8 @@ typedef struct edge_jwt_keys_set {
     const char *audience_claims;
 } edge_jwt_keys_set;
 
-/* Assigns all keys from index `first` on to `set`. The strings are borrowed and must outlive `keys`. */
+/* Records that the keys from index `first` to the end came from the JWK Set `set`. The strings in `set` are borrowed
+ * and must outlive `keys`. */
 void edge_jwt_keys_assign(edge_jwt_keys *keys, size_t first, edge_jwt_keys_set set);
 /* Returns true if a local JWK Set has a key that looks like a previous token.key; see
  * edge_jwt_keys_signer.like_token_key. */
@@ -73,8 +77,9 @@ typedef enum edge_jwt_keys_verdict {
 typedef struct edge_jwt_keys_signer { /* describes the JWK Set key that verified a signature */
     edge_jwt_keys_set set;
     bool secret; /* the key is an HS256 secret */
-    /* The key is in a local set, has no kid, and consists of 64 hex digits like a generated token.key. Before
-     * edge.token_previous_key_file existed, operators kept the previous token.key this way. */
+    /* True if the key may be a previous token.key: it is in the local JWK Set file, has no key ID, and consists of
+     * 64 hex digits. Operators kept the previous token.key in that file before the setting
+     * edge.token_previous_key_file existed. */
     bool like_token_key;
 } edge_jwt_keys_signer;
 

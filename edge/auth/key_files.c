@@ -72,8 +72,8 @@ static mesh_err read_previous(const char *path, edge_jwt_keys *keys)
     return err;
 }
 
-/* Returns true if edge.token_audience is explicitly set and not empty. Installations that never set it may rely on
- * tokens without an audience being accepted. */
+/* Returns true if the operator has set edge.token_audience to a value that is not empty. Only then can tokens be
+ * required to have an audience, because other installations may rely on tokens without one. */
 static bool has_audience(const mesh_conf *conf)
 {
     return mesh_conf_is_explicit(conf, "edge.token_audience") && mesh_conf_str(conf, "edge.token_audience")[0] != '\0';

@@ -19,6 +19,7 @@ bool edge_p256_is_point(mesh_slice bytes)
     bool valid = EC_POINT_oct2point(group, point, bytes.data, bytes.size, NULL) == 1; /* checks the curve equation */
     EC_POINT_free(point);
     EC_GROUP_free(group);
-    ERR_clear_error(); /* TLS code on this thread would misread a leftover error as its own */
+    /* Clear OpenSSL's error queue, or TLS code on this thread would mistake a leftover error for its own. */
+    ERR_clear_error();
     return valid;
 }

@@ -23,8 +23,9 @@ static bool verify(const char *hash, const char *password)
     return crypto_pwhash_argon2id_str_verify(hash, password, strlen(password)) == 0;
 }
 
-/* New hashes are of the NFC form, but a stored hash can be of any form that a client sent. The number of verifications
- * of a wrong password depends only on that password, so the time reveals nothing about the account. */
+/* Verifies a password in each of its Unicode forms: NFC, NFD and as typed. New hashes are computed from the NFC
+ * form, but an older hash can be of any form that a client sent. For a wrong password, the number of attempts
+ * depends only on the password itself, so the response time reveals nothing about the account. */
 static bool verify_any_form(const char *hash, const char *typed)
 {
     char *nfc = edge_unicode_normalize(typed, EDGE_UNICODE_NFC);

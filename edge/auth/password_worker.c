@@ -1,8 +1,9 @@
 /* Runs password jobs in a worker thread and reports their completion to the event loop.
  *
- * The thread has idle priority so that messages come first, and it can be descheduled indefinitely at any point. The
- * loop must therefore never wait for it. That rules out one thread per job, which needs a join, and uv_async_send,
- * because libuv's loop waits for a sender to finish. */
+ * The thread has idle priority, so that message delivery gets the CPU first. The kernel can therefore suspend the
+ * thread at any point and for any length of time, and the event loop must never wait for it. This is why there is
+ * one permanent thread, and not one per job, which the loop would have to join. It is also why the thread signals
+ * through an eventfd: with uv_async_send, libuv's loop waits for the sender to finish. */
 #include "edge/auth/password_worker.h"
 
 #include <assert.h>
@@ -24,7 +25,7 @@ struct edge_password_worker {
     pthread_t thread;
     bool started;           /* the thread exists; the first job starts it */
     atomic_bool stop;       /* asks the thread to exit */
-    sem_t next;             /* posted for each job, and for `stop` */
+    sem_t next;             /* semaphore that wakes the thread for a job or for `stop` */
     edge_password_job *job; /* the current job; NULL while the worker is idle */
     atomic_bool done;       /* the job is complete, and the loop owns it again */
 };

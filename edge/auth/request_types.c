@@ -29,7 +29,8 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     return (edge_right)rights;
 }
 
-/* On the wire, the first underscore of a member's name is a dot: chat_create is "chat.create". */
+/* Returns true if `name` is this request type's name in JSON and in URLs. That name has a dot in place of the first
+ * underscore of the protobuf field name: chat_create is "chat.create". */
 static bool has_wire_name(const edge_request_type *type, mesh_slice name)
 {
     if (strlen(type->name) != name.size) {

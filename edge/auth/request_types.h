@@ -15,8 +15,8 @@ typedef enum edge_request_class {
 } edge_request_class;
 
 typedef enum edge_request_flag {
-    /* The request may have ID 0. The client does not need an ID to match the response, because the response has a
-     * distinctive type or is sent only on error. */
+    /* The request may have ID 0. The client can recognize the response without an ID, because the response has its
+     * own event type or is sent only on error. */
     EDGE_REQUEST_ID_OPTIONAL = 1 << 0,
     /* Over HTTP, the request needs no token. */
     EDGE_REQUEST_PUBLIC = 1 << 1,
@@ -179,7 +179,7 @@ typedef enum edge_request_flag {
 /* clang-format on */
 
 typedef struct edge_request_type {
-    const char *name;      /* the member of Request.body */
+    const char *name;      /* the request's field name in Request.body, such as "chat_create" */
     edge_right permission; /* EDGE_RIGHT_NONE: every session may send the request */
     edge_request_class request_class;
     unsigned flags;       /* edge_request_flag bits */

@@ -105,7 +105,7 @@ static mesh_err next_protobuf(mesh_slice *rest, const ProtobufCMessageDescriptor
     }
     error->fault = FAULT_MALFORMED;
     if (!take_varint(rest, &size) || size > rest->size) {
-        rest->size = 0; /* the start of the next frame is unknown */
+        rest->size = 0; /* Discard the rest of the message, because the start of the next frame cannot be found. */
         snprintf(error->detail, error->size, "the frame length exceeds the WebSocket message");
         return MESH_MALFORMED;
     }

@@ -41,8 +41,9 @@ typedef struct edge_codec_push {
 } edge_codec_push;
 
 void edge_codec_push_fini(edge_codec_push *push);
-/* Sets the message that edge_codec_push_put encodes, and discards the cached encodings. The message must have `era` set
- * and inbox_seq 0. It is borrowed until the next call of this function. */
+/* Sets the message that edge_codec_push_put encodes, and discards the cached encodings. The message's inbox_seq must
+ * be 0, and its `era` (the ID of the inbox's history) must be set. The message is borrowed until the next call of
+ * this function. */
 void edge_codec_push_open(edge_codec_push *push, const Client__Message *message);
 /* Appends the event as one frame with the given inbox_seq, which must be positive. */
 void edge_codec_push_put(edge_codec_push *push, edge_codec_kind kind, uint64_t inbox_seq, mesh_buf *out);

@@ -7,7 +7,7 @@
 #include "edge/codec/json.h"
 
 #define ID_TAG 0x08 /* protobuf field 1, of type varint */
-#define ID_BYTES 8  /* size of a varint of 53 bits */
+#define ID_BYTES 8  /* bytes in the varint of the largest request ID, 2^53-1 */
 
 static size_t skip_blanks(mesh_slice line, size_t at)
 {
@@ -26,7 +26,7 @@ static size_t string_end(mesh_slice line, size_t at)
     return at;
 }
 
-/* Reads the value at `at`, which must be a complete integer. */
+/* Parses the request ID that starts at offset `at`. The value must be a complete integer. */
 static uint64_t read_id(mesh_slice line, size_t at)
 {
     uint64_t id = 0;

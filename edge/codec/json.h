@@ -8,14 +8,15 @@
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
-/* Maximum commas and opening brackets per frame. It bounds the parser's memory. The largest import has about 18,000. */
+/* Maximum number of commas and opening brackets in a frame. This approximates the number of JSON values, and so
+ * bounds the parser's memory. The largest `chat.import` request has about 18,000. */
 #define EDGE_JSON_ELEMENTS 32768
 #define EDGE_JSON_CALL_ID 1
 #define EDGE_JSON_INT_MAX ((UINT64_C(1) << 53) - 1)
 
 typedef struct edge_json_error {
     uint32_t fault; /* a code from mesh/fault.h */
-    char *detail;   /* buffer of `size` bytes for a message that identifies the field */
+    char *detail;   /* caller's buffer of `size` bytes for the error message, which names the invalid field */
     size_t size;
 } edge_json_error;
 
@@ -24,9 +25,10 @@ typedef struct edge_json_as {
     const char *user, *name;
 } edge_json_as;
 
-/* Parses one line into a message allocated in arena. `desc` describes Request or Event: an `id` and a oneof `body`.
- * Sets *id_p even on an error, to 0 if the ID is unreadable. `as` may be NULL. Returns MESH_MALFORMED and fills in
- * `error` if the line is invalid. */
+/* Parses one line into a message allocated in arena. `desc` is the descriptor of Request or Event, both of which
+ * consist of an `id` and a oneof `body`. Sets *id_p even on an error; it is 0 if the ID is unreadable. `as` receives
+ * the fields `as` and `as_name`, and may be NULL. If the line is invalid, returns MESH_MALFORMED and fills in
+ * `error`. */
 MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                                    ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as,
                                    edge_json_error *error);
@@ -35,9 +37,9 @@ MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescri
 MESH_MUST mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena,
                                           Client__Request **request_p, edge_json_as *as, edge_json_error *error);
 
-/* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get` is
- * true, the fields come from the query string. Otherwise `body` is a JSON object or empty. `as` and errors are as for
- * edge_json_parse. */
+/* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get`
+ * is true, the fields come from the query string. Otherwise they come from `body`, which is a JSON object or empty.
+ * The parameter `as` and the errors work as in edge_json_parse. */
 MESH_MUST mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
                                         Client__Request **request_p, edge_json_as *as, edge_json_error *error);
 

@@ -49,7 +49,8 @@ static mesh_err put_body(mesh_slice body, mesh_buf *out, edge_json_error *error)
 {
     static const uint8_t mark[] = { 0xef, 0xbb, 0xbf }; /* UTF-8 byte order mark, which some editors add */
     if (body.size >= sizeof mark && memcmp(body.data, mark, sizeof mark) == 0) {
-        mesh_buf_puts(out, "   "); /* keeps the byte offsets in errors correct */
+        /* Replace the byte order mark with three spaces, so that byte offsets in error messages stay correct. */
+        mesh_buf_puts(out, "   ");
         body = (mesh_slice){ body.data + sizeof mark, body.size - sizeof mark };
     }
     size_t begin = count_blanks(body, false);
@@ -167,7 +168,8 @@ const char *edge_json_target_id(const Client__Request *request)
     static const char *const names[] = { "chat", "to", "user" };
     const ProtobufCFieldDescriptor *member =
         protobuf_c_message_descriptor_get_field(&client__request__descriptor, (unsigned)request->body_case);
-    /* Get the request's body, whatever its type. All members of the union share one address, so `hello` will do. */
+    /* Get a pointer to the request's body, whatever its type. All members of the union have the same address, so
+     * reading the member `hello` works for every type. */
     const char *body = member != NULL ? (const char *)request->hello : NULL;
     for (size_t i = 0; body != NULL && i < sizeof names / sizeof *names; i++) {
         const ProtobufCFieldDescriptor *field =

@@ -12,7 +12,7 @@
 typedef struct reader {
     mesh_arena *arena;
     edge_json_error *error;
-    size_t items; /* array items so far; they have the same limit as in a protobuf frame */
+    size_t items; /* Number of array items parsed so far. The limit is the same as for a protobuf frame. */
 } reader;
 
 static bool read_fields(reader *r, json_t *object, const ProtobufCMessageDescriptor *desc, ProtobufCMessage *message);
@@ -338,7 +338,7 @@ mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc
     return ok ? MESH_OK : MESH_MALFORMED;
 }
 
-/* Adds a field that the URL determines. Takes ownership of `value`. */
+/* Adds a field that comes from the URL, such as the request type, to the JSON object. Takes ownership of `value`. */
 static bool add_field(json_t *root, const char *key, json_t *value, edge_json_error *error)
 {
     const json_t *given = json_object_get(root, key);

@@ -146,9 +146,10 @@ static bool is_default(const ProtobufCFieldDescriptor *field, const void *at)
     }
 }
 
-/* Returns true for the fields of chats, members and settings that are written even when they are 0, because clients
- * test or display them directly. An unavailable chat omits them, because their values are unknown. */
-static bool is_always_there(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
+/* Returns true if the field is written even when its value is 0. This applies to those fields of chats, members and
+ * settings that clients test or display directly. The exception is a chat that is marked `unavailable`: its values
+ * are unknown, so they are omitted. */
+static bool is_written_when_zero(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
 {
     static const char *const names[] = { "kind", "unread", "read_seq", "role", "to", "show" };
     const ProtobufCMessageDescriptor *of = message->descriptor;
@@ -200,7 +201,7 @@ void edge_json_print_fields(const ProtobufCMessage *message, mesh_buf *out)
                 put_name(field, out);
                 put_array(field, *(const char *const *)at, n, out);
             }
-        } else if (!is_default(field, at) || is_always_there(message, field)) {
+        } else if (!is_default(field, at) || is_written_when_zero(message, field)) {
             put_name(field, out);
             put_value(field, at, out);
         }

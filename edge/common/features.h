@@ -7,7 +7,8 @@
 
 typedef enum edge_feature {                         /* bits of edge_session.features */
                             EDGE_FEATURE_STATE = 1, /* "state": StateChanges frames */
-                            /* "edits": entry kinds from EDITED on, and the message fields added with them */
+                            /* "edits": entries for edits, deletions, reactions, pins, roles and rules, and the
+                             * related fields of messages. */
                             EDGE_FEATURE_EDITS = 2,
                             EDGE_FEATURE_REQUESTS = 4, /* "requests": message requests from non-contacts */
                             EDGE_FEATURE_NAMED = 128,  /* the client listed at least one feature, even an unknown one */

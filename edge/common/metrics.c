@@ -20,8 +20,9 @@
                "reason=\"" what "\"" }
 
 #define TOOK(i, ms)                                                                                                    \
-    [EDGE_METRIC_TOOK + (i)] = { "parley_edge_answer_ms_bucket", "Mesh response time for client requests, in ms.",     \
-                                 MESH_HISTOGRAM, "le=\"" ms "\"" }
+    [EDGE_METRIC_RESPONSE_TIME + (i)] = { "parley_edge_answer_ms_bucket",                                              \
+                                          "Mesh response time for client requests, in ms.", MESH_HISTOGRAM,            \
+                                          "le=\"" ms "\"" }
 
 static const mesh_ms bounds[EDGE_METRIC_BOUNDS - 1] = { 2, 5, 10, 25, 50, 100, 200, 500, 2000 };
 
@@ -116,14 +117,14 @@ mesh_stats *edge_metrics_new(void)
     return mesh_stats_new(infos, EDGE_STATS);
 }
 
-void edge_metrics_took(mesh_stats *stats, mesh_ms took)
+void edge_metrics_record_response(mesh_stats *stats, mesh_ms took)
 {
     unsigned first = 0;
     while (first < EDGE_METRIC_BOUNDS - 1 && took > bounds[first]) {
         first++;
     }
     for (unsigned i = first; i < EDGE_METRIC_BOUNDS; i++) { /* Prometheus buckets are cumulative */
-        mesh_stats_add(stats, EDGE_METRIC_TOOK + i, 1);
+        mesh_stats_add(stats, EDGE_METRIC_RESPONSE_TIME + i, 1);
     }
     mesh_stats_add(stats, EDGE_METRIC_TOOK_SUM, (uint64_t)took);
     mesh_stats_add(stats, EDGE_METRIC_TOOK_COUNT, 1);

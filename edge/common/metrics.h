@@ -76,13 +76,13 @@ typedef enum edge_metrics {
     EDGE_METRIC_CLOSED_DRAINING,
     EDGE_METRIC_CLOSED_TOKEN,
     EDGE_METRIC_CLOSED_OTHER,
-    EDGE_METRIC_TOOK, /* the first of the EDGE_METRIC_BOUNDS histogram buckets */
-    EDGE_METRIC_TOOK_SUM = EDGE_METRIC_TOOK + EDGE_METRIC_BOUNDS,
+    EDGE_METRIC_RESPONSE_TIME, /* the first of the EDGE_METRIC_BOUNDS histogram buckets */
+    EDGE_METRIC_TOOK_SUM = EDGE_METRIC_RESPONSE_TIME + EDGE_METRIC_BOUNDS,
     EDGE_METRIC_TOOK_COUNT,
     EDGE_STATS
 } edge_metrics;
 
 mesh_stats *edge_metrics_new(void);
-void edge_metrics_took(mesh_stats *stats, mesh_ms took); /* records one mesh response time */
+void edge_metrics_record_response(mesh_stats *stats, mesh_ms took); /* records one mesh response time */
 
 #endif

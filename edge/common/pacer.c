@@ -1,4 +1,4 @@
-/* Limits how many clients get a presence update or hint in one batch. */
+/* Limits how many clients get a presence update, typing indicator or read count in one batch. */
 #include "edge/common/pacer.h"
 
 #include "mesh/num.h"

@@ -1,5 +1,6 @@
-/* Paces the fan-out of presence updates and hints. One frame from a router can affect thousands of clients, and writing
- * to all of them at once would delay messages, so they are served in batches. */
+/* Paces the fan-out of presence updates, typing indicators and read counts. One frame from a router can affect
+ * thousands of clients. Writing to all of them at once would delay chat messages, so the clients are served in
+ * batches. */
 #ifndef EDGE_PACER_H
 #define EDGE_PACER_H
 

@@ -12,8 +12,8 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
                            uint32_t *after_ms)
 {
     assert(rate > 0 && burst > 0);
-    /* `now` can be earlier than the last update, because a turn's timestamp may precede that of input that was already
-     * handled. Never move the bucket's time backwards. */
+    /* Never move the bucket's time backwards. `now` can be earlier than the last update, because the event loop may
+     * have read the clock before it handled the input that caused that update. */
     now = now > limit->at ? now : limit->at;
     /* The level is in thousandths of a request, so `rate` requests per second add `rate` to it every millisecond. */
     int64_t full = burst * 1000;

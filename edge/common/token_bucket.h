@@ -16,9 +16,9 @@ typedef struct edge_token_bucket {
 } edge_token_bucket;
 
 void edge_token_bucket_init(edge_token_bucket *limit, int64_t burst, mesh_ms now); /* starts full */
-/* Refills the bucket at `rate` requests per second, up to `burst`, and returns true if the balance is enough for
- * `cost`. A full bucket is enough for any cost. Otherwise sets *after_ms to the time until the balance will be enough,
- * at least 1. */
+/* Refills the bucket at `rate` requests per second, up to `burst`. Returns true if the balance is at least `cost`,
+ * or if the bucket is full. Otherwise returns false and sets *after_ms to the time until the balance will be enough,
+ * which is at least 1 ms. */
 bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
                            uint32_t *after_ms);
 /* Deducts cost even if the balance is too low. The balance never falls below -burst requests. */

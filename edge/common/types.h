@@ -10,20 +10,23 @@
 /* Maximum size of one WebSocket message before hello. It is small because the client is unauthenticated; a token has at
  * most 16 KiB. */
 #define EDGE_HELLO_FRAME_MAX (20u * 1024)
-/* Total bytes of tokens that sessions hold before hello. Above it, a WebSocket handshake with a token is rejected. */
+/* Maximum total size of the tokens from WebSocket handshakes that the edge keeps while it waits for `hello`. Above
+ * it, a handshake with a token is rejected. */
 #define EDGE_HELLO_TOKENS_MAX ((size_t)64 * 1024 * 1024)
 #define EDGE_FRAMES_PER_MESSAGE 256 /* maximum frames in one WebSocket message */
-/* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries and reads them from the store again
- * once half of the queue is written. Responses may fill the queue up to EDGE_SENDQ_HARD_MAX. */
+/* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries, and reads them from the store
+ * again once half of the queue has been written. Responses to requests are still queued, up to EDGE_SENDQ_HARD_MAX. */
 #define EDGE_SENDQ_MAX (1024u * 1024)
-#define EDGE_HELLO_MS 10000      /* time for a new client to send hello */
-#define EDGE_REQUESTS_MAX 128    /* maximum requests in flight per session; further ones get FAULT_BUSY */
-#define EDGE_ATTACH_PER_TURN 256 /* maximum attaches per turn, to spread the load after a ring change */
-#define EDGE_DRAIN_EACH_MS 250   /* longest interval between two `reconnect` events while draining */
-#define EDGE_PAGE_MAX 200        /* maximum items in one page of a list */
-#define EDGE_CHATS_MAX 100       /* maximum chats in one page of `chats` */
-#define EDGE_IMPORT_MAX 200      /* maximum messages in one `chat.import` request */
-#define EDGE_REASON_MAX 500      /* maximum code points in the reason of a `report` request */
+#define EDGE_HELLO_MS 10000   /* time for a new client to send hello */
+#define EDGE_REQUESTS_MAX 128 /* maximum requests in flight per session; further ones get FAULT_BUSY */
+/* Maximum inbox subscriptions (attaches) sent per event loop iteration. This spreads the load when the hash ring
+ * changes and many sessions move to another router. */
+#define EDGE_ATTACH_PER_TURN 256
+#define EDGE_DRAIN_EACH_MS 250 /* longest interval between two `reconnect` events while draining */
+#define EDGE_PAGE_MAX 200      /* maximum items in one page of a list */
+#define EDGE_CHATS_MAX 100     /* maximum chats in one page of `chats` */
+#define EDGE_IMPORT_MAX 200    /* maximum messages in one `chat.import` request */
+#define EDGE_REASON_MAX 500    /* maximum code points in the reason of a `report` request */
 /* Maximum total size of the requests that wait for a token revocation check. Further requests get FAULT_BUSY. */
 #define EDGE_REVOCATION_CHECK_HELD_MAX (64u * 1024 * 1024)
 

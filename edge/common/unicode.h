@@ -1,5 +1,5 @@
-/* Unicode normalization (UAX #15), with utf8proc. Only edges use it. Its results depend on the library's version, so
- * they must never decide how a log entry is applied. */
+/* Unicode normalization (UAX #15), with utf8proc. Only edges use it. Stores must not, because its results depend on
+ * the library's version, and replicas with different versions would apply the same log entry differently. */
 #ifndef EDGE_UNICODE_H
 #define EDGE_UNICODE_H
 

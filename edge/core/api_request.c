@@ -99,7 +99,8 @@ static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s
     }
 }
 
-/* Parses the request. If it is malformed or outdated, responds with an error and returns NULL. */
+/* Parses the request. If it is malformed, or is a write that may have waited during a stall (edge/session/stall.h),
+ * responds with an error and returns NULL. */
 static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
                                     const edge_api_request *call, edge_json_as *as)
 {
@@ -171,7 +172,8 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
 {
     edge_json_as as = { NULL, NULL };
     const edge_api_key *key = edge_api_key_request_key(turn, core, s);
-    /* POST ignores the query, so a misplaced `as` would silently act as the wrong user */
+    /* Reject a POST with a query string. POST ignores the query, so a backend that put `as` there would act as the
+     * wrong user without noticing. */
     if (key != NULL && !call->get && call->query.size > 0) {
         edge_session_error(turn, core, s, 0, FAULT_INVALID,
                            "A POST request must have its fields in the body, not in the URL.");
@@ -181,7 +183,7 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (request != NULL) {
         edge_api_audit_begin(s, key, &as, call->name, request);
         if (edge_api_key_request_enter(turn, core, s, key, &as) &&
-            ((!edge_revocation_check_adds(core) && !needs_display_name(s, request)) ||
+            ((!edge_revocation_check_registers_users(core) && !needs_display_name(s, request)) ||
              edge_revocation_check_ask(turn, core, s, call, on_token_checked))) {
             take_request(turn, core, s, call, request);
         }

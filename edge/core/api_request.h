@@ -15,11 +15,13 @@
 #include "edge/session/session.h"
 
 /* Returns true if the token or API key is valid, or if the token can wait for its key (edge/core/key_wait.h). Only
- * such a request may have a body larger than EDGE_HELLO_FRAME_MAX. `address` is the client address, as in edge_api_request. */
+ * such a request may have a body larger than EDGE_HELLO_FRAME_MAX. `address` is the client address, as in
+ * edge_api_request. */
 bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
-/* Stores the next HTTP response that is ready in *reply. Call this in every turn until it returns false. */
+/* Stores the next HTTP response that is ready in *reply. In every event loop iteration, call this until it returns
+ * false. */
 bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);
 /* Reports that the connection of a request has closed. */
 void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out);

@@ -399,7 +399,8 @@ mesh_slice edge_core_pending(edge_core *core, edge_session_id session, uint16_t 
         *close_reason = edge_close_get(s->close_code)->reason;
         s->close_reported = true;
     } else if (chunk.size == 0) {
-        edge_session_unready(core, s); /* nothing to write: the next event makes s ready again */
+        /* There is nothing to write. The session returns to the ready list when its next event is queued. */
+        edge_session_unready(core, s);
     }
     return chunk;
 }
@@ -420,7 +421,7 @@ void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mes
     if (edge_sendq_size(&s->queue) > 0 || (s->state == EDGE_CLOSED && !s->close_reported)) {
         edge_session_ready(core, s);
     }
-    if (s->attach_state == EDGE_ATTACH_STARVED && edge_sendq_size(&s->queue) < EDGE_SENDQ_MAX / 2) {
+    if (s->attach_state == EDGE_ATTACH_PAUSED && edge_sendq_size(&s->queue) < EDGE_SENDQ_MAX / 2) {
         edge_attach_send(&turn, core, s);
     }
     if (s->n_postponed > 0) {

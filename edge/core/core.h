@@ -1,11 +1,13 @@
 /* The edge core: all client-facing logic, without I/O or durable state.
  *
- * The core knows a connection only by its session ID. The I/O layer (edge/serve.c, edge/ws/) owns the sockets, passes
- * their messages in, and writes what edge_core_pending returns. edge/session/session.h describes the session states.
+ * The core knows a connection only by its session ID. The I/O layer (edge/serve.c, edge/ws/) owns the sockets,
+ * passes their messages in, and writes what edge_core_pending returns. edge/session/session.h describes the session
+ * states.
  *
- * Routers push inbox entries. The edge forwards an entry to the client only if it is the next one in the session's
- * inbox, and drops entries that it has already forwarded. An entry from further ahead indicates a gap. The edge repairs
- * a gap by sending an attach, the same request that a login uses.
+ * At login, a session subscribes to its user's inbox at a router. That request is called an attach
+ * (edge/inbox/attach.h). The router then pushes inbox entries. The edge forwards an entry to the client only if it
+ * is the next one in sequence, and drops duplicates. If an entry skips ahead, some entries were lost, and the edge
+ * attaches again to get them.
  *
  * Invalid input causes one documented error (mesh/fault.h) or close code, increments one metric, and changes nothing
  * else. */
@@ -39,8 +41,8 @@ void edge_core_set_limits(edge_core *core, const mesh_conf *limits);
 /* Replaces the token verification keys and takes ownership of them. Open sessions continue until their tokens
  * expire. */
 void edge_core_set_keys(edge_core *core, edge_jwt_keys **keys_p);
-/* Returns true if a token matched none of the keys, so that the identity provider may have published a new one. The
- * result stays true until it is cleared. */
+/* Returns true if a token has matched none of the verification keys. The identity provider may have published a new
+ * key, so the caller should fetch the keys again. The result stays true until edge_core_clear_key_missing is called. */
 bool edge_core_key_missing(const edge_core *core);
 void edge_core_clear_key_missing(edge_core *core);
 /* replaces the API keys with a copy of `keys` */
@@ -63,16 +65,17 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
 void edge_core_closed(edge_core *core, edge_session_id session, mesh_time now, mesh_out *out);
 /* Records that the client was alive at time `at`, which may be in the past. Any received byte counts. */
 void edge_core_pong(edge_core *core, edge_session_id session, mesh_time at);
-/* Returns true if the session has been silent for a heartbeat interval and needs a liveness check. Returns true only
- * once per check. Call this for each session from edge_core_next_ready; on true, the I/O layer should look for recent
- * traffic on the socket or ping the client. */
+/* Returns true if the client has sent nothing for a heartbeat interval, so that a liveness check is due. The I/O
+ * layer should then look for recent traffic on the socket or ping the client. Each due check is reported only once.
+ * Call this for each session that edge_core_next_ready returns. */
 bool edge_core_take_silent(edge_core *core, edge_session_id session);
 
 /* Gets the next session, round robin, that has data to write or must be closed. Returns false if there is none. After
  * edge_core_wrote, a session is returned again as soon as it has more to write. */
 bool edge_core_next_ready(edge_core *core, edge_session_id *session_p);
-/* Returns the session's next WebSocket message, valid until the next call on core. The I/O layer reports the bytes
- * written with edge_core_wrote. If *close_code is not 0, it closes the connection with that code after these bytes. */
+/* Returns the session's next outgoing WebSocket message, which is valid until the next call on core. The I/O layer
+ * must report the bytes that it writes with edge_core_wrote. If *close_code is not 0, the I/O layer must close the
+ * connection with that code after writing the message. */
 mesh_slice edge_core_pending(edge_core *core, edge_session_id session, uint16_t *close_code, const char **close_reason);
 void edge_core_wrote(edge_core *core, edge_session_id session, size_t bytes, mesh_time now, mesh_out *out);
 

@@ -27,7 +27,8 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
         return;
     }
     if (mesh_ring_set(core->ring, ring) != MESH_OK) {
-        return; /* usually a duplicate: every router announces each new ring */
+        /* The ring is not newer than the current one. This is normal, because every router announces each new ring. */
+        return;
     }
     mesh_stats_set(core->stats, EDGE_METRIC_EPOCH, mesh_ring_epoch(core->ring));
     mesh_stats_set(core->stats, EDGE_METRIC_CLUSTER_LEVEL, mesh_ring_level(core->ring));
@@ -37,8 +38,8 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
         }
     }
     edge_attach_ring(turn, core);
-    edge_focus_owners(core);
-    edge_watch_owners(core);
+    edge_focus_update_routers(core);
+    edge_watch_update_routers(core);
 }
 
 void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
@@ -107,8 +108,8 @@ void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *ou
     edge_response_lost(&turn, core, peer);
     edge_attach_down(&turn, core, peer);
     edge_hints_down(&turn, core, peer);
-    edge_focus_owners(core);
-    edge_watch_owners(core);
+    edge_focus_update_routers(core);
+    edge_watch_update_routers(core);
 }
 
 void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)
@@ -120,8 +121,8 @@ void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now,
     edge_attach_up(core, peer);
     edge_hints_up(core, peer, boot, now);
     edge_discovery_soon(core, now);
-    edge_focus_owners(core);
-    edge_watch_owners(core);
+    edge_focus_update_routers(core);
+    edge_watch_update_routers(core);
 }
 
 mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out)

@@ -78,14 +78,16 @@ static void dispatch_frame(const mesh_turn *turn, edge_core *core, edge_session 
 
 void edge_dispatch_held(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    if (s->gate == NULL || s->token_new || !s->attached_once) {
+    if (s->gate == NULL || s->token_unsent || !s->attached_once) {
         return;
     }
     mesh_buf held = edge_auth_gate_open(turn, core, s);
     mesh_slice rest = mesh_buf_slice(&held), frame;
     uint64_t id;
     while (s->state != EDGE_CLOSED && edge_auth_gate_next(&rest, &id, &frame)) {
-        if (s->gate != NULL) { /* a `refresh` among the held requests started another token check */
+        /* One of the released requests was a `refresh`, which started another token check. Hold the remaining
+         * requests again. */
+        if (s->gate != NULL) {
             edge_auth_gate_hold(turn, core, s, id, frame);
         } else {
             dispatch_frame(turn, core, s, frame);

@@ -39,7 +39,8 @@ void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_s
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_POLLED;
     event.polled = &polled;
-    if (!web->sse) { /* server-sent events need no `polled` event, because their event ID has the same data */
+    /* Server-sent events need no `polled` event, because the SSE event ID carries the same information. */
+    if (!web->sse) {
         edge_session_put(turn, core, s, &event);
     }
     web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq };
@@ -57,8 +58,8 @@ static const char *token_of(const mesh_turn *turn, const Client__Hello *hello, c
     return hello->token[0] != '\0' ? hello->token : edge_http_session_token(turn, call);
 }
 
-/* Returns true if the poll continues session s. Its `hello` must acknowledge one of the session's last two responses,
- * and must have the inbox cursor that the client had after that response. */
+/* Returns true if this poll continues session s. The poll's `hello` must acknowledge one of the session's last two
+ * responses. Its inbox cursor must also match the entries that were sent up to that response. */
 static bool is_next(const edge_session *s, const Client__Hello *hello)
 {
     const edge_http_session *web = s->web;
@@ -121,7 +122,9 @@ static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, cons
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
-    s->web->attempt = hello->attempt; /* routers get this number only if needed; see edge_attach_failed */
+    /* Record the client's attempt counter. It is sent to the router only if the router later reports that this
+     * session was replaced; see edge_attach_failed. */
+    s->web->attempt = hello->attempt;
     s->web->resend = hello->last->answer != s->web->n_responses;
     if (!s->web->resend) {
         mesh_buf_fini(&s->web->last_response);

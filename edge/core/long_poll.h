@@ -28,13 +28,13 @@
 #define EDGE_LONG_POLL_WAIT_MS 25000 /* an idle poll gets an empty response after this time */
 #define EDGE_LONG_POLL_GAP_MS 10000  /* the session ends after this time without a poll */
 
-/* Handles the long-polling deadline s->web->until. If a poll is waiting and its token was accepted, responds to that
- * poll. Otherwise closes the session. */
+/* Called at the long-polling deadline s->web->until. If a poll is waiting and the store has accepted its token,
+ * responds to the poll. Otherwise closes the session. */
 void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s);
 MESH_MUST mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 MESH_MUST mesh_err edge_long_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
-/* Queues the `polled` event that identifies this response, and records the cursor that the client will have after
- * receiving it. */
+/* Queues the `polled` event, which ends a poll's response and gives that response a number. Also records the inbox
+ * cursor that the client will have after receiving the response. */
 void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

@@ -209,7 +209,8 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
     }
 }
 
-/* Responds to a successful revocation for a user who was never registered: sends `done` with never_came set. */
+/* Responds to `user.revoke` for a user who has never been active on this server. The response is `done` with the
+ * flag never_came, which warns the backend that the user ID may be mistyped. */
 static void put_unregistered_done(const edge_ctx *ctx)
 {
     Client__Done done = CLIENT__DONE__INIT;
@@ -265,7 +266,7 @@ static void put_answer(const edge_ctx *ctx, const Mesh__Msg *msg)
     }
 }
 
-/* Cancels the unsent request r. The client gets FAULT_UNAVAILABLE and retries. */
+/* Cancels r, a request that the edge has not sent to a router yet. The client gets FAULT_UNAVAILABLE and retries. */
 static void cancel_unsent(const mesh_turn *turn, edge_core *core, edge_request *r)
 {
     edge_session *s = r->session;
@@ -318,8 +319,8 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    /* If true, r forwards a message and has not been sent yet. msg is then the response to the read of the source
-     * message. */
+    /* A request that gets a response before it was sent is a forward of a message. In that case, msg is the response
+     * to the preceding read of the original message. */
     const bool was_unsent = r->unsent;
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->response_type)) ||
         (attach && !fault && msg->attached->session != s->id)) {
@@ -386,18 +387,18 @@ void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
     free(lost);
 }
 
-void edge_response_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out)
+void edge_response_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_request *r = edge_pending_find(core, named->corr);
     if (r != NULL && r->n_unmarked > 0 &&
-        --r->n_unmarked == 0) { /* the request is still pending, and its last attachment is now marked */
+        --r->n_unmarked == 0) { /* the request still exists, and all of its attachments are now marked as in use */
         mesh_arena_reset(core->arena);
         edge_pending_release(&turn, core, r->session);
     }
 }
 
-void edge_response_not_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out)
+void edge_response_not_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_request *r = edge_pending_find(core, named->corr);

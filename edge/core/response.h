@@ -7,13 +7,14 @@
 
 void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size);
 void edge_response_expire(const mesh_turn *turn, edge_core *core);
-/* Fails all client requests pending at peer with FAULT_UNAVAILABLE. edge/inbox/attach.h handles pending attaches. */
+/* Fails every client request that awaits a response from the router `peer` with FAULT_UNAVAILABLE. Pending attaches
+ * are not affected; edge/inbox/attach.h handles them. */
 void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer);
 
 /* Called when an attachment has been marked as in use, which protects it from garbage collection. Once all attachments
  * of a message are marked, sends the message to the mesh. */
-void edge_response_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out);
+void edge_response_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out);
 /* Called when marking an attachment failed. The message is not sent, and the client gets FAULT_UNAVAILABLE. */
-void edge_response_not_marked(edge_core *core, const edge_media_named *named, mesh_time now, mesh_out *out);
+void edge_response_not_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out);
 
 #endif

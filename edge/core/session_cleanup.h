@@ -4,9 +4,9 @@
 
 #include "edge/session/session.h"
 
-/* Stops the mesh activity of s when it is closed, possibly before its last bytes are written. edge/session/session.c
- * calls this through the pointer core->on_close, because the session layer must not depend on the modules that are
- * cleaned up. */
+/* Cancels the requests and subscriptions of s when s is closed, possibly before its last bytes are written.
+ * edge/session/session.c calls this through the pointer core->on_close. A direct call would make the session module
+ * depend on the higher-level modules that this function cleans up. */
 void edge_session_cleanup_closed(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_session_cleanup(edge_core *core, edge_session *s); /* frees s after its connection has closed */
 

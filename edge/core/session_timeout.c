@@ -1,4 +1,4 @@
-/* Handles the session deadlines that are due in this turn. The conditions here must match the deadlines that
+/* Handles the session deadlines that have passed. The conditions here must match the deadlines that
  * edge_session_schedule computes. */
 #include "edge/core/session_timeout.h"
 

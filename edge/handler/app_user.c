@@ -19,7 +19,7 @@ bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jw
     if (edge_app_user_needs_claim(core, user)) {
         return claims->app;
     }
-    return claims->ours || !edge_api_keys_have_user(&core->api_keys, user, false);
+    return claims->app_signed || !edge_api_keys_have_user(&core->api_keys, user, false);
 }
 
 void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next)

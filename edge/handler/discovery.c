@@ -60,7 +60,9 @@ static void report(const mesh_turn *turn, edge_core *core)
         Mesh__EdgeState state = MESH__EDGE_STATE__INIT;
         state.used = self.used;
         state.closed = self.closed;
-        state.ask = i == core->self % n; /* each edge asks a different router for the other edges' load */
+        /* Request the load of the other edges from only one router. Edges choose different routers, to spread the
+         * work. */
+        state.ask = i == core->self % n;
         MESH_MSG(msg, EDGE_STATE, edge_state, &state);
         mesh_out_put(turn->out, routers[i], &msg);
     }
@@ -110,9 +112,9 @@ static size_t choose(edge_core *core, mesh_time now, const char *region, choice 
     for (size_t i = 0; i < mesh_conf_nodes(core->conf) && core->discovery->by_peer != NULL; i++) {
         const mesh_node_conf *node = mesh_conf_node(core->conf, (mesh_peer)i);
         edge_discovery_load other = i == core->self ? self_of(core, now) : core->discovery->by_peer[i];
-        bool known = other.heard_at != 0 && now.mono - other.heard_at < EDGE_DISCOVERY_OLD_MS;
+        bool known = other.heard_at != 0 && now.mono - other.heard_at < EDGE_DISCOVERY_MAX_AGE_MS;
         if (node->url[0] != '\0' && known && !other.closed) {
-            uint64_t rank = other.used + mesh_rand_below(&core->rand, EDGE_DISCOVERY_NEAR);
+            uint64_t rank = other.used + mesh_rand_below(&core->rand, EDGE_DISCOVERY_JITTER);
             rank += strcmp(node->region, region) == 0 ? 0 : 2 * FULL;
             to[n++] = (choice){ node, rank };
         }

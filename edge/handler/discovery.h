@@ -9,9 +9,10 @@
 #include "edge/session/ctx.h"
 
 #define EDGE_DISCOVERY_MS 5000
-#define EDGE_DISCOVERY_OLD_MS 20000 /* maximum age of a load report; edges with an older report are not listed */
-#define EDGE_DISCOVERY_MAX 8        /* maximum edges in one `connect` response */
-#define EDGE_DISCOVERY_NEAR 100     /* jitter added to the load, in thousandths, to spread clients over edges */
+#define EDGE_DISCOVERY_MAX_AGE_MS 20000 /* maximum age of a load report; edges with an older report are not listed */
+#define EDGE_DISCOVERY_MAX 8            /* maximum edges in one `connect` response */
+/* Random jitter that is added to each edge's load, in thousandths. It spreads clients over edges with similar load. */
+#define EDGE_DISCOVERY_JITTER 100
 
 typedef struct edge_discovery_load { /* last reported state of an edge */
     uint32_t used;                   /* fraction of the sockets in use, in thousandths */
@@ -27,8 +28,9 @@ typedef struct edge_discovery {   /* discovery state; one instance per edge core
 void edge_discovery_init(edge_core *core, mesh_time now);
 void edge_discovery_fini(edge_core *core);
 void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states);
-/* Reports the load in the next turn. Called when a router comes up or this edge starts draining. */
+/* Schedules an immediate load report. Called when a router comes up or this edge starts draining. */
 void edge_discovery_soon(edge_core *core, mesh_time now);
-mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
+/* sends the load report if it is due; returns the next deadline */
+mesh_ms edge_discovery_turn(const mesh_turn *turn, edge_core *core);
 
 #endif

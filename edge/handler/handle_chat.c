@@ -146,7 +146,8 @@ static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdat
     }
     const char *chat = edge_upstream_qualify(ctx, update->chat);
     if (update->no_picture || chat == NULL) {
-        return NULL; /* edge_handle_chat_edit rejects an invalid chat ID */
+        /* There is no avatar to check, or the chat ID is invalid, which edge_handle_chat_edit reports later. */
+        return NULL;
     }
     const Client__Attachment *file = update->picture;
     /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): picture is set unless no_picture is */

@@ -4,12 +4,14 @@
 
 #include "edge/session/ctx.h"
 
-/* Prefixes the user IDs with the tenant, sorts them and removes duplicates, so that a retried request has the same
- * encoding. Omits the ID `without`, unless that is NULL. Returns false if an ID is invalid. */
+/* Prefixes the user IDs with the tenant, sorts them and removes duplicates. The fixed order gives a retried request
+ * the same encoding as the original. If `without` is not NULL, that user is left out. Returns false if an ID is
+ * invalid. */
 bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, const char *without, char ***out,
                              size_t *n_out);
-/* Completes and sends a chat edit. The caller has set to->op and the fields of that operation. Returns the pending
- * request, or NULL if the client got an error or the edit was passed to moderation. */
+/* Fills in the common fields of a chat edit and sends it. The caller has set to->op and the fields of that
+ * operation. Returns the pending request. Returns NULL if the client got an error, or if the edit was passed to the
+ * moderation module, which sends it. */
 edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__ChatEdit *to);
 
 #endif

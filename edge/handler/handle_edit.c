@@ -15,7 +15,8 @@
 
 /* ---- messages ---- */
 
-/* Completes and sends an edit, deletion, reaction or pin. The caller has set the fields of the operation. */
+/* Fills in the common fields of an edit, deletion, reaction or pin, and sends it. The caller has set the fields that
+ * are specific to the operation. */
 static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__Change *to)
 {
     to->chat = edge_upstream_qualify(ctx, chat);
@@ -36,8 +37,8 @@ static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, M
     edge_moderation_submit(ctx, &msg);
 }
 
-/* Returns the maximum age at which an author may change a message; 0 means unlimited. API keys have no limit, because
- * the backend is responsible for the content. */
+/* Returns how long after sending a message its author may still change it; 0 means unlimited. API keys have no
+ * limit, because the backend is responsible for the content. */
 static uint64_t limit_ms(const edge_core *core, const edge_session *s, const char *setting)
 {
     return s->by_key ? 0 : 1000 * (uint64_t)mesh_conf_int(core->conf, setting);
@@ -135,7 +136,7 @@ bool edge_handle_has_more(const Client__Send *send)
     return send->reply_to != 0 || send->n_mentions > 0 || send->mention_all || send->forward != NULL;
 }
 
-const char *edge_handle_more(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)
+const char *edge_handle_send_options(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)
 {
     if (send->n_mentions > MESH_MENTIONS_MAX ||
         !edge_handle_qualify_all(ctx, send->mentions, send->n_mentions, NULL, &to->mentions, &to->n_mentions)) {

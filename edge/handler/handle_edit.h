@@ -6,7 +6,7 @@
 
 /* Validates the reply, mention and forward fields of `send` and copies them to `to`, whose chat is already set. Returns
  * the error message for the client, or NULL if they are valid. */
-const char *edge_handle_more(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to);
+const char *edge_handle_send_options(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to);
 bool edge_handle_has_more(const Client__Send *send);
 
 #endif

@@ -45,8 +45,9 @@ static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const ch
     mesh_buf_fini(url);
 }
 
-/* Returns the qualified ID of `chat`, or of the direct chat with `to`. Returns NULL unless exactly one of them is set
- * and valid. */
+/* Returns the ID of the request's chat, with the tenant prefix. The request names either a `chat` or a recipient
+ * `to`, which stands for the direct chat with that user. Returns NULL if it names both or neither, or if the ID is
+ * invalid. */
 static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
 {
     mesh_qid direct_chat;
@@ -170,7 +171,8 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
 
 /* ---- download ---- */
 
-/* Returns the attachment, or NULL if the user cannot read the message or it does not reference the file. */
+/* Finds the requested attachment in the store's response. Returns NULL if the user cannot read the message, or if
+ * the message does not have that attachment. */
 static const Mesh__Attachment *find_file(const Mesh__Page *page, const Client__Download *download)
 {
     const Mesh__Entry *entry = page->n_entries == 1 ? page->entries[0] : NULL;
@@ -258,8 +260,9 @@ const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *c
 
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
-    /* Send the forward even if its source message is missing or no longer readable. The request may be a retry of a
-     * forward that is already stored, and must then succeed (router/forward.c). */
+    /* The client is forwarding a message. Send its request even if the original message is missing or no longer
+     * readable. The request may be a retry whose first attempt was stored, and such a retry must succeed
+     * (router/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
                      (msg->fault->code == FAULT_NOT_FOUND || msg->fault->code == FAULT_DENIED);
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {
@@ -289,7 +292,7 @@ static bool shift(mesh_buf *list, void *to, size_t size)
     return true;
 }
 
-bool edge_handle_media_next(edge_core *core, edge_media_named *named)
+bool edge_handle_media_next(edge_core *core, edge_media_pending_use *named)
 {
     return shift(&core->files_to_mark, named, sizeof *named);
 }

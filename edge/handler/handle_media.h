@@ -19,13 +19,14 @@
 #include "edge/upstream/attachments.h"
 #include "edge/upstream/pending.h"
 
-/* Checks that this user may attach the files of `send` in this chat; both IDs are qualified. Returns NULL on success,
- * or the error message for the client. */
+/* Checks that `user` may attach the files of `send` in `chat`. Both IDs have the tenant prefix. Returns NULL on
+ * success, or the error message for the client. */
 const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
                                        const Client__Send *send);
-/* Continues the pending forward r once its source message has been read; msg is the store's response. Queues the
- * source's attachments to be marked as in use. Sets r->peer to the router that r will be sent to, or to MESH_NO_PEER if
- * that router is down. Returns false if the read failed, in which case the forward fails too. */
+/* Continues r, a request that forwards a message, after the original message has been read. msg is the store's
+ * response to that read. Queues the original's attachments to be marked as in use. Sets r->peer to the router that r
+ * will be sent to, or to MESH_NO_PEER if that router is down. Returns false if the read failed, in which case r
+ * fails too. */
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
 
 /* ---- for the I/O layer ---- */
@@ -36,15 +37,16 @@ void edge_handle_media_open(edge_core *core, const edge_media *media);
 void edge_handle_media_set_clock(edge_core *core, mesh_time calendar);
 
 /* Gets the next file to mark as in use. Returns false if there is none. */
-bool edge_handle_media_next(edge_core *core, edge_media_named *named);
+bool edge_handle_media_next(edge_core *core, edge_media_pending_use *named);
 
 typedef struct edge_media_use_result { /* result of a file usage query */
     uint64_t corr;
     bool is_used;
 } edge_media_use_result;
 
-/* Asks the chat's store whether a message still references a file. Returns the correlation ID under which
- * edge_handle_media_next_use_result reports the result, or 0 if the router is down. The result may never arrive. */
+/* Asks the chat's store whether a message still references a file. Returns a correlation ID, or 0 if the router is
+ * down. edge_handle_media_next_use_result later reports the result with that ID, unless the query or its response is
+ * lost. */
 uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_out *out);
 void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg);
 /* Gets the next result of a file usage query. Returns false if there is none. */

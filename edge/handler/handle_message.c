@@ -80,7 +80,7 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
     if (error == NULL && send->ts_ms != 0 && send->ts_ms < EDGE_MESSAGE_TS_MIN_MS) {
         error = "ts_ms: must be in milliseconds since 1970, not seconds";
     }
-    error = error == NULL ? edge_handle_more(ctx, send, to) : error;
+    error = error == NULL ? edge_handle_send_options(ctx, send, to) : error;
     error = error == NULL ? edge_handle_media_validate(ctx->turn, ctx->core, to->user, to->chat, send) : error;
     if (error == NULL) {
         to->client_msg_id = send->client_msg_id;
@@ -140,7 +140,8 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
     to.chat = chat;
     to.seq = read->seq;
     to.receipts = ctx->core->receipts;
-    /* A single HTTP request does not count as activity: the backend may mark messages as read for an offline user. */
+    /* A single HTTP request never shows that the user is active, because the backend may be marking messages as read
+     * for an offline user. */
     to.active = ctx->session->state != EDGE_SINGLE_REQUEST &&
                 ctx->session->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     MESH_MSG(msg, READ, read, &to);

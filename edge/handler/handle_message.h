@@ -7,7 +7,8 @@
 
 #define EDGE_PAGE_DEFAULT 50                /* page size for chats and messages if `limit` is 0 */
 #define EDGE_MESSAGE_TS_MIN_MS 100000000000 /* minimum ts_ms (March 1973); a smaller value is probably in seconds */
-#define EDGE_MESSAGE_TS_SKEW_MS 5000        /* clock skew allowed for ts_ms; the store makes the exact check */
+/* Clock skew allowed for a ts_ms in the future. This is only an early check; the store makes the exact one. */
+#define EDGE_MESSAGE_TS_SKEW_MS 5000
 
 /* Validates `send` and copies its content to `to`. The caller sets to->user and to->chat first; to->chat is NULL if the
  * client's chat ID was invalid. Returns NULL on success. Otherwise sets *fault and returns the error message, or "" to

@@ -1,5 +1,6 @@
 /* Handlers for push notifications: `device.push` registers or unregisters a device, and `pushes` lists the delivery
- * results. A registration that could never work is rejected here, and the device keeps its previous registration. */
+ * results. The edge rejects a registration to which no notification could ever be delivered, and the device then
+ * keeps its previous registration. */
 #include "edge/handler/handle_push.h"
 
 #include <assert.h>
@@ -52,8 +53,8 @@ static bool decode(const mesh_turn *turn, const char *text, size_t max, Protobuf
     return mesh_base64_decode(text, strlen(text), to->data, max, &to->len);
 }
 
-/* Normalizes the server's public key to the unpadded form that `parley push keys` prints. Returns "" if the browser
- * sent none, and NULL if it is invalid. */
+/* Normalizes the VAPID public key that the browser subscribed with to the unpadded form that `parley push keys`
+ * prints. Returns "" if the browser sent no key, and NULL if the key is invalid. */
 static char *server_key(const mesh_turn *turn, const char *text)
 {
     size_t size = sodium_base64_ENCODED_LEN(EDGE_P256_POINT, sodium_base64_VARIANT_URLSAFE_NO_PADDING);

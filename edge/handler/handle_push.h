@@ -15,7 +15,7 @@
  * message, or NULL if they are valid. */
 const char *edge_handle_push_settings(const edge_ctx *ctx, const Client__PushSettings *from, Mesh__PushWishes *to);
 
-/* The time zone and locale checks both accept the empty string. */
+/* These two functions validate a time zone name and a locale. Both accept the empty string. */
 bool edge_handle_is_zone(const edge_core *core, const char *zone);
 bool edge_handle_is_locale(const char *locale);
 

@@ -58,8 +58,8 @@ static bool on_declined(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     return true;
 }
 
-/* Accepts or declines a message request. Accepting is sent to the user's store. Declining means leaving the chat, so it
- * is sent to the chat's store. */
+/* Accepts or declines a message request, which is a new chat from a non-contact. The user's store records an
+ * acceptance. Declining means leaving the chat, so it goes to the chat's store. */
 void edge_handle_chat_answer(const edge_ctx *ctx, const Client__ChatAnswer *answer)
 {
     static char declined[] = "declined";
@@ -135,8 +135,8 @@ void edge_handle_card_set(const edge_ctx *ctx, const Client__CardSet *card)
 }
 
 /* Charges n lookups to the user's daily quota and then calls `next`. Lookups have a quota because they can reveal
- * whether a user exists. A repeated identical request is not charged again: it reveals nothing new, and is often a
- * retry after a timeout. */
+ * whether a user exists. Repeating an identical request is free, because the repeat reveals nothing new and is often
+ * a retry after a timeout. */
 static void charge_lookups(const edge_ctx *ctx, const Client__Request *request, size_t n, edge_on_response *next)
 {
     Mesh__Spend to = MESH__SPEND__INIT;
@@ -188,8 +188,8 @@ void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 
 static edge_on_response on_cards_read;
 
-/* Queries the next shard for profiles. all->rest lists the users that have not been queried yet. The query goes to the
- * shard of the first user in that list, and covers every user in the list who is on the same shard. */
+/* Sends the next query of a profile lookup. all->rest lists the users that have not been queried yet. One query
+ * covers the first of those users and all others who are stored on the same shard. */
 static void ask_shard(const edge_ctx *ctx, const Mesh__Cards *all)
 {
     uint32_t shard = mesh_ring_shard_of(ctx->core->ring, all->rest[0]);

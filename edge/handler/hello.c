@@ -78,8 +78,8 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     return refusal->fault;
 }
 
-/* Copies the token's permissions into the session, along with the iat and jti claims, which the store uses to check for
- * a revocation. */
+/* Copies the token's permissions, issue time (iat) and ID (jti) into the session. The store needs the last two to
+ * check whether the token was revoked. */
 static void set_claims(edge_session *s, const login *in)
 {
     s->rights = in->claims.rights;
@@ -97,8 +97,9 @@ static bool is_same_token(const edge_session *s, const login *in)
     return s->issued_ms == in->claims.issued_ms && strcmp(s->jti != NULL ? s->jti : "", in->claims.jti) == 0;
 }
 
-/* Switches s to the token `in`. Until the store has confirmed that the token is not revoked, the session's requests are
- * held. refresh_id is the ID of the `refresh` request to respond to after that confirmation, or 0 for none. */
+/* Switches s to the verified token `in`. The session's requests are held until the store confirms that the token is
+ * not revoked. If the token came in a `refresh` request, refresh_id is that request's ID, and the client gets the
+ * response after the confirmation. Otherwise refresh_id is 0. */
 static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, const login *in, uint64_t refresh_id)
 {
     bool same = s->state != EDGE_HELLO && is_same_token(s, in);
@@ -109,7 +110,7 @@ static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, c
         edge_session_done(turn, core, s, refresh_id);
         return;
     }
-    s->token_new = s->token_new || !same;
+    s->token_unsent = s->token_unsent || !same;
     edge_auth_gate_close(turn, core, s, in->until, refresh_id);
     edge_attach_check_token(core, s);
 }
@@ -218,7 +219,8 @@ bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, c
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {
-        return false; /* held requests must run with the token that they were sent with */
+        /* Requests are still being held for the previous token. They must not run with a different token. */
+        return false;
     }
     use_token(turn, core, s, &in, 0);
     s->web->unverified = s->gate != NULL && s->attached_once;

@@ -1,5 +1,5 @@
-/* Moderation webhook: holds messages until their verdict arrives, applies it, and implements the timeout and the
- * circuit breaker. */
+/* Moderation webhook: holds each message until the webhook's verdict arrives, and then applies the verdict. Also
+ * implements the timeout and the circuit breaker. */
 #include "edge/handler/moderation.h"
 
 #include <assert.h>
@@ -27,7 +27,8 @@ struct edge_held_message {
     mesh_ms deadline; /* when the wait for the verdict times out */
     bool called;      /* the message has been passed to the I/O layer */
     edge_verdict_kind kind;
-    char *text;                                /* the text of the verdict; see edge_verdict */
+    /* the replacement text, rejection reason or error; see edge_verdict */
+    char *text;
     TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
     TAILQ_ENTRY(edge_held_message) asked;      /* link in the list of messages that have no verdict yet */
     TAILQ_ENTRY(edge_held_message) call;       /* link in the list of messages not yet passed to the I/O layer */
@@ -115,8 +116,8 @@ static void fail(edge_core *core, const char *why, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
     if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        /* Either there are too few failures to open the circuit breaker, or it is already open. In the second case,
-         * this call started before the current backoff and must not extend it. */
+        /* Do not start a backoff if there are too few failures to open the circuit breaker. Do not extend a backoff
+         * that is already running either, because this failed call was made before that backoff began. */
         return;
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
@@ -156,9 +157,9 @@ static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Sends a request that the webhook rejected to the store, as send_judged. The store does not save the request. It only
- * uses the request's hash to check whether an earlier attempt was saved. `send` can therefore represent any request
- * type, as long as it carries the hash that the store computes for that type. */
+/* Sends a request that the webhook rejected to the store, as a send_judged message. The store does not save it, and
+ * only checks by its hash whether an earlier attempt of the same request was saved. Only that hash matters, so
+ * `send` can stand for any request type. It must carry the hash that the store computes for that type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -191,8 +192,8 @@ static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
     return pass_refused(ctx, &send);
 }
 
-/* Sends msg to the store with the webhook's verdict: with its text replaced by `body`, or marked as rejected if `body`
- * is NULL. */
+/* Sends msg to the store after the webhook has changed or rejected it. `body` is the replacement text, or NULL if
+ * the webhook rejected the message. */
 static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, const char *body)
 {
     if (is_of_chat(msg)) {
@@ -230,7 +231,7 @@ static void decide_by_default(const edge_ctx *ctx, Mesh__Msg *msg)
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
     if (b->hook->before_default == MESH_MODERATION_ALLOW) {
         (void)pass(ctx, msg);
-    } else { /* the client keeps the message and retries, so it is not lost */
+    } else { /* Fail with a temporary error. The client retries, so the message is not lost. */
         mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
         edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_BACKOFF_MS));
     }
@@ -351,7 +352,9 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    if (!asks) { /* the circuit breaker is open, so the message waits only for the session's earlier messages */
+    /* The circuit breaker is open, so the webhook is not called. The message is held only to keep it behind the
+     * session's earlier messages. */
+    if (!asks) {
         settle(ctx->core, held, EDGE_VERDICT_NONE, "");
     }
 }
@@ -433,8 +436,9 @@ void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_ver
     mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;
     settle(core, held, taken.kind, taken.text);
     if (unusable) {
-        /* A user can provoke an unusable verdict: the user forwards a message, and the webhook tries to change its
-         * text. Report the error, but do not count it towards opening the circuit breaker. */
+        /* The webhook's verdict cannot be applied. Report the error, but do not count it towards opening the circuit
+         * breaker, because a user could cause it on purpose. For example, the user forwards a message whose text the
+         * webhook wants to change, which is not possible for a forward. */
         report_error(core, taken.text, now);
     } else if (taken.kind == EDGE_VERDICT_NONE) {
         fail(core, taken.text, now);

@@ -35,9 +35,10 @@
 typedef struct edge_held_message edge_held_message;
 TAILQ_HEAD(edge_held_message_list, edge_held_message);
 
-typedef struct edge_moderation {                    /* moderation state; one instance per edge core */
-    const struct mesh_hook_conf *hook;              /* NULL if moderation is disabled */
-    mesh_table *tickets;                            /* messages without a verdict, by ticket */
+typedef struct edge_moderation {       /* moderation state; one instance per edge core */
+    const struct mesh_hook_conf *hook; /* NULL if moderation is disabled */
+    /* messages without a verdict, by the ID (ticket) of their webhook call */
+    mesh_table *tickets;
     struct edge_held_message_list awaiting_verdict; /* messages without a verdict, ordered by deadline */
     struct edge_held_message_list calls;            /* the messages not yet passed to the I/O layer */
     uint64_t last_ticket;
@@ -57,16 +58,19 @@ typedef enum edge_verdict_kind {
 } edge_verdict_kind;
 typedef struct edge_verdict { /* the webhook's decision about one message; `text` is borrowed */
     edge_verdict_kind kind;
-    const char *text; /* NONE: the error; CHANGE: the new text; REFUSE: the reason for the client. May be empty. */
+    /* Depends on the kind of verdict. For NONE, it is the error message. For CHANGE, it is the replacement text. For
+     * REFUSE, it is the reason shown to the client. It may be empty. */
+    const char *text;
 } edge_verdict;
 
 void edge_moderation_init(edge_core *core);
 void edge_moderation_fini(edge_core *core); /* all sessions must have been freed */
-/* Charges the rate limit for msg (a send, change, chat_edit or chat_create) and sends it to the mesh, after moderation
- * if that applies. On failure, responds with an error. */
+/* Charges the rate limit for msg and sends it to a router. If moderation applies to msg, it is first held for the
+ * webhook's verdict. msg is a send, change, chat_edit or chat_create. On failure, responds with an error. */
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
-void edge_moderation_forget(edge_core *core, edge_session *s);        /* drops the held messages of s */
-mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
+void edge_moderation_forget(edge_core *core, edge_session *s); /* drops the held messages of s */
+/* handles webhook timeouts; returns the next deadline */
+mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core);
 /* Prints the last error as a metric. */
 void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out);
 

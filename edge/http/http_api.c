@@ -131,7 +131,7 @@ static void open_call(edge_http_conn *c, const edge_http_head *head)
     c->call->polls = c->call->events || edge_http_head_is(name, "poll");
 }
 
-/* Sends the error status that edge_http_head_route returned. */
+/* Responds to an API request with the error status that edge_http_head_route returned for it. */
 void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status)
 {
     static const char foreign[] = "this origin is not allowed; add it to edge.origins";

@@ -17,9 +17,9 @@ typedef struct edge_http_body { /* must not be moved after edge_http_body_open *
     size_t max;
     bool too_big;
     uint64_t length; /* Content-Length, or 0 if chunked */
-    /* the first input byte not yet checked for a bare CR or LF; valid during edge_http_body_consume */
+    /* The first input byte that has not been checked for a bare CR or LF. Valid only during edge_http_body_consume. */
     const char *framing;
-    bool after_cr; /* the last framing byte was a CR */
+    bool after_cr; /* the last byte outside the chunk data was a CR */
 } edge_http_body;
 
 /* Starts reading a body of at most `max` bytes. `length` is the Content-Length, or 0 for chunked encoding. */

@@ -51,7 +51,8 @@ static void free_handle(uv_handle_t *handle)
     free(handle->data);
 }
 
-/* Frees c without closing its socket. The caller becomes responsible for the descriptor and for c->address. */
+/* Frees c without closing its socket. The caller becomes responsible for closing the descriptor, and for releasing
+ * c->address from the per-address connection count. */
 static void end(edge_http_conn *c)
 {
     edge_http_conns *set = c->set;
@@ -227,7 +228,7 @@ static void hand_over(edge_http_conn *c, const edge_http_head *head, mesh_slice 
     edge_codec_kind kind = head->kind;
     edge_conn_limit *address = c->address;
     int fd = c->fd;
-    end(c); /* stop polling fd before adopt registers it with libuv again */
+    end(c); /* Stop polling fd first, because the WebSocket server will register it with libuv again. */
     mesh_stats_add(set->stats, EDGE_HTTP_STAT_UPGRADES, 1);
     set->conf.handler->adopt(set->conf.handler_arg, session, kind, fd, address, mesh_buf_slice(&request));
     mesh_buf_fini(&request);
@@ -314,8 +315,8 @@ static void read_proxy_header(edge_http_conn *c, mesh_slice bytes)
     }
 }
 
-/* Warns once if a proxy on the same host is not configured as trusted. All of its clients then appear to have a
- * loopback address, which is exempt from the per-address limits. */
+/* Warns once if a request comes through a proxy on the same host that is not in edge.trusted_proxies. All clients of
+ * such a proxy appear to have a loopback address, so the per-address limits do not apply to them. */
 static void warn_of_proxy(edge_http_conn *c, const edge_http_head *head)
 {
     if (!c->set->warned && !c->trusted && head->n_forwarded_for > 0 && edge_conn_limit_loopback(c->address)) {

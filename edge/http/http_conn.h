@@ -41,9 +41,9 @@ typedef struct edge_http_conns edge_http_conns;
 typedef struct edge_http_conn_handler {
     /* Creates a session for a valid WebSocket upgrade. If it returns MESH_FULL, the client gets status 503. */
     mesh_err (*open)(void *arg, const edge_http_head *head, edge_session_id *session_p);
-    /* Takes ownership of the session's socket. When the callee closes fd, it must release `address` to the listener.
-     * `request` is a minimal handshake, followed by any data that the client sent after its handshake. It is valid
-     * during the call only. */
+    /* Hands the socket of an upgraded connection to the WebSocket server, which takes ownership of it. When that
+     * server closes fd, it must pass `address` to edge_listener_release. `request` is a minimal handshake, followed
+     * by any data that the client sent after its own handshake. `request` is valid only during the call. */
     void (*adopt)(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                   mesh_slice request);
     /* Takes ownership of the socket of a file upload or download, like adopt. `request` holds all bytes received so far
@@ -75,8 +75,9 @@ edge_http_conns *edge_http_conns_new(const edge_http_conn_conf *conf);
 /* Closes all remaining connections. libuv frees their handles in later loop iterations. */
 void edge_http_conns_destroy(edge_http_conns **conns_p);
 
-/* Takes ownership of fd, which must be nonblocking. `refuse` is 0 to serve normally, 503 to reject upgrades and
- * /healthz with that status, or 429 to reject every request. */
+/* Starts serving a connection. Takes ownership of fd, which must be nonblocking. `refuse` is 0 to serve the
+ * connection normally. With 503, WebSocket upgrades and /healthz get that status. With 429, every request gets that
+ * status. */
 void edge_http_conns_add(edge_http_conns *conns, int fd, edge_conn_limit *address, unsigned refuse);
 void edge_http_conns_reply(edge_http_conns *conns, edge_reply *reply); /* takes ownership of reply->body */
 /* Starts rejecting WebSocket upgrades, API requests, file transfers and /healthz with status 503, on all

@@ -28,9 +28,10 @@ typedef enum edge_http_conn_state {
 } edge_http_conn_state;
 
 typedef struct edge_http_call { /* an API request in progress */
-    uint64_t caller;            /* key in edge_http_conns.callers while the core handles the request */
-    bool events;                /* the client expects server-sent events */
-    char *origin;               /* the Origin header, or NULL */
+    /* ID of the request, and its key in edge_http_conns.callers while the core handles it */
+    uint64_t caller;
+    bool events;  /* the client expects server-sent events */
+    char *origin; /* the Origin header, or NULL */
     bool keep_alive;
     bool polls;    /* a long poll or event stream, which is cancelled if the client closes */
     mesh_buf head; /* copy of the head, kept while the body is read */

@@ -125,7 +125,7 @@ typedef struct reading { /* parser state for the llhttp callbacks */
     mesh_slice name; /* name and value of the current header line */
     mesh_slice value;
     unsigned lines;
-    unsigned codings; /* number of transfer codings */
+    unsigned codings; /* number of codings listed in Transfer-Encoding */
 } reading;
 
 static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
@@ -208,8 +208,9 @@ static mesh_err take_header(reading *r)
 
 /* ---- llhttp callbacks, which return 0 to continue ---- */
 
-/* Stores a header name or value. llhttp gets the whole head at once, so a second callback for the same name or value
- * means a folded line, which we reject. */
+/* Stores a header name or value. llhttp gets the whole head at once, so it normally reports each name or value in
+ * one callback. A second callback means that the header continues on another line (obsolete line folding), which is
+ * rejected. */
 static int take_span(mesh_slice *to, const char *at, size_t size)
 {
     if (to->size > 0) {
@@ -272,7 +273,8 @@ static int on_end(llhttp_t *parser)
     if ((parser->flags & (F_TRANSFER_ENCODING | F_CHUNKED)) == F_TRANSFER_ENCODING) {
         return HPE_USER; /* Transfer-Encoding without chunked leaves the end of the body undefined */
     }
-    r->head.unknown_coding = r->codings > 1; /* the last coding is chunked */
+    /* The last transfer coding is known to be chunked. Any coding before it is unsupported. */
+    r->head.unknown_coding = r->codings > 1;
     r->head.method = method_of(parser);
     r->head.http10 = parser->http_minor == 0;
     r->head.length = parser->content_length;

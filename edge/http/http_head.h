@@ -36,7 +36,9 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     mesh_slice if_range;
     bool upgrade; /* Upgrade: websocket and Connection: upgrade */
     bool version13;
-    bool offered; /* the client offered a parley subprotocol; `kind` is the codec of the first such offer */
+    /* The client offered one of parley's WebSocket subprotocols. `kind` is the codec of the first one that it
+     * offered. */
+    bool offered;
     edge_codec_kind kind;
     mesh_slice forwarded_for[EDGE_HTTP_HEAD_FORWARDED]; /* the last X-Forwarded-For lines */
     size_t n_forwarded_for;
@@ -49,10 +51,11 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     bool awaits_continue;     /* Expect: 100-continue */
     bool preflight;           /* CORS preflight request */
     bool http10;
-    bool unknown_coding; /* Transfer-Encoding lists more than chunked */
-    const char *allow;   /* the Allow header if edge_http_head_route rejected the method of an API request */
-    char why_text[64];   /* storage for a formatted `why` */
-    const char *why;     /* why edge_http_head_route rejected the request; NULL for the status's default text */
+    bool unknown_coding; /* Transfer-Encoding lists another coding besides chunked */
+    /* value of the Allow header, if edge_http_head_route rejected the method of an API request */
+    const char *allow;
+    char why_text[64]; /* buffer that `why` points to if its text is built at run time */
+    const char *why;   /* why edge_http_head_route rejected the request; NULL for the status's default text */
 } edge_http_head;
 
 /* Parses the head at the start of `bytes`, and sets *size_p to its length including the empty line.

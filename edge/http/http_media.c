@@ -35,8 +35,8 @@ typedef struct transfer {
     edge_conn_limit *address;
     edge_http_media_io m;
     edge_media_end end; /* result of the last I/O step */
-    /* Respectively: the transfer is queued for a worker thread, is running in a worker thread, or is waiting for its
-     * socket. */
+    /* A transfer is queued for a worker thread (is_queued), is running in a worker thread (is_working), or is
+     * waiting for its socket (is_waiting). */
     bool is_queued, is_working, is_waiting;
     bool reserves_space; /* an upload that has reserved disk space, or is about to */
     mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */

@@ -9,8 +9,8 @@
 #include "mesh/num.h"
 
 #define BUFFER ((size_t)64 * 1024) /* bytes per socket read */
-/* Bytes received per byte of a chunked upload, at most. Chunks of one byte need 6. This bounds extensions and trailers.
- */
+/* A chunked upload may send at most this many bytes per byte of file content. This bounds chunk extensions and
+ * trailers. The worst case without them is one-byte chunks, which take 6 bytes each. */
 #define CHUNKED_FACTOR 8
 
 static edge_media_end fail(edge_http_media_io *m, mesh_err err)

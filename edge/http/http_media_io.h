@@ -43,7 +43,8 @@ typedef struct edge_http_media_io {
     int fd; /* the socket, nonblocking */
     edge_media_stage stage;
     edge_media_signed_url link;
-    mesh_slice early;     /* upload bytes received with the head; borrowed until written */
+    /* The first bytes of the upload, which arrived together with the request head. Borrowed until they are written. */
+    mesh_slice early;
     edge_media_part part; /* temporary file of an upload; its fd is -1 if there is none */
     int file;             /* file being downloaded, or -1 */
     uint64_t size;        /* size of `file` */

@@ -36,8 +36,10 @@ struct edge_http_static {
     web_file files[EDGE_HTTP_STATIC_FILES_MAX];
     size_t n_files;
     size_t bytes;
-    web_file schemas[2];       /* the OpenAPI and AsyncAPI documents */
-    char storage[STORAGE_MAX]; /* the bucket's origin for Content-Security-Policy, as " https://host", or empty */
+    web_file schemas[2]; /* the OpenAPI and AsyncAPI documents */
+    /* The S3 bucket's origin for Content-Security-Policy, with a leading space: " https://host". Empty without a
+     * bucket. */
+    char storage[STORAGE_MAX];
 };
 
 /* Appends the security headers. `storage` is an additional origin for file uploads and downloads, or empty. */
@@ -332,7 +334,8 @@ void edge_http_static_respond_api(edge_reply *from, const char *origin, bool kee
     if (from->status == 401) {
         mesh_buf_puts(out, STATUSES[row].header);
     }
-    if (from->status == 405) { /* the core rejects only a GET request that would change data */
+    /* The core returned 405 Method Not Allowed, so the response must list the allowed methods. */
+    if (from->status == 405) {
         mesh_buf_printf(out, "Allow: %s\r\n", from->allow != NULL ? from->allow : "POST, OPTIONS");
     }
     if (from->after_ms > 0) {

@@ -28,9 +28,10 @@ typedef struct edge_http_static_reply {
 } edge_http_static_reply;
 
 typedef struct edge_http_static_client {
-    bool loopback;                             /* the peer has a loopback address */
-    bool ready;                                /* false makes /healthz return 503 */
-    bool more;                                 /* more bytes followed the request, which disables keep-alive */
+    bool loopback; /* the peer has a loopback address */
+    bool ready;    /* false makes /healthz return 503 */
+    /* the client pipelined more bytes after the request, which disables keep-alive */
+    bool more;
     int fd;                                    /* the client socket */
     const char *admin_url;                     /* where to redirect a /metrics request from another OS user, or NULL */
     void (*metrics)(void *arg, mesh_buf *out); /* prints the /metrics page */

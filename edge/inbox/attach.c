@@ -1,4 +1,5 @@
-/* Sends and retries attaches, and turns the router's response into the events `welcome`, `resync` and `live`. */
+/* Subscribes sessions to their inboxes: sends and retries attach requests, and converts the router's response into
+ * the client events `welcome`, `resync` and `live`. */
 #include "edge/inbox/attach.h"
 
 #include <inttypes.h>
@@ -45,8 +46,8 @@ void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
              s->device != NULL ? s->device : "none", refusal->name);
-    /* The store never accepted the token of the waiting long poll. Drop the queued events, so that the poll gets only
-     * the error. */
+    /* A long poll is waiting, and the store never accepted its token. Drop the queued events, so that the
+     * unauthenticated poll receives only the error. */
     if (s->web != NULL && s->web->unverified) {
         edge_sendq_drop(&s->queue);
         s->web->unverified = false;
@@ -69,10 +70,10 @@ void edge_attach_again(edge_core *core, edge_session *s)
     }
 }
 
-void edge_attach_starve(edge_core *core, edge_session *s)
+void edge_attach_pause(edge_core *core, edge_session *s)
 {
     mesh_stats_add(core->stats, EDGE_METRIC_STARVED, 1);
-    edge_attach_move(core, s, EDGE_ATTACH_STARVED);
+    edge_attach_move(core, s, EDGE_ATTACH_PAUSED);
 }
 
 void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
@@ -107,14 +108,15 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* Clear token_new, because this attach carries the current token to the store. The exception is when an earlier
-     * attach is still pending: the router then treats the new attach as a repeat, and the store may check only the
-     * earlier attach's token. */
-    s->token_new = s->token_new && s->attach_pending;
+    /* This attach carries the current token to the store, so normally no further attach is needed for it. The
+     * exception is when an earlier attach is still pending. The router then treats the new attach as a repeat, and
+     * the store may check only the earlier attach's token. */
+    s->token_unsent = s->token_unsent && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
     s->router = r->peer;
-    /* On a re-attach (`fresh` is false), send the last ack again, because a failed router may have lost it. */
+    /* When an existing session attaches again, its last ack must be resent, because a failed router may have lost
+     * it. */
     s->acked_sent = attach.fresh ? s->acked : 0;
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACHES, 1);
 }
@@ -221,7 +223,8 @@ static void first_attached(const mesh_turn *turn, edge_core *core, edge_session 
 void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached)
 {
     if (s->state == EDGE_DRAINING && !s->attached_once) {
-        edge_attach_move(core, s, EDGE_ATTACH_NONE); /* the client was told to reconnect before it got `welcome` */
+        /* The edge is draining and told this client to reconnect before it got `welcome`, so abandon the attach. */
+        edge_attach_move(core, s, EDGE_ATTACH_NONE);
         return;
     }
     const bool first = !s->attached_once;
@@ -229,7 +232,7 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
     edge_attach_move(core, s, EDGE_ATTACH_DONE);
     s->attach_pending = false;
     s->attach_retry = 0;
-    s->stuck_at = 0;
+    s->missing_seq = 0;
     s->router_seen_at = turn->now.mono;
     edge_session_schedule(core, s);
     s->generation = attached->generation;
@@ -264,15 +267,17 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
 
 void edge_attach_check_token(edge_core *core, edge_session *s)
 {
-    if (s->token_new && (s->attach_state == EDGE_ATTACH_DONE || s->attach_state == EDGE_ATTACH_STARVED)) {
+    if (s->token_unsent && (s->attach_state == EDGE_ATTACH_DONE || s->attach_state == EDGE_ATTACH_PAUSED)) {
         edge_attach_again(core, s);
     }
 }
 
 void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t fault)
 {
-    /* The mesh knows only the attempt of the poll that began this session. If a later poll has resumed the session,
-     * the session that replaced it may come from a delayed poll in between. Attach again with the latest attempt. */
+    /* The router reports that a newer session of this device has replaced s, but its information may be outdated.
+     * The router knows only the attempt counter of the poll that created s. If a later poll has resumed s, the other
+     * session may come from a delayed poll that is older than the resuming one. Attach again with the latest
+     * counter, so that the router can compare again. */
     if (fault == FAULT_REPLACED && s->web != NULL && s->web->attempt > s->attempt) {
         s->attempt = s->web->attempt;
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
@@ -342,10 +347,10 @@ void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
             continue;
         }
         s->router = MESH_NO_PEER;
-        /* Also re-attach starved sessions (those paused by a full send queue), because a token revocation reaches only
-         * the sessions that a router knows about. */
+        /* Also attach again if delivery to the session is paused by a full send queue. A router must know the
+         * session, or the session would not be notified when its token is revoked. */
         if (s->attach_state == EDGE_ATTACH_SENT || s->attach_state == EDGE_ATTACH_DONE ||
-            s->attach_state == EDGE_ATTACH_STARVED) {
+            s->attach_state == EDGE_ATTACH_PAUSED) {
             retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);
         }
     }

@@ -11,20 +11,23 @@
 
 #define EDGE_ATTACH_RETRY_MS 100 /* first retry delay; doubles up to EDGE_ATTACH_MS */
 #define EDGE_ROUTER_WAIT_MS 500  /* retry delay while no router is up */
-/* Maximum unacknowledged inbox entries per session. It equals ROUTER_CREDIT and is sent in `welcome`. The router pauses
- * delivery at this limit, so the edge must not mistake the entries held back for a gap. */
+/* Maximum unacknowledged inbox entries per session. The value equals ROUTER_CREDIT and is sent to the client in
+ * `welcome`. The router pauses delivery at this limit. The edge needs the value so that it does not treat the
+ * entries that the router is holding back as lost. */
 #define EDGE_CREDIT 256
 
-void edge_attach_again(edge_core *core, edge_session *s); /* queues an attach, unless one is queued or in flight */
+/* Queues a new inbox subscription request (attach) for s, unless one is already queued or in flight. */
+void edge_attach_again(edge_core *core, edge_session *s);
 void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached);
-/* Handles a router's rejection of an attach or of an attached session. FAULT_NONE means that the attach timed out. */
+/* Called when a router rejects an attach, or drops a session that was already attached. A `fault` of FAULT_NONE
+ * means that the attach timed out. */
 void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t fault);
-void edge_attach_starve(edge_core *core, edge_session *s); /* pauses delivery until the send queue is half empty */
-/* Sends `live` if the client has caught up with the inbox head reported by the attach. */
+void edge_attach_pause(edge_core *core, edge_session *s); /* pauses delivery until the send queue is half empty */
+/* Sends `live` if the client has received every entry that its inbox held when the session attached. */
 void edge_attach_check_live(const mesh_turn *turn, edge_core *core, edge_session *s);
 
-/* These functions apply to all sessions. */
+/* The following functions act on all sessions of the edge. */
 void edge_attach_ring(const mesh_turn *turn, edge_core *core); /* the ring changed */
 void edge_attach_up(edge_core *core, mesh_peer router);
 void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router);
@@ -33,8 +36,8 @@ void edge_attach_turn(const mesh_turn *turn, edge_core *core); /* sends the queu
 /* Sets s->attach_state, which no other code may assign. Also removes s from the attach queue or cancels its pending
  * attach request, depending on the previous state. */
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
-/* If s has a token that the store has not checked yet, attaches again so that the store checks it for revocation. If an
- * attach is already in progress, the new attach starts when that one ends. */
+/* Makes the store check the token of s for revocation, if it has not done so yet. The store checks tokens during an
+ * attach, so this attaches again. If an attach is already in progress, the new one starts when that one ends. */
 void edge_attach_check_token(edge_core *core, edge_session *s);
 /* Called when the user's store reports that the token was revoked. Sends the error and closes s. */
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);

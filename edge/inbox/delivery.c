@@ -1,5 +1,6 @@
-/* Message delivery. Queues pushed inbox entries in order, and re-attaches a session that has missed an entry. The edge
- * detects a missed entry when a later entry arrives first, or from the inbox heads that routers send periodically. */
+/* Message delivery. Queues the inbox entries that routers push, in order. If a session has missed an entry, it
+ * subscribes to its inbox again (an attach). The edge detects a missed entry when a later entry arrives first. It
+ * also detects one from the routers' periodic reports of the latest inbox_seq of each session (SessionHeads). */
 #include "edge/inbox/delivery.h"
 
 #include "edge/common/metrics.h"
@@ -53,7 +54,7 @@ void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
             mesh_stats_add(core->stats, EDGE_METRIC_GAPS, 1);
             edge_attach_again(core, s);
         } else if (edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
-            edge_attach_starve(core, s);
+            edge_attach_pause(core, s);
         } else {
             forward(turn, core, s, edge_client_event_form(s, live->entry), inbox_seq);
             edge_focus_entry(core, s, live->entry);
@@ -72,10 +73,11 @@ void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from,
         s->user_sessions = heads->heads[i]->sessions;
         edge_state_feed_head(turn, core, s, heads->heads[i]);
         if (s->head <= s->forwarded || s->forwarded - s->acked >= EDGE_CREDIT) {
-            s->stuck_at = 0;
-        } else if (s->stuck_at != s->forwarded + 1) {
-            /* the missing entry may be in flight; re-attach only if the next head report still shows the gap */
-            s->stuck_at = s->forwarded + 1;
+            s->missing_seq = 0;
+        } else if (s->missing_seq != s->forwarded + 1) {
+            /* The missing entry may still be in flight. Attach again only if it is still missing at the router's
+             * next periodic report. */
+            s->missing_seq = s->forwarded + 1;
         } else {
             mesh_stats_add(core->stats, EDGE_METRIC_STUCK, 1);
             edge_attach_again(core, s);
@@ -88,7 +90,7 @@ void edge_delivery_replaced(const mesh_turn *turn, edge_core *core, mesh_peer fr
     edge_session *s = edge_session_find(core, replaced->session);
     if (s == NULL || s->router != from ||
         (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_SENT &&
-         s->attach_state != EDGE_ATTACH_STARVED)) {
+         s->attach_state != EDGE_ATTACH_PAUSED)) {
         mesh_stats_add(core->stats, EDGE_METRIC_STRAYS, 1);
         return;
     }
@@ -108,9 +110,9 @@ void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
         TAILQ_REMOVE(&core->ack_queue, s, ack);
         s->ack_queued = false;
         if (s->router == MESH_NO_PEER ||
-            (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_STARVED)) {
-            /* The session is not attached. Its next attach carries the ack, and the ack is queued again when that
-             * attach succeeds. */
+            (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_PAUSED)) {
+            /* The session is not subscribed to its inbox, so skip its ack for now. The next attach carries the ack,
+             * and the ack is also queued again when that attach succeeds. */
             continue;
         }
         Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;

@@ -48,8 +48,8 @@ static void close_blocked(edge_core *core, edge_session *s, Mesh__StateItem *con
     }
 }
 
-/* Applies the state changes that affect the session on the edge: blocked users and presence visibility. This happens
- * even if the client has not asked for the feature "state". */
+/* Applies the changes of the user's state that the edge itself needs: blocked users and presence visibility. This
+ * happens even if the client has not asked for the feature "state". */
 static void apply_to_session(edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n)
 {
     close_blocked(core, s, items, n);
@@ -58,7 +58,7 @@ static void apply_to_session(edge_core *core, edge_session *s, Mesh__StateItem *
         if (audience != NULL && items[i]->state_seq > s->audience_seq) {
             s->audience_seq = items[i]->state_seq;
             s->hides_last_seen = audience->last_seen != NULL && audience->last_seen->to == MESH__CIRCLE__CIRCLE_NOBODY;
-            edge_presence_hides(core, s);
+            edge_presence_privacy_changed(core, s);
         }
     }
 }
@@ -87,7 +87,7 @@ void edge_state_feed_attached(const mesh_turn *turn, edge_core *core, edge_sessi
     s->audience_seq = attached->state_head;
     s->hides_last_seen = attached->hides_last_seen;
     if (!same) {
-        edge_presence_hides(core, s);
+        edge_presence_privacy_changed(core, s);
     }
     if (!wants_state(s)) {
         return;
@@ -150,8 +150,8 @@ void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *
     }
     uint64_t upto = page->has_more && page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     if (page->era != s->era || upto <= s->state_seq) {
-        /* The page has nothing new. If an update was missed, the router's next periodic SessionHeads message reveals
-         * it. */
+        /* The page has nothing new, so stop reading. If an update was missed, the router's next periodic report of
+         * the latest state_seq (SessionHeads) reveals it. */
         return;
     }
     apply_to_session(core, s, page->items, page->n_items);

@@ -17,12 +17,14 @@
 
 void edge_auth_throttle_init(edge_core *core);
 void edge_auth_throttle_fini(edge_core *core);
-void edge_auth_throttle_set_limits(edge_core *core); /* applies core->limits; past usage still counts */
+/* Applies the rates in core->limits. Usage that was already counted is kept. */
+void edge_auth_throttle_set_limits(edge_core *core);
 
 /* Counts a hello. Over the limit, responds with an error and returns false. */
 bool edge_auth_throttle_hello(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
-/* Returns whether the rate limit allows this token to be verified; `token` may be NULL. Only unauthenticated sessions
- * are limited. Over the limit, responds with an error and returns false. */
+/* Returns true if the client's address may have a token verified; `token` may be NULL. An address loses that right
+ * for a while if too many of its tokens were rejected. The client then gets an error, and the result is false.
+ * Sessions that are already authenticated are exempt. */
 bool edge_auth_throttle_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token);
 /* Like edge_auth_throttle_token, for a request that has no session yet. Sends no response. */
 bool edge_auth_throttle_allows(const edge_core *core, uint64_t address, const char *token, mesh_time now);

@@ -17,7 +17,7 @@ uint64_t edge_daily_quota_limit(const edge_session *s, mesh_tenant_limit limit)
 }
 
 /* Returns the users that msg adds to the chat, not counting the session's user. */
-static char **people_of(Mesh__Msg *msg, size_t *n)
+static char **added_users(Mesh__Msg *msg, size_t *n)
 {
     switch (msg->body_case) {
     case MESH__MSG__BODY_CHAT_CREATE:
@@ -50,7 +50,7 @@ void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const 
     begin.chats = chat ? edge_daily_quota_limit(s, MESH_TENANT_CHATS) : 0;
     begin.people = people ? edge_daily_quota_limit(s, MESH_TENANT_INVITATIONS) : 0;
     if (core->api_keys.n > 0) {
-        char **others = people_of(msg, &n);
+        char **others = added_users(msg, &n);
         add_app(turn, core, s->user, &begin);
         for (size_t i = 0; i < n; i++) {
             add_app(turn, core, others[i], &begin);

@@ -15,8 +15,9 @@ typedef struct shard {
      * smoothing keeps a brief pause, such as a leader failover, from making the shard look slow. */
     size_t served_before;
     mesh_ms since;
-    mesh_ms heard_at; /* time of the last response, or of the first request after being idle */
-    bool slow;        /* the last response took longer than EDGE_LOAD_SHED_SLOW */
+    /* Time of the shard's last response. If the shard was idle, the time of the first new request instead. */
+    mesh_ms heard_at;
+    bool slow; /* the last response took longer than EDGE_LOAD_SHED_SLOW */
 } shard;
 
 struct edge_load_shed {

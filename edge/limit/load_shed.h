@@ -1,11 +1,12 @@
 /* Load shedding: limits the requests in flight to each shard, so that requests do not queue until they time out. A
  * request that is rejected here costs routers and stores nothing.
  *
- * The queue is bounded by time rather than length. While a shard responds slowly, it may have only as many requests in
- * flight as it serves in EDGE_LOAD_SHED_MS, so a new request waits about that long. Each edge counts only its own
- * requests and responses. The response rates of all edges add up to the shard's throughput.
+ * The limit targets a waiting time, not a fixed queue length. While a shard responds slowly, the edge allows only as
+ * many requests in flight as the shard serves in EDGE_LOAD_SHED_MS. A new request therefore waits about that long.
  *
- * A shard that responds quickly has no limit, because a burst after an idle period is not overload. */
+ * Edges need no coordination. Each edge measures only the responses that it gets itself, which are its share of the
+ * shard's throughput. A shard that responds quickly has no limit, because a burst after an idle period is not
+ * overload. */
 #ifndef EDGE_LOAD_SHED_H
 #define EDGE_LOAD_SHED_H
 
@@ -17,7 +18,7 @@
 
 #define EDGE_LOAD_SHED_MS 300   /* target for the maximum queueing delay */
 #define EDGE_LOAD_SHED_SLOW 250 /* a response slower than this many ms indicates queueing */
-#define EDGE_LOAD_SHED_MIN 128  /* requests in flight per shard that are always allowed */
+#define EDGE_LOAD_SHED_MIN 128  /* the limit on requests in flight per shard is never lower than this */
 #define EDGE_BUSY_MS 500        /* mean retry delay for FAULT_BUSY, with 50% jitter */
 
 typedef struct edge_load_shed edge_load_shed;

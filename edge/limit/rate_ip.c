@@ -7,7 +7,8 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-#define SECOND 1000000 /* one second in microseconds; an operation can cost less than a millisecond */
+/* One second in microseconds. Milliseconds are too coarse for rates above 1,000 per second. */
+#define SECOND 1000000
 
 typedef struct row {
     uint64_t address;                  /* client address key; 0 if the row is unused */

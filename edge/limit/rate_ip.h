@@ -1,11 +1,11 @@
 /* Per-IP rate limits for expensive operations, independent of the user.
  *
- * Each kind of operation has its own rate. An address may burst EDGE_ADDRESS_BURST_S seconds' worth, because a whole
- * office can share one address and connect at once, for example after an edge restart.
+ * Each kind of operation has its own rate. An address may use the allowance of EDGE_ADDRESS_BURST_S seconds at once.
+ * The burst is needed because a whole office can share one address and reconnect together, for example after an edge
+ * restart. The limiter is the generic cell rate algorithm (GCRA, ITU-T I.371), which needs one number per bucket.
  *
- * The limiter is the generic cell rate algorithm (GCRA, ITU-T I.371), which needs one number per bucket. The table has
- * a fixed size of EDGE_ADDRESS_ROWS. A new address evicts the address whose buckets would be full again soonest.
- * Millions of addresses with little traffic therefore cannot evict one address with heavy traffic. */
+ * The table has a fixed size of EDGE_ADDRESS_ROWS. A new address evicts the address that has used the least of its
+ * allowance. Millions of addresses with little traffic therefore cannot evict one address with heavy traffic. */
 #ifndef EDGE_RATE_IP_H
 #define EDGE_RATE_IP_H
 

@@ -16,15 +16,17 @@
 
 typedef struct edge_rate_tenant edge_rate_tenant;
 
-void edge_rate_tenant_set_limits(edge_core *core); /* applies core->limits and core->max_sessions */
-void edge_rate_tenant_fini(edge_core *core);       /* all sessions must have been freed */
+/* Recomputes the tenants' limits from core->limits and core->max_sessions. */
+void edge_rate_tenant_set_limits(edge_core *core);
+void edge_rate_tenant_fini(edge_core *core); /* all sessions must have been freed */
 
 /* Counts the authenticated session s towards its tenant's socket limit. At the limit, responds with an error and
  * returns false. */
 bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 void edge_rate_tenant_leave(edge_session *s); /* no effect if s was not counted */
 
-/* Returns whether the tenant's bucket covers this cost (see edge/limit/rate_user.h). If not, sets *after_ms. */
+/* Returns true if the tenant's rate limit allows a request of this cost (see edge/limit/rate_user.h for the unit).
+ * Otherwise sets *after_ms to the retry delay. */
 bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t cost,
                           uint32_t *after_ms);
 void edge_rate_tenant_charge(const edge_session *s, int64_t cost);

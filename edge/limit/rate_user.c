@@ -78,7 +78,9 @@ static edge_rate_user *rate_of(const mesh_turn *turn, edge_core *core, edge_sess
         TAILQ_REMOVE(&core->idle_user_rates, a, idle);
     }
     a->sessions++;
-    s->rate_share = a->limit; /* start from the user's balance, so that a new session does not grant another burst */
+    /* Start the session's own bucket at the user's current balance, so that opening a new session does not grant
+     * another burst. */
+    s->rate_share = a->limit;
     s->rate_share.level = s->rate_share.level > 0 ? s->rate_share.level / a->sessions : 0;
     return s->user_rate = a;
 }
@@ -211,7 +213,8 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)
 {
     edge_rate_user *a = find_or_add(turn, core, s->user);
-    /* Cap the charge at 2 * burst messages, which takes a full bucket to its lowest balance, -burst. */
+    /* Charge at most the cost of 2 * burst messages. That is enough to take a full bucket to its lowest balance,
+     * -burst. */
     int64_t most = 2 * core->burst * EDGE_COST_ROWS;
     int64_t paid = rows < (uint64_t)most ? (int64_t)rows : most;
     edge_token_bucket_charge(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_ROWS);

@@ -20,19 +20,22 @@
 
 #include "edge/session/session.h"
 
-/* Each of these amounts costs as much as one message. */
+/* Each of the next three constants is an amount of work that costs as much as sending one message. */
 #define EDGE_COST_BYTES 4096       /* request bytes beyond the first 4096 */
 #define EDGE_COST_USERS 10         /* members added or removed, or users looked up */
 #define EDGE_COST_IMPORTED 10      /* messages in one import */
 #define EDGE_COST_READ_BYTES 16384 /* response bytes */
 #define EDGE_COST_ROWS 50          /* rows of a page, or recipients of a message after the first 50 */
 
-#define EDGE_COST_CHAT_ROWS 5 /* rows charged per listed chat, because each takes several reads */
-#define EDGE_COST_LOGIN 20    /* cost of a login in messages, not counting its backlog */
+/* each chat in a chat list counts as this many rows, because it takes several reads */
+#define EDGE_COST_CHAT_ROWS 5
+/* A login costs as much as this many messages. The entries that the client then catches up on are charged
+ * separately. */
+#define EDGE_COST_LOGIN 20
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
-/* Charges the login bucket for the session's initial backlog of `rows` rows. */
+/* Charges the user's login rate limit for the `rows` rows that the session must catch up on after login. */
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
 /* Charges for msg before it is sent to the mesh. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,

@@ -29,7 +29,8 @@ struct edge_media {
     edge_media_s3 s3;
     edge_media_s3_gc *bucket;
     uint8_t key[EDGE_MEDIA_MAC];
-    bool has_ref_key;     /* `key` comes from media.s3_ref_key_file, not from the secret key */
+    /* `key` was read from media.s3_ref_key_file, instead of being derived from the S3 secret key */
+    bool has_ref_key;
     const char *key_file; /* media.s3_key_file; borrowed from the config */
     mesh_file_stamp key_stamp;
     bool key_changed; /* the last check saw a change to key_file, which is not loaded yet */
@@ -303,7 +304,9 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
     mesh_buf_printf(out, "%s; filename=\"", edge_media_is_inline(type) ? "inline" : "attachment");
     for (const char *p = shown; *p != '\0'; p++) {
         bool plain = isalnum((unsigned char)*p) || (*p != '\0' && strchr("._- ", *p) != NULL);
-        bool continues = (*p & 0xc0) == 0x80; /* one "_" per character keeps the header within a proxy's 4 KiB */
+        /* Skip UTF-8 continuation bytes, so that a non-ASCII character becomes a single "_". This keeps the response
+         * head within the 4 KiB that proxies allow. */
+        bool continues = (*p & 0xc0) == 0x80;
         mesh_buf_put(out, plain ? p : "_", continues ? 0 : 1);
     }
     mesh_buf_puts(out, "\"; filename*=UTF-8''");

@@ -34,7 +34,7 @@ bool edge_media_is_tracked(const edge_media *media, const char *id);
 const char *edge_media_validate_upload(const edge_media *media, const char *type, uint64_t size);
 /* Fills in the upload limits, unless media is NULL. The strings are borrowed from media. */
 void edge_media_put_limits(const edge_media *media, Client__Limits *limits);
-/* Returns the key that signs file references and the URLs of the directory backend. */
+/* Returns the key that signs attachment references (edge/media/media_ref.h) and the URLs of the directory backend. */
 mesh_slice edge_media_key(const edge_media *media);
 
 /* Whether clients must send `If-None-Match: *` to an upload URL. */
@@ -49,8 +49,8 @@ mesh_ms edge_media_put_download(const edge_media *media, const char *id, const c
 /* Returns true if a browser may display this type inline: images, audio and video, except SVG, which can contain
  * scripts. */
 bool edge_media_is_inline(const char *type);
-/* Returns the Content-Type of a download, possibly in `out`. Parameters are removed, because a browser would read the
- * text after a comma in them as another type. */
+/* Returns the Content-Type to send with a download. The result may point into `out`. Parameters of the type are
+ * removed, because a browser would interpret the text after a comma in a parameter as a second content type. */
 const char *edge_media_served_type(const char *type, char out[MESH_CONTENT_TYPE_MAX + 1]);
 /* Appends the value of the Content-Disposition header. */
 void edge_media_put_disposition(const char *type, const char *name, mesh_buf *out);

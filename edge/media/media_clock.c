@@ -9,7 +9,9 @@
 
 #include "mesh/num.h"
 
-#define LINE 42 /* size of the clock file: two 20-digit numbers; fixed, so edges can overwrite it concurrently */
+/* Size of the clock file, which holds two 20-digit numbers. The size is fixed, so that several edges can overwrite
+ * the file concurrently. */
+#define LINE 42
 
 edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall)
 {

@@ -17,8 +17,10 @@
 
 #include "edge/media/media_dir.h"
 
-#define EDGE_MEDIA_CLOCK_JUMP_MS ((mesh_ms)25 * 3600 * 1000)     /* largest trusted jump: a host was off overnight */
-#define EDGE_MEDIA_CLOCK_DISTRUST_MS ((mesh_ms)72 * 3600 * 1000) /* how long a jump is distrusted: a weekend */
+/* The largest clock jump that is trusted immediately. It allows for a host that was switched off overnight. */
+#define EDGE_MEDIA_CLOCK_JUMP_MS ((mesh_ms)25 * 3600 * 1000)
+/* How long a larger jump is distrusted. It gives the operator a weekend to fix the system clock. */
+#define EDGE_MEDIA_CLOCK_DISTRUST_MS ((mesh_ms)72 * 3600 * 1000)
 
 typedef struct edge_media_clock {
     mesh_ms now;              /* 0 if the clock has not been initialized */
@@ -26,8 +28,8 @@ typedef struct edge_media_clock {
 } edge_media_clock;
 
 /* Returns the next state of the retention clock c, given the system time `wall`. Does no I/O. `own` is this edge's
- * estimate of the retention time: the value that it last got, plus the monotonic time elapsed since. It is 0 on the
- * first call. */
+ * estimate of the retention clock: the time that the edge last read from it, plus the monotonic time elapsed since.
+ * `own` is 0 on the first call. */
 edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall);
 /* Advances the directory's retention clock and returns its time. Returns `wall` if the clock file cannot be read or
  * written. */

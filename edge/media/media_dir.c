@@ -32,8 +32,8 @@ static mesh_err read_key(edge_media_dir *dir)
     return n == (ssize_t)sizeof dir->key ? MESH_OK : MESH_IO;
 }
 
-/* Creates the signing key. If several edges do this concurrently, all use the key of the first edge that links its file
- * into place. */
+/* Creates the signing key file. If several edges do this at the same time, the first edge to link its file to the
+ * final name wins, and all edges use that key. */
 static mesh_err make_key(edge_media_dir *dir)
 {
     uint8_t key[EDGE_MEDIA_KEY];
@@ -90,9 +90,9 @@ void edge_media_dir_path(const char *id, const char *end, char name[EDGE_MEDIA_N
 
 static mesh_err sync_shelf(const edge_media_dir *dir, const char *id)
 {
-    char shelf[3];
-    snprintf(shelf, sizeof shelf, "%.2s", id + EDGE_MEDIA_ID - 2);
-    int fd = openat(dir->fd, shelf, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    char subdir[3];
+    snprintf(subdir, sizeof subdir, "%.2s", id + EDGE_MEDIA_ID - 2);
+    int fd = openat(dir->fd, subdir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     mesh_err err = fd < 0 || fsync(fd) != 0 ? mesh_file_error() : MESH_OK;
     if (fd >= 0) {
         (void)close(fd);
@@ -106,9 +106,9 @@ static int create(const edge_media_dir *dir, const char *name, int flags)
     int all = O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | flags;
     int fd = openat(dir->fd, name, all, 0600);
     if (fd < 0 && errno == ENOENT) {
-        char shelf[3];
-        snprintf(shelf, sizeof shelf, "%.2s", name);
-        if (mkdirat(dir->fd, shelf, 0700) == 0) {
+        char subdir[3];
+        snprintf(subdir, sizeof subdir, "%.2s", name);
+        if (mkdirat(dir->fd, subdir, 0700) == 0) {
             (void)fsync(dir->fd);
         } else if (errno != EEXIST) {
             return -1;
@@ -201,10 +201,10 @@ mesh_err edge_media_dir_append(const edge_media_dir *dir, const char *id, const 
     return err;
 }
 
-DIR *edge_media_dir_list(const edge_media_dir *dir, unsigned shelf)
+DIR *edge_media_dir_list(const edge_media_dir *dir, unsigned subdir)
 {
     char name[3];
-    snprintf(name, sizeof name, "%02x", shelf % EDGE_MEDIA_SHELVES);
+    snprintf(name, sizeof name, "%02x", subdir % EDGE_MEDIA_SUBDIRS);
     int fd = openat(dir->fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *list = fd >= 0 ? fdopendir(fd) : NULL;
     if (list == NULL && fd >= 0) {

@@ -6,8 +6,8 @@
  *   <media.dir>/3f/<id>.named    the messages that reference it (edge/media/media_usage.h)
  *   <media.dir>/3f/<id>.part-*   an upload in progress
  *
- * The code calls each of the 256 subdirectories a shelf. All paths are built from validated IDs, relative to an open
- * directory descriptor, so a request cannot reach any other file.
+ * There are 256 subdirectories. All paths are built from validated IDs, relative to an open directory descriptor, so a
+ * request cannot reach any other file.
  *
  * edge_media_usage_sweep scans one subdirectory at a time and covers all of them every few hours. It deletes files and
  * their metadata by the rules of edge/media/media_retention.h. It also deletes partial uploads that have been idle for
@@ -23,7 +23,7 @@
 #include "edge/media/media_ref.h"
 #include "mesh/err.h"
 
-#define EDGE_MEDIA_SHELVES 256
+#define EDGE_MEDIA_SUBDIRS 256
 #define EDGE_MEDIA_KEY 32                         /* size of the signing key in bytes */
 #define EDGE_MEDIA_NAME_SIZE (EDGE_MEDIA_ID + 32) /* buffer size for a relative path: 3f/<id><suffix> */
 
@@ -62,6 +62,6 @@ void edge_media_dir_path(const char *id, const char *end, char name[EDGE_MEDIA_N
 /* Appends text to the file <id><end>, creating it if necessary, and syncs it. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_append(const edge_media_dir *dir, const char *id, const char *end, const char *text);
 /* Opens a subdirectory for listing. Returns NULL if it does not exist or cannot be opened. */
-DIR *edge_media_dir_list(const edge_media_dir *dir, unsigned shelf);
+DIR *edge_media_dir_list(const edge_media_dir *dir, unsigned subdir);
 
 #endif

@@ -42,8 +42,8 @@ const char *edge_media_ref_verify(mesh_slice key, const edge_media_file *file, c
 bool edge_media_id_valid(const char *id);         /* only valid IDs may be used as file names */
 mesh_ms edge_media_id_created_at(const char *id); /* creation time (wall clock), rounded down to a second */
 bool edge_media_id_is_cleaned(const char *id);
-/* Returns true once the file's upload and attach period is over. After that, only forwarding can create new references
- * to the file. */
+/* Returns true if the period in which the file can be uploaded and attached to a message is over. After that, a new
+ * message can reference the file only by forwarding an existing one. */
 bool edge_media_id_is_settled(const char *id, mesh_ms wall);
 /* Returns true if the file is older than keep_ms; always false if keep_ms is 0. */
 bool edge_media_id_is_old(const char *id, mesh_ms keep_ms, mesh_ms wall);

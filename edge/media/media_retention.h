@@ -15,9 +15,11 @@
 #define EDGE_MEDIA_CHECK_MS ((mesh_ms)24 * 3600 * 1000)
 #define EDGE_MEDIA_GONE_MS ((mesh_ms)3 * 24 * 3600 * 1000)
 
-/* A reference from a message to the file `id`. The edge records it before sending the message, when the message has no
- * seq yet. The reference therefore uses the sender and client_msg_id. The message might never have been stored;
- * only the chat's store knows. References written by earlier releases identify the message by seq instead. */
+/* Records that a message references the file `id`.
+ *
+ * The edge writes this record before it sends the message to the store, when the message has no seq yet. The record
+ * therefore identifies the message by its sender and client_msg_id. Only the chat's store knows whether the message
+ * was then stored. Records from earlier releases identify the message by seq instead. */
 typedef struct edge_media_use {
     char id[EDGE_MEDIA_ID + 1];
     mesh_qid chat;
@@ -30,10 +32,13 @@ typedef struct edge_media_use {
 typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize it */
     char id[EDGE_MEDIA_ID + 1];
     bool exists;
-    bool is_unreadable;      /* some metadata is unreadable */
-    int n_in_flight;         /* from earlier releases' records: number of "sent" markers minus "rejected" markers */
-    mesh_ms unreferenced_at; /* when all of the file's messages were found missing (wall clock), or 0 */
-    size_t n_uses;           /* number of references read; the file may have more */
+    bool is_unreadable; /* some metadata is unreadable */
+    /* Number of messages with this file whose outcome was never recorded. Only records from earlier releases affect
+     * it: it is the number of "sent" records minus the number of "rejected" records. */
+    int n_in_flight;
+    /* Wall time at which a check found that no message references the file any more, or 0. */
+    mesh_ms unreferenced_at;
+    size_t n_uses; /* number of references read; the file may have more */
     edge_media_use uses[EDGE_MEDIA_USES];
 } edge_media_metadata;
 

@@ -26,8 +26,10 @@ struct edge_media_s3_gc {
     atomic_bool give_up;
     /* HTTP clients for recording references and for sweeping, which run in separate threads */
     edge_media_s3_client *marks, *sweeps;
-    long status;   /* HTTP status of the last failed request in this sweep, or 200 */
-    mesh_buf gone; /* NUL-terminated IDs of this sweep's files that have a ".gone" marker */
+    long status; /* HTTP status of the last failed request in this sweep, or 200 */
+    /* IDs of the files in this sweep that have a ".gone" object, which marks them as unreferenced. Each ID ends in a
+     * NUL. */
+    mesh_buf gone;
 };
 
 /* ---- requests ---- */
@@ -75,8 +77,9 @@ static bool drop(edge_media_s3_gc *b, const char *name)
 
 /* ---- listings ---- */
 
-/* Iterates over object names. A page may have any number of names, even none; only IsTruncated says whether more
- * follow. Set `prefix` and optionally `name`, and free `call` afterwards. */
+/* Iterator over the names of the bucket's objects. The caller sets `prefix` and optionally `name` before iterating,
+ * and frees `call` afterwards. A page of the listing may be empty even if more pages follow, so only the response
+ * field IsTruncated marks the end. */
 typedef struct listing {
     const char *prefix;
     char name[EDGE_MEDIA_OBJECT_SIZE]; /* the current object; the listing continues after it */
@@ -128,7 +131,7 @@ static bool next_object(edge_media_s3_gc *b, listing *l)
 
 /* ---- recording references ---- */
 
-void edge_media_s3_gc_mark(edge_media_s3_gc *b, const edge_media_named *named, size_t n, mesh_err *errs)
+void edge_media_s3_gc_mark(edge_media_s3_gc *b, const edge_media_pending_use *named, size_t n, mesh_err *errs)
 {
     edge_media_call *calls = mesh_alloc(n * sizeof *calls);
     for (size_t i = 0; i < n; i++) {
@@ -154,7 +157,8 @@ static edge_media_retention decide_retention(const edge_media_s3_gc *b, const ed
     return is_noted ? edge_media_retention_classify(file, b->keep_ms, wall) : EDGE_MEDIA_RETENTION_KEEP;
 }
 
-/* Reads a file's metadata from a listing, up to one batch of references. Returns false if the listing fails. */
+/* Reads one file's metadata from the object names in a listing. Stops after one batch of references from messages.
+ * Returns false if the listing fails. */
 static bool read_file(edge_media_s3_gc *b, listing *l, edge_media_metadata *file)
 {
     *file = (edge_media_metadata){ 0 };
@@ -264,7 +268,8 @@ static void save_cursor(const sweep *s)
     (void)put(s->b, EDGE_MEDIA_S3_GC_CURSOR, text);
 }
 
-/* Processes one file. Returns false if its references do not fit in the batch, which leaves it for the next sweep. */
+/* Applies the retention rules to one scanned file. Returns false if the file's references must be checked but do not
+ * fit in this sweep's batch. The next sweep then processes the file. */
 static bool scan_file(sweep *s, const edge_media_metadata *file)
 {
     edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_RETENTION_KEEP;
@@ -281,9 +286,10 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
     return true;
 }
 
-/* Scans the objects after the cursor. A file is processed only when its objects are complete, or when it has a whole
- * batch of references. The cursor never stops within a file. Returns false if the listing failed before the first file;
- * saving that empty cursor would mark the scan as complete. */
+/* Continues the scan of the bucket from the saved cursor. Each file has several objects: its content and its
+ * metadata markers. A file is processed once all of those objects, or a full batch of its references, have been
+ * listed. The cursor always stops between two files. Returns false if the listing failed before the first file. The
+ * cursor is then empty and must not be saved, because an empty cursor means that the scan is complete. */
 static bool scan(sweep *s)
 {
     listing l = { .prefix = "" };
@@ -303,7 +309,8 @@ static bool scan(sweep *s)
             (void)edge_media_s3_list_add(&file, l.name);
         } else if (n >= EDGE_MEDIA_S3_GC_OBJECTS && file.n_uses == EDGE_MEDIA_USES) {
             if (scan_file(s, &file)) {
-                snprintf(s->after, sizeof s->after, "%s~", file.id); /* sorts after all markers of the file */
+                /* Move the cursor past this file: "~" sorts after the names of all its marker objects. */
+                snprintf(s->after, sizeof s->after, "%s~", file.id);
             }
             stopped = true;
         }

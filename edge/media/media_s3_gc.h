@@ -36,16 +36,17 @@ bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 
 /* Records n references from messages to files, as marker objects in the bucket. Sets errs[i] to MESH_OK or MESH_IO for
  * each reference. */
-void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_named *named, size_t n, mesh_err *errs);
+void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_pending_use *named, size_t n, mesh_err *errs);
 /* Reads the file's references that follow `last`. Sets file->is_unreadable if the request fails. */
 void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);
-/* Continues scanning the bucket, fills `uses` with up to `max` message references that the stores should check, and
- * returns their number. A file's batch of references is never split: it is added whole or left for the next sweep. Sets
- * *deleted to the number of deleted files, and *status to the HTTP status of the last failed request, or to 200. */
+/* Continues scanning the bucket. Fills `uses` with up to `max` references from messages to files, and returns their
+ * number. The caller then asks the stores whether those messages still exist. If a file's batch of references does
+ * not fit, the whole batch is left for the next sweep. Sets *deleted to the number of deleted files. Sets *status to
+ * the HTTP status of the last failed request, or to 200 if none failed. */
 size_t edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
                               long *status);
-/* Applies the result of checking the messages of a file from the last sweep. Returns true if the file has been unused
- * for EDGE_MEDIA_GONE_MS and was deleted. */
+/* Records whether any message still uses a file that the last sweep returned. If the file has been unused for
+ * EDGE_MEDIA_GONE_MS, deletes it and returns true. */
 bool edge_media_s3_gc_settle(edge_media_s3_gc *bucket, const char *id, bool is_used, mesh_ms wall);
 
 #endif

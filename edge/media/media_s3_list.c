@@ -100,7 +100,7 @@ bool edge_media_s3_list_is_truncated(mesh_slice xml)
 
 /* ---- object names ---- */
 
-/* Copies a qualified user ID, and replaces each "/", "~" and "%" of the bare ID with its percent-encoding. */
+/* Copies a user ID that has a tenant prefix. In the part after the prefix, percent-encodes each "/", "~" and "%". */
 static void escape_user(const char *qid, char out[3 * MESH_QID_MAX + 1])
 {
     const char *bare = mesh_qid_bare(qid);

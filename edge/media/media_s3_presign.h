@@ -27,9 +27,10 @@ typedef struct edge_media_s3 {
 typedef struct edge_media_s3_request {
     const char *method;
     const char *name; /* object name; empty for the bucket itself */
-    mesh_ms wall;     /* start of the URL's validity */
+    mesh_ms wall;     /* time from which the URL is valid */
     unsigned seconds; /* lifetime of the URL, at most 7 days */
-    const char *type; /* PUT: required Content-Type, with `size` as Content-Length; NULL for GET */
+    /* For PUT, the Content-Type that the client must send. It must also send `size` as Content-Length. NULL for GET. */
+    const char *type;
     uint64_t size;
     bool write_once;     /* for a PUT with `type` set: the client must also send `If-None-Match: *` */
     const char *as_type; /* GET: overrides Content-Type in the response; NULL for the default */

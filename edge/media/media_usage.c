@@ -16,7 +16,7 @@
 mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use)
 {
     char line[LINE_MAX + 1];
-    /* The leading newline terminates a previous line that was truncated by a full disk. */
+    /* Start with a newline, in case a full disk cut off the previous line before its own newline. */
     snprintf(line, sizeof line, "\n%s %s %s\n", use->chat.s, use->sender.s, use->client_msg_id);
     return edge_media_dir_append(dir, use->id, EDGE_MEDIA_NAMED, line);
 }
@@ -92,8 +92,8 @@ void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t f
     if (size > 0) {
         bool is_whole = text[size - 1] == '\n';
         read_lines(text, (size_t)size, from, file);
-        /* Flag the metadata as unreadable if the file ends in an incomplete line, or if a full buffer yielded no
-         * reference. A line that is merely cut off by the end of the buffer is read in the next batch. */
+        /* The metadata is unreadable if the file's last line is incomplete, or if the buffer is full and contains no
+         * reference. An incomplete line at the end of a full buffer is normal; the next batch reads it. */
         file->is_unreadable = file->is_unreadable || (size < TEXT_MAX ? !is_whole : file->n_uses == 0);
     }
     file->is_unreadable = file->is_unreadable || size < 0;
@@ -112,9 +112,9 @@ static int compare(const void *left, const void *right)
 }
 
 /* Lists the files in a subdirectory that are due for a check. */
-static void list_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, mesh_buf *files)
+static void list_due(const edge_media_dir *dir, unsigned subdir, mesh_ms wall, mesh_buf *files)
 {
-    DIR *list = edge_media_dir_list(dir, shelf);
+    DIR *list = edge_media_dir_list(dir, subdir);
     for (const struct dirent *entry; list != NULL && (entry = readdir(list)) != NULL;) {
         due file;
         struct stat st;
@@ -131,11 +131,11 @@ static void list_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, me
     }
 }
 
-size_t edge_media_usage_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, edge_media_use *uses, size_t max)
+size_t edge_media_usage_due(const edge_media_dir *dir, unsigned subdir, mesh_ms wall, edge_media_use *uses, size_t max)
 {
     mesh_buf files = { 0 };
     size_t n = 0;
-    list_due(dir, shelf, wall, &files);
+    list_due(dir, subdir, wall, &files);
     due *file = (due *)(void *)files.data;
     const size_t count = files.size / sizeof *file;
     if (count > 0) {
@@ -190,7 +190,7 @@ bool edge_media_usage_settle(const edge_media_dir *dir, const char *id, bool is_
 
 /* ---- deletion ---- */
 
-static bool should_delete(const edge_media_dir *dir, int shelf, const char *name, mesh_ms wall)
+static bool should_delete(const edge_media_dir *dir, int subdir, const char *name, mesh_ms wall)
 {
     char id[EDGE_MEDIA_ID + 1];
     struct stat st;
@@ -200,7 +200,7 @@ static bool should_delete(const edge_media_dir *dir, int shelf, const char *name
     }
     const char *end = name + EDGE_MEDIA_ID;
     if (strncmp(end, EDGE_MEDIA_PART, sizeof EDGE_MEDIA_PART - 1) == 0) {
-        return fstatat(shelf, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+        return fstatat(subdir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
                (mesh_ms)st.st_mtim.tv_sec * 1000 + EDGE_MEDIA_GRACE_MS < wall;
     }
     if (*end != '\0' && strcmp(end, EDGE_MEDIA_NAMED) != 0 && strcmp(end, EDGE_MEDIA_GONE) != 0) {
@@ -211,15 +211,16 @@ static bool should_delete(const edge_media_dir *dir, int shelf, const char *name
     return edge_media_retention_classify(&file, dir->keep_ms, wall) == EDGE_MEDIA_RETENTION_DELETE;
 }
 
-size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms wall)
+size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_ms wall)
 {
-    DIR *list = edge_media_dir_list(dir, shelf);
+    DIR *list = edge_media_dir_list(dir, subdir);
     if (list == NULL) {
         return 0;
     }
     size_t n = 0;
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
-        const char *end = entry->d_name + EDGE_MEDIA_ID; /* dereferenced only if the name starts with a valid ID */
+        /* the suffix after the file ID; read only if the name starts with a valid ID */
+        const char *end = entry->d_name + EDGE_MEDIA_ID;
         if (should_delete(dir, dirfd(list), entry->d_name, wall) && unlinkat(dirfd(list), entry->d_name, 0) == 0) {
             n += strcmp(end, EDGE_MEDIA_NAMED) != 0 && strcmp(end, EDGE_MEDIA_GONE) != 0;
         }

@@ -22,24 +22,24 @@
 #include "edge/media/media_dir.h"
 #include "edge/media/media_retention.h"
 
-typedef struct edge_media_named { /* a reference that is waiting to be recorded */
-    uint64_t corr;                /* correlation ID of the waiting request */
+typedef struct edge_media_pending_use { /* a message's reference to a file, waiting to be recorded */
+    uint64_t corr;                      /* correlation ID of the waiting request */
     edge_media_use use;
-} edge_media_named;
+} edge_media_pending_use;
 
 /* Records a reference and syncs it to disk. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use);
 /* Deletes expired and unreferenced files from one subdirectory. Returns the number of deleted files. */
-size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms wall);
+size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_ms wall);
 /* Reads a file's metadata and one batch of the messages that reference it. Pass `from` = 0 for the first batch. For the
  * next batch, pass the `next` field of the last reference. */
 void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_metadata *file);
-/* Fills `uses` with up to `max` message references from the files in subdirectory `shelf` that are due for a check,
- * most overdue first, and returns their number. A file's batch of references is never split: it is added whole or not
- * at all. */
-size_t edge_media_usage_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, edge_media_use *uses, size_t max);
-/* Applies the result of checking a file's messages. Returns true if the file was unused for EDGE_MEDIA_GONE_MS and has
- * been deleted. */
+/* Finds the files in subdirectory `subdir` that are due for a check, most overdue first. Fills `uses` with up to
+ * `max` of the references from messages to those files, and returns their number. A file's batch of references is
+ * added whole or not at all. */
+size_t edge_media_usage_due(const edge_media_dir *dir, unsigned subdir, mesh_ms wall, edge_media_use *uses, size_t max);
+/* Records whether any message still uses a file. If the file has been unused for EDGE_MEDIA_GONE_MS, deletes it and
+ * returns true. */
 bool edge_media_usage_settle(const edge_media_dir *dir, const char *id, bool is_used, mesh_ms wall);
 /* Defers the next check of a file by a day, so that an inconclusive check does not delay other files. */
 void edge_media_usage_postpone(const edge_media_dir *dir, const char *id, mesh_ms wall);

@@ -13,8 +13,8 @@
 #include "mesh/table.h"
 
 struct edge_conn_limit {
-    /* The address or IPv6 /64 prefix as text. A trusted IPv6 proxy is named by '=' and its full address instead,
-     * because the rest of its /64 is not trusted. */
+    /* The key of this entry: an IPv4 address or an IPv6 /64 prefix, as text. For a trusted IPv6 proxy, the key is
+     * '=' followed by the full address, because the other addresses in its /64 are not trusted. */
     char name[INET6_ADDRSTRLEN + 1];
     bool loopback;
     bool trusted;
@@ -143,14 +143,16 @@ static mesh_err forward(edge_conn_limit **address_p, const struct sockaddr *clie
     }
     edge_conn_limit wanted = { .trusted = mesh_ip_filter_listed(table->proxies, client) };
     describe(client, &wanted);
-    if (strcmp(wanted.name, (*address_p)->name) == 0) { /* another request from the same client */
+    /* the socket is already counted under this client's address */
+    if (strcmp(wanted.name, (*address_p)->name) == 0) {
         return MESH_OK;
     }
     mesh_err err = hold(table, client, table->max_per_address + extra, &address);
     if (err != MESH_OK) {
         return err;
     }
-    if (address->loopback) { /* a header must not grant the privileges of a loopback client */
+    /* Ignore a reported loopback address, because it would exempt the client from the limits. */
+    if (address->loopback) {
         edge_conn_limit_drop(table, address);
         return MESH_OK;
     }

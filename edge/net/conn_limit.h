@@ -13,7 +13,9 @@
 #include "mesh/err.h"
 #include "mesh/ip_filter.h"
 
-#define EDGE_CONN_LIMIT_EXCESS 16 /* excess sockets per address that get a 429 response; any more are just closed */
+/* Number of sockets over an address's limit that are accepted in order to send a 429 response. Any further ones are
+ * closed without a response. */
+#define EDGE_CONN_LIMIT_EXCESS 16
 
 typedef struct edge_conn_limit edge_conn_limit;
 typedef struct edge_conn_limit_table edge_conn_limit_table;
@@ -39,7 +41,8 @@ const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address); /* th
 /* Moves a socket from a trusted proxy's address to the client address that the proxy reported. Does nothing if client
  * is AF_UNSPEC or a loopback address. Returns MESH_FULL, and changes nothing, if the client is at its limit. */
 MESH_MUST mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct sockaddr *client);
-/* Like edge_conn_limit_forward, with the extra allowance of edge_conn_limit_hold_excess. */
+/* Like edge_conn_limit_forward, for a socket that will only receive a 429 response. It may exceed the client's limit
+ * by up to EDGE_CONN_LIMIT_EXCESS sockets. */
 MESH_MUST mesh_err edge_conn_limit_forward_excess(edge_conn_limit **address_p, const struct sockaddr *client);
 size_t edge_conn_limit_count(const edge_conn_limit_table *table);
 

@@ -1,5 +1,5 @@
-/* Looks up the owner of the peer's socket through netlink. This keeps a local proxy, which runs as another user, from
- * reading /metrics. */
+/* Looks up, through netlink, which OS user owns the other end of a local TCP connection. The edge uses this to deny
+ * /metrics to a local reverse proxy that runs as another user. */
 #include "edge/net/peer_uid.h"
 
 #include <linux/inet_diag.h>

@@ -38,7 +38,7 @@ static const mesh_stat_info STAT_INFOS[STATS] = {
 
 struct edge_tls {
     const char *cert, *key;
-    mesh_file_stamp stamps[2]; /* state of both files at the last load */
+    mesh_file_stamp stamps[2]; /* change stamps of the certificate file and the key file at the last load */
     mesh_ms check_at;
     mesh_ms retry_at; /* when to retry a failed load; MESH_NEVER after a successful one */
     SSL_CTX *context;
@@ -225,7 +225,8 @@ static mesh_err load(edge_tls *tls)
         SSL_CTX_free(context);
         return err;
     }
-    SSL_CTX_free(tls->context); /* existing connections hold their own reference */
+    /* Existing connections keep the old context alive, because OpenSSL counts references to it. */
+    SSL_CTX_free(tls->context);
     tls->context = context;
     time_t end = expiry_of(context);
     int64_t days = (end - now) / 86400;

@@ -178,7 +178,8 @@ static bool pass_header(edge_tls_client *c)
     if (err == MESH_AGAIN) {
         return false;
     }
-    c->flags = client.ss_family == AF_UNSPEC ? c->flags & EDGE_TLS_PLAIN_TOO : 0; /* a proxied client must use TLS */
+    /* If the header reports a client address, the connection comes from a remote client and must use TLS. */
+    c->flags = client.ss_family == AF_UNSPEC ? c->flags & EDGE_TLS_ALLOW_PLAIN : 0;
     c->broken = err != MESH_OK || recv(c->outside, bytes, size, 0) != (ssize_t)size ||
                 write_plain(c->inside, bytes, size) != (int)size;
     return !c->broken;
@@ -190,7 +191,7 @@ static void begin(edge_tls_client *c)
     if ((c->flags & EDGE_TLS_PROXY) != 0 && !pass_header(c)) {
         return;
     }
-    if ((c->flags & EDGE_TLS_PLAIN_TOO) != 0) {
+    if ((c->flags & EDGE_TLS_ALLOW_PLAIN) != 0) {
         uint8_t first;
         ssize_t n = recv(c->outside, &first, 1, MSG_PEEK);
         if (n < 0 && errno == EAGAIN) {

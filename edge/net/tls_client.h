@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #define EDGE_TLS_PIECE 16384 /* bytes per read: one TLS record (RFC 8446, 5.1) */
-#define EDGE_TLS_PIECES 8    /* reads per direction in one turn */
+#define EDGE_TLS_PIECES 8    /* maximum reads per direction before other clients are served */
 
 typedef struct edge_tls_direction { /* state of one direction */
     uint8_t *buffer;                /* data read but not yet written; empty if size is 0 */
@@ -22,9 +22,9 @@ typedef struct edge_tls_direction { /* state of one direction */
     bool eof_forwarded; /* the EOF has been forwarded */
 } edge_tls_direction;
 
-enum {                         /* flags for how a connection may start */
-       EDGE_TLS_PLAIN_TOO = 1, /* plaintext is allowed as well as TLS */
-       EDGE_TLS_PROXY = 2      /* a PROXY protocol header comes first and is forwarded unchanged */
+enum {                           /* flags for how a connection may start */
+       EDGE_TLS_ALLOW_PLAIN = 1, /* plaintext is allowed as well as TLS */
+       EDGE_TLS_PROXY = 2        /* a PROXY protocol header comes first and is forwarded unchanged */
 };
 
 typedef struct edge_tls_client {
@@ -32,7 +32,7 @@ typedef struct edge_tls_client {
     int outside, inside;         /* the client's socket, and the relay's end of the socket pair */
     edge_tls_direction up, down; /* client to edge, and edge to client */
     uint64_t bytes_written;      /* bytes written to the client so far */
-    unsigned flags;              /* the EDGE_TLS_PLAIN_TOO and EDGE_TLS_PROXY flags that still apply */
+    unsigned flags;              /* the EDGE_TLS_ALLOW_PLAIN and EDGE_TLS_PROXY flags that still apply */
     bool handshake_done;         /* the handshake is done */
     bool edge_closed;            /* the edge has closed its end */
     bool broken;                 /* the client connection has failed */

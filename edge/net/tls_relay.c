@@ -31,13 +31,15 @@ typedef struct watched { /* user data of an epoll event */
 struct entry {
     edge_tls_client client;
     watched outside, inside;
-    bool known;       /* the entry is in the relay's list `all` */
-    bool over;        /* closed; freed after the current batch of events */
-    bool waits;       /* the entry is in the relay's list `turns`, waiting to be served */
+    bool listed;      /* the entry is in the relay's list `all` */
+    bool closed;      /* closed; freed after the current batch of events */
+    bool queued;      /* the entry is in the relay's list `run_queue`, waiting to be served */
     bool blocked;     /* the socket pair is full and is watched for EPOLLOUT */
     mesh_ms close_at; /* flush deadline; 0 unless linked in `ending` */
-    uint64_t taken;   /* bytes written to the client when close_at was set; used to detect progress */
-    TAILQ_ENTRY(entry) all, turn, end;
+    /* The value of client.bytes_written when close_at was set. A higher value means that the client is making
+     * progress. */
+    uint64_t written_before;
+    TAILQ_ENTRY(entry) all, run, end;
 };
 
 TAILQ_HEAD(entries, entry);
@@ -48,7 +50,7 @@ struct edge_tls_relay {
     atomic_bool stop;
     atomic_uint_fast64_t open, handshakes, failed, plain;
     /* Accessed only by the relay thread. */
-    struct entries all, turns, over;
+    struct entries all, run_queue, closed;
     struct entries ending; /* connections that the edge has closed, sorted by close_at */
     size_t n_ending;
     mesh_ms flush_ms;
@@ -62,24 +64,24 @@ static void end_client(edge_tls_relay *r, entry *e)
     if (!e->client.handshake_done) {
         atomic_fetch_add(&r->failed, 1);
     }
-    if (e->waits) {
-        TAILQ_REMOVE(&r->turns, e, turn);
+    if (e->queued) {
+        TAILQ_REMOVE(&r->run_queue, e, run);
     }
     if (e->close_at != 0) {
         TAILQ_REMOVE(&r->ending, e, end);
         r->n_ending--;
     }
     TAILQ_REMOVE(&r->all, e, all);
-    TAILQ_INSERT_TAIL(&r->over, e, all);
-    e->over = true;
+    TAILQ_INSERT_TAIL(&r->closed, e, all);
+    e->closed = true;
     edge_tls_client_close(&e->client);
 }
 
-static void wait_for_turn(edge_tls_relay *r, entry *e)
+static void enqueue(edge_tls_relay *r, entry *e)
 {
-    if (!e->waits) {
-        e->waits = true;
-        TAILQ_INSERT_TAIL(&r->turns, e, turn);
+    if (!e->queued) {
+        e->queued = true;
+        TAILQ_INSERT_TAIL(&r->run_queue, e, run);
     }
 }
 
@@ -98,7 +100,7 @@ static void watch_writable(edge_tls_relay *r, entry *e)
 /* Sets the flush deadline of a connection that the edge has closed. Any progress by the client extends it. */
 static void await_end(edge_tls_relay *r, entry *e)
 {
-    if (e->close_at != 0 && e->taken == e->client.bytes_written) {
+    if (e->close_at != 0 && e->written_before == e->client.bytes_written) {
         return;
     }
     if (e->close_at != 0) {
@@ -106,7 +108,7 @@ static void await_end(edge_tls_relay *r, entry *e)
     } else {
         r->n_ending++;
     }
-    e->taken = e->client.bytes_written;
+    e->written_before = e->client.bytes_written;
     e->close_at = mesh_clock_now().mono + r->flush_ms;
     TAILQ_INSERT_TAIL(&r->ending, e, end);
     if (r->n_ending > EDGE_TLS_ENDING_MAX) {
@@ -127,7 +129,7 @@ static void serve_client(edge_tls_relay *r, entry *e)
     }
     watch_writable(r, e);
     if (next == EDGE_TLS_MORE) {
-        wait_for_turn(r, e);
+        enqueue(r, e);
     }
     if (e->client.edge_closed) {
         await_end(r, e);
@@ -137,11 +139,11 @@ static void serve_client(edge_tls_relay *r, entry *e)
 static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
 {
     entry *e = w->entry;
-    if (e->over) {
+    if (e->closed) {
         return;
     }
-    if (!e->known) {
-        e->known = true;
+    if (!e->listed) {
+        e->listed = true;
         TAILQ_INSERT_TAIL(&r->all, e, all);
     }
     bool readable = (events & ~(uint32_t)EPOLLOUT) != 0; /* EOF and errors are also detected by reading */
@@ -154,7 +156,7 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
     if (e->client.handshake_done) {
         serve_client(r, e);
     } else {
-        wait_for_turn(r, e);
+        enqueue(r, e);
     }
 }
 
@@ -162,18 +164,18 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
 
 static void take_turns(edge_tls_relay *r)
 {
-    for (int i = 0; i < EDGE_TLS_STEPS && !TAILQ_EMPTY(&r->turns); i++) {
-        entry *e = TAILQ_FIRST(&r->turns);
-        TAILQ_REMOVE(&r->turns, e, turn);
-        e->waits = false;
+    for (int i = 0; i < EDGE_TLS_STEPS && !TAILQ_EMPTY(&r->run_queue); i++) {
+        entry *e = TAILQ_FIRST(&r->run_queue);
+        TAILQ_REMOVE(&r->run_queue, e, run);
+        e->queued = false;
         serve_client(r, e);
     }
 }
 
 static void free_over(edge_tls_relay *r)
 {
-    for (entry *e; (e = TAILQ_FIRST(&r->over)) != NULL;) {
-        TAILQ_REMOVE(&r->over, e, all);
+    for (entry *e; (e = TAILQ_FIRST(&r->closed)) != NULL;) {
+        TAILQ_REMOVE(&r->closed, e, all);
         free(e);
         atomic_fetch_sub(&r->open, 1);
     }
@@ -187,7 +189,7 @@ static int expire_clients(edge_tls_relay *r, mesh_ms now)
         end_client(r, e);
     }
     mesh_ms next = mesh_earlier(e != NULL ? e->close_at : MESH_NEVER, r->stop_at);
-    return !TAILQ_EMPTY(&r->turns) ? 0 : next == MESH_NEVER ? -1 : (int)(next - now);
+    return !TAILQ_EMPTY(&r->run_queue) ? 0 : next == MESH_NEVER ? -1 : (int)(next - now);
 }
 
 static void *relay_main(void *arg)
@@ -198,7 +200,7 @@ static void *relay_main(void *arg)
     while (now < r->stop_at && (r->stop_at == MESH_NEVER || atomic_load(&r->open) > 0)) {
         int n = epoll_wait(r->epoll, events, EVENTS, expire_clients(r, now));
         for (int i = 0; i < n; i++) {
-            if (events[i].data.ptr != NULL) { /* NULL is the `wake` eventfd */
+            if (events[i].data.ptr != NULL) { /* a NULL pointer identifies the eventfd that wakes this thread */
                 on_event(r, events[i].data.ptr, events[i].events);
             }
         }
@@ -223,8 +225,8 @@ edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms)
     edge_tls_relay *r = mesh_alloc(sizeof *r);
     r->flush_ms = flush_ms;
     TAILQ_INIT(&r->all);
-    TAILQ_INIT(&r->turns);
-    TAILQ_INIT(&r->over);
+    TAILQ_INIT(&r->run_queue);
+    TAILQ_INIT(&r->closed);
     TAILQ_INIT(&r->ending);
     r->stop_at = MESH_NEVER;
     r->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -264,15 +266,16 @@ void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, int plain, unsi
     e->outside.entry = e->inside.entry = e;
     e->inside.inside = true;
     atomic_fetch_add(&r->open, 1);
-    /* The relay thread must not see this entry until both sockets are registered. So register the socket pair first,
-     * because it has no events yet. The client's socket comes last, because it is writable and triggers an event
-     * immediately. */
+    /* The relay thread must not get an event for this entry until both sockets are registered with epoll. Register
+     * the socket pair first, because it has no events yet. Register the client's socket last, because it is writable
+     * and triggers an event immediately. */
     struct epoll_event inside = { .events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = &e->inside };
     struct epoll_event outside = { .events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = &e->outside };
     if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, plain, &inside) != 0 ||
         epoll_ctl(r->epoll, EPOLL_CTL_ADD, client, &outside) != 0) {
         atomic_fetch_sub(&r->open, 1);
-        edge_tls_client_close(&e->client); /* out of epoll watches; the edge sees EOF */
+        /* The kernel's limit on epoll watches was reached. Close the connection; the edge sees EOF. */
+        edge_tls_client_close(&e->client);
         free(e);
     }
 }

@@ -1,8 +1,10 @@
-/* The TLS relay thread: moves data between TLS clients and the edge's event loop. It has no idle timeout of its own.
- * The loop closes its end of the socket pair, and the relay then closes the client.
+/* The TLS relay thread: moves data between TLS clients and the edge's event loop.
  *
- * Between two polls, the relay serves at most EDGE_TLS_STEPS clients that are in a handshake or a bulk transfer. A
- * burst of new connections therefore does not delay established ones. */
+ * The relay has no idle timeout of its own. When a connection times out, the edge's event loop closes its end of the
+ * socket pair, and the relay then closes the client's socket.
+ *
+ * Between two epoll calls, the relay serves at most EDGE_TLS_STEPS clients that are in a handshake or a bulk
+ * transfer. A burst of new connections therefore does not delay established ones. */
 #ifndef EDGE_TLS_RELAY_H
 #define EDGE_TLS_RELAY_H
 

@@ -105,7 +105,8 @@ static void put_schema(edge_json_schemas *to, const ProtobufCMessageDescriptor *
 
 void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out)
 {
-    for (size_t i = 0; i < to->n; i++) { /* put_schema can increase to->n */
+    /* The list can grow during this loop, because a schema can reference further messages. */
+    for (size_t i = 0; i < to->n; i++) {
         mesh_buf_puts(out, i == 0 ? "" : ",");
         put_schema(to, to->all[i], out);
     }

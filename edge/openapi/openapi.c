@@ -36,8 +36,8 @@ static bool has_word(const char *words, const char *word)
     return true;
 }
 
-/* Appends the list of a request's required fields. They cannot be marked as required in the shared schema of the
- * protobuf message, because responses use that schema too and omit empty fields. */
+/* Appends the list of a request's required fields. The list belongs to the request and not to the schema of its
+ * protobuf message, because responses share that schema and omit empty fields. */
 static void put_needs(const char *needs, mesh_buf *out)
 {
     if (needs[0] == '\0') {

@@ -1,5 +1,5 @@
-/* Field constraints for the OpenAPI and AsyncAPI documents that proto/client.proto states only in comments: maximum
- * sizes, and which strings are IDs. */
+/* Field constraints for the OpenAPI and AsyncAPI documents: maximum sizes, and which strings are IDs. They are
+ * listed here because proto/client.proto states them only in comments. */
 #include "edge/openapi/json_schema.h"
 
 #include <string.h>

@@ -1,5 +1,6 @@
-/* Handlers for `focus` and `typing`, and the queue that sends them to the chats' routers. edge/presence/hints.c handles
- * the hints that come back. */
+/* Handlers for `focus`, which subscribes to an open chat, and for `typing`. Also has the queue that sends both to
+ * the chats' routers. edge/presence/hints.c handles the typing indicators and read counts that the routers send
+ * back. */
 #include "edge/presence/focus.h"
 
 #include <stdlib.h>
@@ -136,7 +137,9 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
         return;
     }
     edge_focus *f = edge_focus_find(ctx->session, chat);
-    if (f != NULL) { /* already focused: subscribe afresh, in case the user has joined the chat since */
+    /* The session is already subscribed to this chat. Subscribe again, because the user may have joined the chat
+     * since. */
+    if (f != NULL) {
         end(ctx->core, f);
     }
     if (!focus->off) {
@@ -204,7 +207,7 @@ void edge_focus_blocked(edge_core *core, edge_session *s, const char *person)
 
 /* ---- messages to routers ---- */
 
-void edge_focus_owners(edge_core *core)
+void edge_focus_update_routers(edge_core *core)
 {
     for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
         if (edge_pending_router(core, f->chat) != f->router) {
@@ -246,7 +249,7 @@ static void put_typing(const mesh_turn *turn, edge_core *core, const edge_focus 
     mesh_out_put(turn->out, f->router, &msg);
 }
 
-/* Sends the queued updates of f to the router that owns its chat. If that router is down, edge_focus_owners
+/* Sends the queued updates of f to the router that owns its chat. If that router is down, edge_focus_update_routers
  * resubscribes later. */
 static void send_queued(const mesh_turn *turn, edge_core *core, edge_focus *f)
 {

@@ -1,4 +1,5 @@
-/* Converts hint frames from routers to `typing` and `read_by` events, and detects lost frames and silent routers. */
+/* Converts the routers' best-effort updates (hints) to `typing` and `read_by` events. Also detects lost frames and
+ * routers that have stopped sending. */
 #include "edge/presence/hints.h"
 
 #include <string.h>
@@ -23,8 +24,8 @@ void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time n
 
 /* ---- to clients ---- */
 
-/* Stores a hint event for paced delivery to the client, replacing any undelivered event of the same kind for this
- * chat. */
+/* Queues a `typing` or `read_by` event for paced delivery to the client. It replaces any undelivered event of the
+ * same kind for this chat. */
 static void queue_hint(edge_core *core, edge_focus *f, edge_hint_kind kind, const Client__Event *event)
 {
     mesh_buf_clear(&f->hints[kind]);
@@ -90,7 +91,8 @@ static void put_read_by(edge_core *core, edge_focus *f, const Mesh__ReadBy *from
     queue_hint(core, f, EDGE_HINT_READ_BY, &event);
 }
 
-/* Returns the session's focus on the chat, or NULL if the focus has ended or the client is too slow for hints. */
+/* Returns the session's subscription to the chat. Returns NULL if the subscription has ended, or if the client's
+ * send queue is too long for best-effort updates. */
 static edge_focus *find_subscriber(edge_core *core, edge_session_id id, const char *chat)
 {
     const edge_session *s = edge_session_find(core, id);
@@ -178,7 +180,7 @@ void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, con
     edge_presence_take(turn, core, from, hints);
 }
 
-/* Whether any session focuses a chat of this router. */
+/* Returns true if any session is subscribed to a chat that this router owns. */
 static bool is_used(const edge_core *core, mesh_peer router)
 {
     for (const edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {

@@ -10,16 +10,18 @@
 
 #include "edge/session/session.h"
 
-#define EDGE_HINTS_SILENT_MS 5000       /* silence timeout; doubles each time that it expires */
-#define EDGE_HINTS_SILENT_MAX_MS 300000 /* maximum silence timeout, for a router that cannot send hints at all */
-/* Time without a frame after which a router counts as silent, if it has only presence subscriptions. Such a router
- * sends a frame every 5 s. */
+/* Time without a frame after which the edge resubscribes at a router. It doubles each time that it expires. */
+#define EDGE_HINTS_SILENT_MS 5000
+#define EDGE_HINTS_SILENT_MAX_MS 300000 /* upper limit of that timeout, reached if a router never sends any frame */
+/* The equivalent of EDGE_HINTS_SILENT_MS for a router at which this edge has only presence subscriptions. It is
+ * longer because such a router sends a frame only every 5 s. */
 #define EDGE_HINTS_IDLE_MS 12000
 #define EDGE_HINTS_RESUBSCRIBE_MS 2000 /* minimum interval between resubscriptions at a router */
 
 void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time now);
 void edge_hints_down(const mesh_turn *turn, edge_core *core, mesh_peer router);
 void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints);
-mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
+/* delivers queued events and checks for silent routers; returns the next deadline */
+mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core);
 
 #endif

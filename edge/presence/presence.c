@@ -1,4 +1,4 @@
-/* Applies the presence updates in hint frames, and sends `presence` events to the subscribers. */
+/* Applies the presence updates that routers send, and sends `presence` events to the subscribers. */
 #include "edge/presence/presence.h"
 
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 
 /* Returns the PRESENCE_MAY_* bits that say what this subscriber may see. A subscriber who hides their own last seen
  * time may not see other users' last seen times either. */
-static unsigned may_of(edge_subscription *sub)
+static unsigned permissions_of(edge_subscription *sub)
 {
     bool hides = edge_watch_of(sub)->session->hides_last_seen;
     return sub->permissions & (hides ? (unsigned)PRESENCE_MAY_ONLINE : (unsigned)PRESENCE_MAY_ALL);
@@ -29,7 +29,7 @@ static bool is_reportable(const edge_core *core, const edge_subscription *sub)
     return has_presence && edge_watch_has_permissions(core, sub);
 }
 
-/* Queues the watch list for paced delivery. */
+/* Queues a session's list of presence subscriptions, so that its changes are sent to the client in a later batch. */
 static void queue_notify(edge_core *core, edge_watch *watch)
 {
     watch->notify_queued = true;
@@ -53,7 +53,7 @@ static void mark_changed(edge_core *core, edge_subscription *sub)
 static void put_person(const edge_core *core, edge_subscription *sub, Client__PersonNow *now)
 {
     const edge_watched_user *person = sub->user;
-    unsigned may = may_of(sub);
+    unsigned may = permissions_of(sub);
     client__person_now__init(now);
     now->user = edge_client_event_bare(person->id);
     now->state = CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE;
@@ -71,7 +71,8 @@ static void put_person(const edge_core *core, edge_subscription *sub, Client__Pe
     }
 }
 
-/* Sends the presence of the users that have changed or, with `all`, of every user whose presence is known. */
+/* Sends a `presence` event for the users in this subscription list whose presence has changed. With `all`, the event
+ * includes every user whose presence is known. */
 static void put_presence(const mesh_turn *turn, edge_core *core, edge_watch *watch, uint64_t id, bool all)
 {
     Client__PersonNow *people = mesh_arena_alloc(turn->arena, (watch->n + 1u) * sizeof *people);
@@ -105,7 +106,7 @@ void edge_presence_watch(const edge_ctx *ctx, const Client__Watch *watch)
     put_presence(ctx->turn, ctx->core, ctx->session->watch, ctx->id, true);
 }
 
-void edge_presence_hides(edge_core *core, edge_session *s)
+void edge_presence_privacy_changed(edge_core *core, edge_session *s)
 {
     for (unsigned i = 0; s->watch != NULL && i < s->watch->n; i++) {
         if ((s->watch->subs[i].permissions & PRESENCE_MAY_LAST_SEEN) != 0) {
@@ -160,8 +161,9 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
         sub->permissions = answer->may.data[i] & PRESENCE_MAY_ALL;
         sub->user->permissions = (sub->user->permissions | sub->permissions) & PRESENCE_MAY_ALL;
         if (!same) {
-            /* `delivered` stays false until the client gets the update, even if these permissions are invalidated
-             * first. */
+            /* The client has not seen the presence that these permissions allow. Keep `delivered` false until the
+             * update is sent, so that the update is not forgotten if the router reports the same permissions again
+             * before that. */
             sub->delivered = false;
             mark_changed(core, sub);
         }
@@ -220,7 +222,7 @@ static void apply_presence(const mesh_turn *turn, edge_core *core, mesh_peer fro
     }
     unsigned changed = update(core, person, now);
     for (edge_subscription *sub = edge_watch_newest(core, person); sub != NULL; sub = edge_watch_older(core, sub)) {
-        sub->delivered = sub->delivered && (changed & may_of(sub)) == 0;
+        sub->delivered = sub->delivered && (changed & permissions_of(sub)) == 0;
         if (!sub->delivered) {
             mark_changed(core, sub);
         }

@@ -10,8 +10,8 @@
 #include "edge/session/ctx.h"
 
 void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints);
-void edge_presence_hides(edge_core *core, edge_session *s);         /* call when s->hides_last_seen has changed */
-void edge_presence_resume(edge_core *core, edge_session *s);        /* call when part of the send queue was written */
-mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
+void edge_presence_privacy_changed(edge_core *core, edge_session *s); /* call when s->hides_last_seen has changed */
+void edge_presence_resume(edge_core *core, edge_session *s);          /* call when part of the send queue was written */
+mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core);   /* returns the next deadline */
 
 #endif

@@ -109,8 +109,8 @@ void edge_watch_request_permissions(edge_core *core, edge_subscription *sub)
     edge_watch_queue(core, edge_watch_of(sub));
 }
 
-/* Frees a watch list. The watched users stay in the index until the edge has told the routers to reduce or end the
- * subscriptions to them. */
+/* Frees a session's list of presence subscriptions. The users in the list stay in the index for now. They are
+ * removed only after the edge has told the routers to stop sending their presence. */
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->subscribe_queued) {
@@ -136,15 +136,16 @@ void edge_watch_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* Returns true if `watch`, the list that is being built, already contains the user. It is enough to test the user's
- * newest subscription, because no list is newer than this one. */
+/* Returns true if `watch`, the subscription list that is being built, already contains this user. Only the newest
+ * subscription to the user needs checking, because any subscription in this list was created last. */
 static bool is_in(const edge_core *core, const edge_watch *watch, const edge_watched_user *person)
 {
     const edge_subscription *newest = edge_watch_newest(core, person);
     return newest != NULL && newest >= watch->subs && newest < watch->subs + watch->n;
 }
 
-/* Copies permissions and delivery state from the old list for the users that are in both. */
+/* For each user who is in both the old and the new subscription list, copies the permissions and the delivery state
+ * to the new list. */
 static void keep(const edge_core *core, const edge_watch *old, edge_watch *watch)
 {
     for (unsigned i = 0; old != NULL && i < old->n; i++) {

@@ -1,9 +1,11 @@
-/* Presence subscriptions. Each session has one watch list of users, and the edge subscribes at the routers that own
- * them. Updates arrive in hint frames and are handled by edge/presence/presence.h.
+/* Presence subscriptions. Each session has one watch list, which names the users whose presence it wants. The edge
+ * subscribes at the routers that own those users. edge/presence/presence.h handles the updates that the routers
+ * send.
  *
- * For each subscription, the router reports what the subscriber may see. Users who are new in a list are requested in
- * one batch per router. If router state or updates may have been lost, the edge resubscribes to all users, spread over
- * one second; meanwhile clients keep showing the last values.
+ * For each subscription, the router reports the permissions: which parts of the presence the subscriber may see.
+ * When a list has new users, the edge sends one batch of subscriptions per router. If a router may have lost
+ * subscriptions, or the edge may have missed updates, the edge subscribes to all users again. That work is spread
+ * over one second, and clients keep showing the last values in the meantime.
  *
  * A downgrade tells the router to send less of a user's presence, or none. The edge sends one when the user has no
  * subscribers left on this edge, or when the remaining subscribers may see less than before. */
@@ -15,12 +17,13 @@
 #include "presence/index.h"
 
 #define EDGE_WATCH_MAX 200  /* maximum users in one watch list */
-#define EDGE_WATCH_TIMES 20 /* lists that a client may send per EDGE_WATCH_PERIOD_MS */
+#define EDGE_WATCH_TIMES 20 /* maximum `watch` requests from one client per EDGE_WATCH_PERIOD_MS */
 #define EDGE_WATCH_PERIOD_MS 10000
 #define EDGE_WATCH_PER_TICK 256 /* lists sent to routers per tick */
 #define EDGE_WATCH_TICK_MS 20
-#define EDGE_WATCH_DOWNGRADE_MS 250      /* interval between batches of downgrades */
-#define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* maximum users in one batch of downgrades */
+/* Interval between batches of downgrades, which tell routers to send less of a user's presence, or none. */
+#define EDGE_WATCH_DOWNGRADE_MS 250
+#define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* maximum users in one such batch */
 #define EDGE_WATCH_LISTS (1u << 24)      /* maximum number of lists on one edge (asserted) */
 
 /* Identifies a subscription by the index of its list and its position in that list; 0 means none. It is half the size
@@ -32,11 +35,13 @@ typedef struct edge_watched_user { /* a user with subscribers on this edge */
     edge_subscription_number newest; /* head of the list of subscriptions */
     uint32_t since_s, last_seen_s;
     mesh_slot slot;
-    uint8_t state : 4;       /* Mesh__PresenceState; NONE if unknown, or hidden from all subscribers here */
-    uint8_t permissions : 4; /* PRESENCE_MAY_* bits that the router assumes for this edge */
+    /* A Mesh__PresenceState. It is NONE if the state is unknown, or if no subscriber on this edge may see it. */
+    uint8_t state : 4;
+    uint8_t permissions : 4; /* PRESENCE_MAY_* bits: the parts of the presence that the router sends to this edge */
     bool has_presence : 1;   /* the router has sent the user's presence */
-    bool downgrade_due : 1;  /* listed in edge_watches.downgrades */
-    bool has_status : 1;     /* has a status message; see edge_watch_status */
+    /* The user is in edge_watches.downgrades, the queue of subscriptions to reduce or end at the router. */
+    bool downgrade_due : 1;
+    bool has_status : 1; /* has a status message; see edge_watch_status */
     char id[];
 } edge_watched_user;
 
@@ -49,9 +54,10 @@ typedef struct edge_status_message {
 typedef struct edge_subscription { /* one session's subscription to one user */
     edge_watched_user *user;
     edge_subscription_number older, newer; /* other subscriptions to the same user */
-    /* the slot's round (see edge_watch_slot) when the router reported `permissions`; 0: never */
+    /* The value of edge_watch_slot.round when the router last reported `permissions`, or 0 if it never has. The
+     * permissions are valid while the two values are equal. */
     uint16_t known_round;
-    uint16_t requested_round; /* the slot's round when `permissions` was last requested from the router */
+    uint16_t requested_round; /* the value of edge_watch_slot.round when `permissions` was last requested */
     uint8_t position;         /* position in the watch list */
     uint8_t permissions;      /* PRESENCE_MAY_* bits: what the subscriber may see */
     bool delivered;           /* the client has received the current value */
@@ -62,22 +68,28 @@ typedef struct edge_watch { /* the watch list of one session */
     edge_session *session;
     TAILQ_ENTRY(edge_watch) subscribe_queue; /* linked while subscribe_queued is true */
     TAILQ_ENTRY(edge_watch) notify_queue;    /* linked while notify_queued is true */
-    uint32_t number;                         /* sequence number among the session's lists, from 1 */
-    uint32_t index;                          /* index in edge_watches.lists */
+    /* numbers the session's successive lists, from 1, to detect responses for a replaced list */
+    uint32_t number;
+    uint32_t index; /* index in edge_watches.lists */
     uint16_t n;
     bool subscribe_queued, notify_queued;
-    bool resend_all; /* also request presence that the router has already sent */
-    bool slow;       /* updates are deferred because the send queue is too long */
+    /* ask the routers to send the presence of every listed user, even if they have sent it before */
+    bool resend_all;
+    bool slow; /* updates are deferred because the send queue is too long */
     uint8_t n_requests;
-    mesh_ms period; /* start of the rate limit period; `n_requests` counts the `watch` requests in it */
+    /* Start of the current rate limit period. `n_requests` counts the `watch` requests in that period. */
+    mesh_ms period;
     edge_subscription subs[];
 } edge_watch;
 
 TAILQ_HEAD(edge_watch_list, edge_watch);
 
-/* Each slot has a counter, `round`. The permissions that a router reports are valid only while this counter is
- * unchanged. The edge increments it when the slot moves to another router, or when a missed frame might have changed
- * permissions. Invalidation thus takes constant time per slot; each list is scanned only when it is resubscribed. */
+/* Subscription state for one slot of the hash ring, which is a group of users that one router owns.
+ *
+ * `round` is a generation counter. The permissions that the router has reported for these users are valid only while
+ * the counter is unchanged. The edge increments it when the slot moves to another router, or when a missed frame
+ * might have changed permissions. That invalidates all of the slot's permissions in constant time, without scanning
+ * the subscriptions. */
 typedef struct edge_watch_slot {
     mesh_peer router; /* MESH_NO_PEER if none is up */
     uint16_t round;   /* starts at 1 */
@@ -98,7 +110,7 @@ typedef struct edge_watches { /* all presence subscriptions; one per edge core, 
     struct edge_watch_list subscribe_queue; /* lists to send to routers */
     struct edge_watch_list notify_queue;    /* lists with updates for their client */
     size_t n_subscribe, n_notify, per_tick;
-    edge_watched_user **downgrades; /* users with a pending downgrade */
+    edge_watched_user **downgrades; /* users whose subscription at the router must be reduced or ended */
     size_t n_downgrades, cap_downgrades;
     mesh_ms next_subscribe, next_downgrade;
     edge_pacer pacer; /* limits how fast the lists in `notify_queue` are delivered */
@@ -113,13 +125,14 @@ void edge_watch_forget(edge_core *core, edge_session *s);                  /* re
 edge_watched_user *edge_watch_find(const edge_core *core, const char *id); /* NULL if the user is not watched */
 void edge_watch_remove(edge_core *core, edge_watched_user *person);        /* the user must have no subscribers */
 edge_watch *edge_watch_of(edge_subscription *sub);
-/* Returns true if sub->permissions is up to date: the router has reported it since the permissions for the watched
- * user's slot were last invalidated. */
+/* Returns true if sub->permissions is still valid, which means that it has not been invalidated since the router
+ * reported it. See edge_watch_slot. */
 bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub);
 /* Requests the subscriber's permissions from the router. */
 void edge_watch_request_permissions(edge_core *core, edge_subscription *sub);
-/* Schedules a downgrade, which tells the router to send less or none of this user's presence. It is needed if the user
- * has no subscribers left on this edge, or if they may see less than the router assumes. */
+/* Schedules a downgrade, which tells the router to send less of this user's presence, or none. A downgrade is needed
+ * if the user has no subscribers left on this edge, or if the router sends more than the remaining subscribers may
+ * see. */
 void edge_watch_check(edge_core *core, edge_watched_user *person);
 
 /* ---- subscriber index and status messages: edge/presence/watch_index.c ---- */
@@ -140,15 +153,19 @@ void edge_watch_set_status(edge_core *core, edge_watched_user *person, const cha
 
 /* ---- messages to routers ---- */
 void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to be sent to routers */
-void edge_watch_owners(edge_core *core);                   /* call after a ring or link change */
+/* Moves subscriptions to the routers that now own their users. Call this after a ring or link change. */
+void edge_watch_update_routers(edge_core *core);
 /* Invalidates the permissions that this router has reported. Called when one of its frames was lost. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
-void edge_watch_resubscribe(edge_core *core);                  /* resubscribes wherever permissions are invalid */
+/* renews all subscriptions whose permissions were invalidated */
+void edge_watch_resubscribe(edge_core *core);
 bool edge_watch_uses(const edge_core *core, mesh_peer router); /* whether this router owns a watched user */
 bool edge_watch_is_used(const edge_core *core);                /* whether any user is watched */
-/* Unsubscribes from a user that no session here watches, after the router has sent that user's presence anyway. */
+/* Called when a router sends the presence of a user that no session on this edge watches. Unsubscribes from that
+ * user. */
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id);
-mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
+/* sends queued subscription changes; returns the next deadline */
+mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core);
 
 /* cancels the list's pending delivery to its client */
 void edge_watch_cancel_notify(edge_core *core, edge_watch *watch);

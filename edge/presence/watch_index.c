@@ -8,7 +8,8 @@
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
-#define PLACES 256u /* subscription numbers reserved for each watch list */
+/* Each watch list gets this many consecutive edge_subscription_number values, one per position. */
+#define PLACES 256u
 static_assert(EDGE_WATCH_MAX < PLACES, "every position must fit in a subscription number");
 
 /* ---- list indexes ---- */

@@ -1,4 +1,4 @@
-/* Sends presence subscriptions and downgrades to routers, in paced batches. */
+/* Sends requests to routers that start, reduce or end presence subscriptions. They are sent in paced batches. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,7 +20,8 @@ static mesh_peer router_of(const edge_core *core, const edge_watched_user *perso
 typedef struct watch_batch {
     Mesh__Watch watch;
     char *users[EDGE_WATCH_MAX];
-    /* per user: position in the watch list (subscribe), or PRESENCE_MAY_* bits (downgrade) */
+    /* One byte per user. When subscribing, it is the user's position in the watch list. When reducing a
+     * subscription, it is the PRESENCE_MAY_* bits that are still needed. */
     uint8_t bytes[EDGE_WATCH_MAX];
     size_t n;
 } watch_batch;
@@ -47,9 +48,9 @@ static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, watch_
 
 /* ---- downgrades ---- */
 
-/* Returns the PRESENCE_MAY_* bits that at least one subscriber of this user has. A subscriber whose permissions the
- * router has not reported yet counts as having all bits. */
-static unsigned may_of(const edge_core *core, const edge_watched_user *person)
+/* Returns the union of the PRESENCE_MAY_* permission bits of this user's subscribers. If the router has not reported
+ * a subscriber's permissions yet, that subscriber counts as having all of them. */
+static unsigned permissions_of(const edge_core *core, const edge_watched_user *person)
 {
     unsigned may = 0;
     for (const edge_subscription *sub = edge_watch_newest(core, person); sub != NULL && may != PRESENCE_MAY_ALL;
@@ -63,7 +64,8 @@ void edge_watch_check(edge_core *core, edge_watched_user *person)
 {
     edge_watches *all = core->watches;
     bool nobody = person->newest == 0;
-    if (person->downgrade_due || (!nobody && (may_of(core, person) & person->permissions) == person->permissions)) {
+    if (person->downgrade_due ||
+        (!nobody && (permissions_of(core, person) & person->permissions) == person->permissions)) {
         return;
     }
     if (all->n_downgrades == all->cap_downgrades) {
@@ -98,9 +100,9 @@ static void add_downgrade(const mesh_turn *turn, edge_core *core, watch_batch **
 {
     mesh_peer router = router_of(core, person);
     bool nobody = person->newest == 0;
-    unsigned may = may_of(core, person);
+    unsigned may = permissions_of(core, person);
     if (router == MESH_NO_PEER || (!nobody && (may & person->permissions) == person->permissions)) {
-        return; /* the router is down, or a new subscriber has made the downgrade unnecessary */
+        return; /* The router is down, or a new subscriber needs everything that the router is sending. */
     }
     person->permissions &= (uint8_t)may & PRESENCE_MAY_ALL;
     watch_batch *batch = batch_of(turn, open, router, nobody);
@@ -152,7 +154,8 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
     }
 }
 
-/* Returns the router to request this subscription from, or MESH_NO_PEER if no request is needed or possible. */
+/* Returns the router to which this subscription must be sent. Returns MESH_NO_PEER if it need not be sent, or if
+ * that router is down. */
 static mesh_peer router_to_query(const edge_core *core, const edge_subscription *sub)
 {
     const edge_watch_slot *slot = &core->watches->slots[sub->user->slot];
@@ -262,7 +265,7 @@ void edge_watch_resubscribe(edge_core *core)
     all->per_tick = mesh_max(EDGE_WATCH_PER_TICK, all->n_subscribe * EDGE_WATCH_TICK_MS / 1000 + 1);
 }
 
-void edge_watch_owners(edge_core *core)
+void edge_watch_update_routers(edge_core *core)
 {
     bool changed = false;
     for (mesh_slot i = 0; core->watches->slots != NULL && i < MESH_SLOTS; i++) {

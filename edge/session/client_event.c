@@ -143,8 +143,8 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->rules = entry->rules != NULL ? rules(arena, entry->rules) : NULL;
 }
 
-/* Converts a change entry (such as an edit) to an empty placeholder without a kind. A client that must not receive the
- * change receives this placeholder, so that it sees no gap in seq or inbox_seq. */
+/* Converts an entry that records a change, such as an edit, to an empty placeholder without a kind. The placeholder
+ * goes to clients that must not receive the change itself, so that they see no gap in seq or inbox_seq. */
 static void put_placeholder(const Mesh__Entry *entry, Client__Message *out)
 {
     out->chat = edge_client_event_bare(entry->chat);
@@ -176,7 +176,8 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->sender_name = entry->sender_name;
     out->client_msg_id = entry->client_msg_id;
     out->content_type = entry->content_type;
-    /* Omit the text if `off` is set, which means that some member is not allowed to see the edited message. */
+    /* In an edit entry, the flag `off` means that some member is not allowed to see the edited message. Omit the
+     * text in that case. */
     good.body.len = entry->off ? 0 : entry->body.len;
     out->body = text(arena, good.body);
     out->n_attachments = entry->n_attachments;

@@ -8,16 +8,20 @@
 #include "mesh/fault.h"
 #include "mesh/wire.h"
 
-/* Entries have two forms. Sessions with the feature `edits` get the full form. Others get the plain form: a message has
- * its current content but none of the fields added with `edits`, and a change is an empty placeholder entry. When a
- * member deletes a message only for themselves, all other members get the plain form of that entry. */
+/* A chat entry is sent to clients in one of two forms. Sessions with the feature "edits" get the full form. Other
+ * sessions get the plain form. In the plain form, a message has its current content but none of the fields that
+ * "edits" added, and a change such as an edit is an empty placeholder.
+ *
+ * There is one exception. When a member deletes a message only for themselves, all other members get that deletion
+ * in the plain form, so that it stays private. */
 bool edge_client_event_has_forms(const Mesh__Entry *entry); /* false if both forms are identical */
 edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry);
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
 Client__Contact *edge_client_event_contact(mesh_arena *arena, const Mesh__Contact *from);
-/* Adds the items with a state_seq above `after` to out, which the caller has initialized. */
+/* Converts the changes of a user's state whose state_seq is above `after`, and adds them to `out`. The caller must
+ * have initialized `out`. */
 void edge_client_event_state(mesh_arena *arena, unsigned features, Mesh__StateItem *const *items, size_t n,
                              uint64_t after, Client__StateChanges *out);
 Client__CardShown edge_client_event_card(const Mesh__Card *from);
@@ -26,7 +30,8 @@ char *edge_client_event_bare(const char *qid);
 #define EDGE_CLIENT_EVENT_OUT_OF_ORDER                                                                                 \
     "ts_ms: the message is older than the one before it. Messages are shown in the order of import, so import the "    \
     "oldest first."
-Client__Sent edge_client_event_sent(const Mesh__Sent *sent); /* the result points into sent */
+/* Converts a store's acknowledgement of a message. The result points into `sent`. */
+Client__Sent edge_client_event_sent(const Mesh__Sent *sent);
 /* Sends the error for a request. For a batch request, `place` is the position of the rejected message, counting from 1;
  * otherwise it is 0. An empty `why` selects the fault's default message. */
 void edge_client_event_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_fault fault,

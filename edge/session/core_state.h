@@ -30,11 +30,11 @@ struct edge_core {
     const mesh_table *zones;        /* valid time zone names; NULL accepts any name */
     const struct edge_media *media; /* NULL if file storage is disabled */
     mesh_time media_clock;          /* clock for file timestamps; if wall is 0, the edge's clock is used */
-    mesh_buf files_to_mark;         /* queue of edge_media_named: attachments to mark as in use */
+    mesh_buf files_to_mark;         /* queue of edge_media_pending_use: attachments to mark as in use */
     mesh_buf file_use_results;      /* queue of edge_media_use_result: results of file usage queries */
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
-    bool key_missing; /* a token matched no key since the last call of edge_core_clear_key_missing */
+    bool key_missing;               /* a token matched no key since the last call of edge_core_clear_key_missing */
     struct edge_key_wait *key_wait; /* input that waits for a new key: edge/core/key_wait.h */
     edge_api_keys api_keys;
     int64_t rate, burst;
@@ -51,24 +51,29 @@ struct edge_core {
 
     mesh_table *sessions; /* by ID; the list `all` owns the sessions */
     struct edge_session_list all, ready, attach_queue, ack_queue;
-    struct edge_session_list web_ready;         /* HTTP sessions that have a response to send */
-    mesh_table *callers;                        /* HTTP sessions, by the ID of their open request */
-    struct edge_session_list activity_cooldown; /* sessions that reported activity recently, oldest first */
+    struct edge_session_list web_ready; /* HTTP sessions that have a response to send */
+    mesh_table *callers;                /* HTTP sessions, by the ID of their open request */
+    /* sessions that must wait before reporting their next activity change, oldest first */
+    struct edge_session_list activity_cooldown;
     edge_timer_wheel wheel;
     mesh_table *requests;                       /* pending mesh requests, by correlation ID */
     mesh_table *user_rates;                     /* rate limit state by user: edge/limit/rate_user.h */
     struct edge_rate_user_list idle_user_rates; /* rate limit state of users without a session */
     struct edge_request_list waiting;           /* pending client requests, ordered by deadline */
-    struct edge_request_list attaching;         /* pending attaches, ordered by deadline */
-    struct edge_load_shed *load_shed;           /* limits the size of `waiting` per shard */
-    struct edge_focuses *focuses;               /* chats that sessions have open: edge/presence/focus.h */
-    struct edge_watches *watches;               /* presence subscriptions: edge/presence/watch.h */
-    edge_hint_source *hint_sources;             /* state of each router's hint stream, by peer */
+    /* pending inbox subscription requests (attaches), ordered by deadline */
+    struct edge_request_list attaching;
+    struct edge_load_shed *load_shed; /* limits the pending client requests per shard */
+    struct edge_focuses *focuses;     /* chats that sessions have open: edge/presence/focus.h */
+    struct edge_watches *watches;     /* presence subscriptions: edge/presence/watch.h */
+    /* by peer: state of each router's stream of presence, typing and read count updates */
+    edge_hint_source *hint_sources;
     uint64_t last_corr;
     bool draining;
     /* edge/session/stall.h */
-    mesh_ms stall_at;         /* the edge has stalled if no turn starts before this time; 0 before the first turn */
-    mesh_ms stall_drained_at; /* writes are rejected until this time */
+    /* If the next event loop iteration starts after this time, the edge has stalled (edge/session/stall.h). 0 before
+     * the first iteration. */
+    mesh_ms stall_at;
+    mesh_ms stall_drained_at; /* after a stall, writes are rejected until this time */
     void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* set to edge_session_cleanup_closed */
     /* recently accepted HTTP tokens: edge/session/token_cache.h */
     struct edge_token_cache_entry *token_cache;

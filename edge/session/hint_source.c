@@ -1,4 +1,4 @@
-/* Initializes the per-router state of the hint streams. */
+/* Initializes the state that tracks each router's stream of presence, typing and read count updates. */
 #include "edge/session/hint_source.h"
 
 #include "edge/session/core_state.h"

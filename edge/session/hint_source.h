@@ -1,4 +1,5 @@
-/* State of the hint stream from each router. edge/presence/hints.h uses it to detect lost frames and silent routers. */
+/* State of each router's stream of hints, which are best-effort updates: presence, typing indicators and read
+ * counts. edge/presence/hints.h uses this state to detect lost frames and routers that have stopped sending. */
 #ifndef EDGE_HINT_SOURCE_H
 #define EDGE_HINT_SOURCE_H
 
@@ -6,12 +7,14 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 
-#define EDGE_HINTS_QUEUE_MAX (64u * 1024) /* a session with more bytes queued gets no hints */
+/* A session with more bytes than this in its send queue gets no presence, typing or read count updates. */
+#define EDGE_HINTS_QUEUE_MAX (64u * 1024)
 
 typedef struct edge_hint_source {
-    uint64_t boot;          /* boot ID of the router; 0 while its link is down */
-    uint64_t number, epoch; /* number and ring epoch of the last frame; number is 0 before the first */
-    mesh_ms checked_at;     /* time of the last frame or silence check */
+    uint64_t boot; /* boot ID of the router; 0 while its link is down */
+    /* Sequence number and hash ring version (epoch) of the last frame received. `number` is 0 until the first frame. */
+    uint64_t number, epoch;
+    mesh_ms checked_at; /* time of the last frame or silence check */
     mesh_ms frame_at;
     mesh_ms silent_ms;
     mesh_ms resubscribe_at;  /* when to resend the subscriptions; MESH_NEVER if not needed */
@@ -20,7 +23,8 @@ typedef struct edge_hint_source {
 
 /* Returns an array indexed by peer. The caller frees it. */
 edge_hint_source *edge_hint_source_new(const mesh_conf *conf);
-/* Restarts the silence timers of all routers. Called when the first subscription is created. */
+/* Restarts the timers that detect when a router has stopped sending. Called when the first subscription is created,
+ * because routers send nothing before that. */
 void edge_hint_source_begin(edge_core *core, mesh_time now);
 
 #endif

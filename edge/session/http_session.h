@@ -8,9 +8,9 @@
 bool edge_http_session_has_capacity(const edge_core *core);
 /* Creates a session in state EDGE_HELLO for this request. */
 edge_session *edge_http_session_open(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
-/* Returns the request's token as a string in the turn's arena; empty if there is none. */
+/* Returns the request's token as a string in turn->arena; empty if there is none. */
 const char *edge_http_session_token(const mesh_turn *turn, const edge_api_request *call);
-/* Sets the request that gets the session's next response; 0 means none. */
+/* Sets the HTTP request, by its ID `caller`, that gets the session's next response; 0 means none. */
 void edge_http_session_await(edge_core *core, edge_session *s, uint64_t caller);
 
 #endif

@@ -32,32 +32,40 @@ typedef struct edge_reply {
     uint32_t after_ms; /* delay for Retry-After; 0 omits the header */
     const char *type;  /* Content-Type of the body */
     const char *allow; /* the Allow header of status 405; NULL if the request needs POST */
-    mesh_buf body;     /* one frame, or any number for a long poll; the receiver frees it */
+    /* One frame, or any number of frames for a long poll. The code that sends the response frees it. */
+    mesh_buf body;
 } edge_reply;
 
-typedef struct edge_poll_cursor { /* the client's cursor after one response */
+typedef struct edge_poll_cursor { /* the sync position that the client has after receiving one poll response */
     bool has_cursor;
     uint64_t era, inbox_seq, state_seq;
 } edge_poll_cursor;
 
 /* State of an HTTP session. Fields marked "poll" apply only to long polling. */
 typedef struct edge_http_session {
-    bool long_poll;              /* true for long polling, where the session serves many requests */
-    bool wait_expired;           /* the poll has timed out: respond even without events */
-    uint64_t caller;             /* ID of the HTTP request that is waiting for a response; 0: none */
-    unsigned status;             /* HTTP status of the last error since the last response; 0: none */
-    uint32_t after_ms;           /* retry delay of the error in `status` */
-    mesh_ms until;               /* poll: while a poll is open, its timeout; between polls, the end of the session */
-    uint64_t attempt;            /* poll: attempt number of the last hello */
-    uint64_t n_responses;        /* poll: responses sent so far */
-    edge_poll_cursor cursors[2]; /* poll: cursors after the last two responses; the last is at n_responses & 1 */
-    mesh_buf last_response;      /* poll: kept until the next poll acknowledges it */
-    bool resend;                 /* poll: send last_response again */
-    bool sse;                    /* poll: responses are server-sent events */
-    bool patient;                /* poll: defer `welcome` until there is another event */
-    bool unverified;       /* poll: the store has not accepted the open poll's token yet, so the poll gets no events */
-    size_t deferred_bytes; /* poll: queued bytes that do not trigger a response on their own; see `patient` */
-    mesh_ms token_ends_ms; /* single request: expiry of the token, wall time */
+    bool long_poll;    /* true for long polling, where the session serves many requests */
+    bool wait_expired; /* the poll has timed out: respond even without events */
+    uint64_t caller;   /* ID of the HTTP request that is waiting for a response; 0: none */
+    /* HTTP status of the latest error that is queued for the next response, or 0 if there is none. */
+    unsigned status;
+    uint32_t after_ms; /* retry delay of the error in `status` */
+    /* Long polling: while a poll is waiting, the time at which it gets an empty response. Between polls, the time at
+     * which the session ends. */
+    mesh_ms until;
+    uint64_t attempt;     /* poll: the client's connection counter, from its last hello */
+    uint64_t n_responses; /* poll: responses sent so far */
+    /* Long polling: the client's positions after the last two responses. The index of the latest is n_responses & 1. */
+    edge_poll_cursor cursors[2];
+    mesh_buf last_response; /* poll: a copy of the last response, kept until the next poll acknowledges it */
+    bool resend;            /* poll: send last_response again */
+    bool sse;               /* poll: responses are server-sent events */
+    bool patient;           /* poll: defer `welcome` until there is another event */
+    /* Long polling: the store has not accepted the waiting poll's token yet, so the poll must not receive events. */
+    bool unverified;
+    /* Long polling: size of the deferred `welcome` (see `patient`). The poll gets a response only when more bytes
+     * than this are queued. */
+    size_t deferred_bytes;
+    mesh_ms token_ends_ms;               /* single request: expiry of the token, wall time */
     struct edge_held_request *held;      /* request that waits for its token check: edge/api/revocation_check.h */
     struct edge_api_audit_record *audit; /* audit record of a request with an API key: edge/api/api_audit.h */
     struct edge_login_request *login;    /* state of an account request: edge/api/login.h */

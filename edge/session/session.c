@@ -94,7 +94,7 @@ mesh_ms edge_session_silence(const edge_core *core)
     return core->heartbeat_ms * 5 / 2;
 }
 
-/* Returns the next time at which edge/core/session_timeout.c must check s. */
+/* Returns the session's next deadline, at which edge/core/session_timeout.c must check it. */
 static mesh_ms due(const edge_core *core, const edge_session *s)
 {
     switch (s->state) {
@@ -160,7 +160,7 @@ void edge_session_ready(edge_core *core, edge_session *s)
     }
 }
 
-/* Returns false if the session is closed and accepts no more events. */
+/* Prepares the send queue for a new event. Returns false if the session is closed and accepts no more events. */
 static bool begin_put(const mesh_turn *turn, edge_session *s)
 {
     if (edge_sendq_size(&s->queue) == 0) {

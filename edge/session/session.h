@@ -11,7 +11,7 @@
  *
  * The attach has its own state machine: WAIT -> QUEUED -> SENT -> DONE. The attach leaves WAIT at the time attach_at,
  * or earlier if a router comes up or the ring changes. A QUEUED attach is sent in this turn or a later one. From DONE,
- * the session attaches again after a gap, a ring change or the loss of its router. It goes to STARVED when the send
+ * the session attaches again after a gap, a ring change or the loss of its router. It goes to PAUSED when the send
  * queue is full, and from there to SENT once half of the queue is written. The state is NONE before hello and after
  * closing. */
 #ifndef EDGE_SESSION_H
@@ -28,16 +28,16 @@
 #include "mesh/msg/turn.h"
 #include "mesh/table.h"
 
-/* Hard limit of the send queue: EDGE_SENDQ_MAX plus the largest page in JSON. Only a client that sends requests without
- * reading the responses can exceed it, and is then closed as slow. */
+/* Hard limit of the send queue: EDGE_SENDQ_MAX plus room for the largest response, a full page in JSON. Only a
+ * client that sends requests without reading the responses can exceed it. That client is disconnected as too slow. */
 #define EDGE_SENDQ_HARD_MAX (EDGE_SENDQ_MAX + 4096u * 1024)
 /* Number of frames over the rate limit that a session may send before it is closed for flooding. This allowance refills
  * at edge.rate per second. */
 #define EDGE_LIMITED_MAX 1000
 #define EDGE_CLOSE_MS 30000 /* time to flush the queue of a closed session */
 #define EDGE_PINGS_PER_HEARTBEAT 3
-/* A session re-attaches if its router has sent nothing about it for this long. The time spans three of the router's
- * periodic SessionHeads messages. */
+/* If a router sends nothing about a session for this long, the session subscribes to its inbox again. This is three
+ * times the interval of the router's periodic report, SessionHeads. */
 #define EDGE_ROUTER_SILENCE_MS 15000
 
 typedef enum edge_state {
@@ -57,17 +57,19 @@ typedef enum edge_attach_state {
     EDGE_ATTACH_QUEUED,
     EDGE_ATTACH_SENT,
     EDGE_ATTACH_DONE,
-    EDGE_ATTACH_STARVED
+    EDGE_ATTACH_PAUSED
 } edge_attach_state;
 
-/* Whether a read of the user's state is in flight. STALE means that the read in flight started from a position that the
- * client no longer has, so its result will be discarded. */
+/* Whether a read of the user's state from the store is in flight. STALE means that the client's state was reset
+ * after the read was sent, so the result will be discarded. */
 typedef enum edge_state_read { EDGE_STATE_READ_NONE, EDGE_STATE_READ_SENT, EDGE_STATE_READ_STALE } edge_state_read;
 
-/* IDLE: nothing to write. READY: in the core's ready list. TAKEN: passed to the I/O layer, but not written yet. */
+/* Output state of a session. IDLE: it has nothing to write. READY: it has output and is in the core's ready list.
+ * TAKEN: the I/O layer has taken it from that list but has not written the output yet. */
 typedef enum edge_ready { EDGE_IDLE, EDGE_READY, EDGE_TAKEN } edge_ready;
 
-/* The form in which a session gets an entry; see edge/session/client_event.h. */
+/* Whether a session gets a chat entry with or without the fields of the feature "edits"; see
+ * edge/session/client_event.h. */
 typedef enum edge_form { EDGE_FORM_PLAIN, EDGE_FORM_FULL, EDGE_FORMS } edge_form;
 
 typedef struct edge_session edge_session;
@@ -86,7 +88,8 @@ typedef struct edge_auth_gate { /* requests held during a token check; see edge/
     unsigned n_requests;
     uint64_t refresh_id; /* the `refresh` request that presented the token; 0: none */
     mesh_ms token_until; /* the expiry of that token, monotonic */
-    mesh_ms deadline;    /* when the held requests time out; MESH_NEVER: none has an ID */
+    /* When the held requests time out. MESH_NEVER if none of them has an ID, since only those can time out. */
+    mesh_ms deadline;
 } edge_auth_gate;
 
 typedef struct edge_request edge_request;
@@ -95,10 +98,11 @@ TAILQ_HEAD(edge_request_list, edge_request);
 TAILQ_HEAD(edge_session_list, edge_session);
 
 struct edge_session {
-    edge_session_id id;               /* key in core->sessions */
-    TAILQ_ENTRY(edge_session) all;    /* link in core->all, which is in order of creation */
-    TAILQ_ENTRY(edge_session) ready;  /* linked while ready_state is READY */
-    TAILQ_ENTRY(edge_session) wheel;  /* always linked, in the timer wheel bucket `bucket` */
+    edge_session_id id;              /* key in core->sessions */
+    TAILQ_ENTRY(edge_session) all;   /* link in core->all, which is in order of creation */
+    TAILQ_ENTRY(edge_session) ready; /* linked while ready_state is READY */
+    /* link in the timer wheel; `bucket` is the index of the list that holds the session */
+    TAILQ_ENTRY(edge_session) wheel;
     TAILQ_ENTRY(edge_session) attach; /* linked while attach_state is QUEUED */
     TAILQ_ENTRY(edge_session) ack;    /* linked while ack_queued is true */
     TAILQ_HEAD(, edge_focus) focuses; /* chats that the client has open, oldest first */
@@ -106,12 +110,15 @@ struct edge_session {
     struct edge_watch *watch; /* presence subscriptions; NULL before the first `watch` */
     edge_activity activity;
     struct edge_request_list requests;
-    unsigned n_requests; /* pending requests, including postponed ones */
-    unsigned n_unsent;   /* requests that wait for attachments to be marked: edge/handler/handle_media.h */
+    unsigned n_requests; /* number of requests that await a response, including those not sent to a router yet */
+    /* Number of requests that are not sent yet, because attachments must first be marked as in use
+     * (edge/handler/handle_media.h). */
+    unsigned n_unsent;
     /* messages that wait for the moderation webhook, oldest first */
     TAILQ_HEAD(, edge_held_message) held;
     unsigned n_held;
-    unsigned n_postponed; /* reads that wait for the send queue to drain: edge/upstream/backpressure.h */
+    /* Number of reads that are postponed until the send queue drains (edge/upstream/backpressure.h). */
+    unsigned n_postponed;
     uint16_t bucket;
 
     edge_state state;
@@ -120,46 +127,51 @@ struct edge_session {
     edge_codec_kind codec;
     struct edge_export_page *export_page; /* the page of `user.export` being built, or NULL */
     struct edge_http_session *web;        /* state of an HTTP session; NULL for a WebSocket */
-    bool read_resumed;                    /* a postponed read is in flight */
+    bool read_resumed;                    /* one of the postponed reads has been sent and awaits its response */
     bool ack_queued;                      /* `acked` must be sent to the router */
-    bool active_sent;                     /* the `active` flag of the last ack or attach */
+    bool active_sent;                     /* whether the user was last reported to the router as active */
     bool ping_due;                        /* the I/O layer should check that the client is alive */
     bool close_reported;                  /* close_code was passed to the I/O layer */
     uint16_t close_code;
 
     uint64_t address;   /* client address (edge_conn_limit_key); 0 exempts it from per-IP limits */
-    char *token;        /* token from the handshake; freed at hello */
+    char *token;        /* token from the WebSocket handshake; freed when `hello` arrives */
     char *user;         /* user ID with the tenant; NULL before hello */
     char *device;       /* device ID, without the tenant */
     char *name;         /* display name, or NULL */
     char *jti;          /* ID of the token, or NULL */
     char *token_device; /* device that the token is bound to; NULL: any */
     mesh_ms issued_ms;
-    edge_auth_gate *gate; /* non-NULL until the user's store has accepted the token */
-    bool token_new;       /* another attach is needed, because the store may not have received this token */
-    bool attach_pending;  /* an attach has been sent, and none has succeeded since */
-    bool waits_for_key;   /* input is held: edge/core/key_wait.h */
+    /* The requests that are held until the user's store accepts the token. NULL once it has. */
+    edge_auth_gate *gate;
+    /* The store may not have received the current token for its revocation check, so the session must attach again. */
+    bool token_unsent;
+    bool attach_pending; /* an attach has been sent, and none has succeeded since */
+    bool waits_for_key;  /* input is held: edge/core/key_wait.h */
     uint64_t hello_id;
     uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
     unsigned features; /* edge_feature bits */
     unsigned rights;   /* edge_right bits (edge/auth/permissions.h) */
     bool by_key;       /* authenticated with an API key */
 
-    bool has_cursor; /* the inbox position is known, from hello or from Attached */
+    bool has_cursor; /* the inbox position is known, from the client's hello or the router's response */
     bool attached_once;
     bool disk_full_sent; /* the client got disk_full in response to hello */
     uint64_t era;
     uint64_t forwarded; /* last inbox entry sent to the client */
     uint64_t acked;     /* last inbox entry that the client has stored */
     uint64_t acked_sent;
-    uint64_t head;       /* latest known inbox entry */
-    uint64_t live_at;    /* `live` is sent when `forwarded` reaches this entry */
-    uint64_t stuck_at;   /* inbox_seq that was missing at the router's last head report; 0: none */
+    uint64_t head; /* latest known inbox entry */
+    /* The latest inbox entry at the time of the attach. The client gets `live` when `forwarded` reaches it. */
+    uint64_t live_at;
+    /* The inbox_seq that this session was missing at the router's last periodic report, or 0. If it is still missing
+     * at the next report, the session attaches again. */
+    uint64_t missing_seq;
     uint64_t state_seq;  /* last state change sent to the client: edge/inbox/state_feed.h */
-    uint64_t state_head; /* latest known state change */
+    uint64_t state_head; /* latest state change that the edge knows to exist */
     edge_state_read state_read;
     bool hides_last_seen;  /* the user hides their last seen time, and so does not see that of others */
-    uint64_t audience_seq; /* state_seq at which hides_last_seen was set */
+    uint64_t audience_seq; /* state_seq of the change that last updated hides_last_seen */
     uint64_t generation;
     uint64_t attach_corr; /* correlation ID of the attach in flight */
     mesh_peer router;     /* the router to which the last attach was sent */
@@ -168,19 +180,24 @@ struct edge_session {
     mesh_ms opened_at;
     mesh_ms client_seen_at; /* last activity on the connection */
     mesh_ms next_ping_at;   /* earliest time of the next liveness check */
-    mesh_ms router_seen_at; /* in EDGE_ATTACH_DONE: when the router last sent an entry or inbox head */
-    mesh_ms token_until;    /* expiry of the token, monotonic */
-    mesh_ms attach_at;      /* in EDGE_ATTACH_WAIT: when to try the next attach */
-    mesh_ms drain_at;       /* when to send `reconnect`; MESH_NEVER: not draining */
-    mesh_ms closed_at;      /* CLOSED: when it was closed; DRAINING: when to close it */
-    mesh_ms progress_at;    /* when the queue was last empty or partly written */
+    /* While attached: when the router last sent an entry or a periodic report for this session. */
+    mesh_ms router_seen_at;
+    mesh_ms token_until; /* expiry of the token, monotonic */
+    mesh_ms attach_at;   /* in EDGE_ATTACH_WAIT: when to try the next attach */
+    mesh_ms drain_at;    /* when to send `reconnect`; MESH_NEVER: not draining */
+    /* In state CLOSED, when the session was closed. In state DRAINING, when it will be closed. */
+    mesh_ms closed_at;
+    /* When the send queue was last empty or had bytes written. Used to detect a client that has stopped reading. */
+    mesh_ms progress_at;
 
     edge_token_bucket limit;         /* rate limit for frames of any type */
     struct edge_rate_tenant *tenant; /* tenant that counts this session, or NULL: edge/limit/rate_tenant.h */
     edge_rate_user *user_rate;       /* the user's rate limit state; NULL before the first mesh request */
-    edge_token_bucket rate_share;    /* this session's guaranteed share of user_rate */
-    unsigned user_sessions;          /* sessions of the user on all edges; 0: unknown */
-    edge_token_bucket flood_budget;  /* rate-limited frames still tolerated; see EDGE_LIMITED_MAX */
+    /* This session's guaranteed share of the user's rate limit, which the user's other sessions cannot use up. */
+    edge_token_bucket rate_share;
+    unsigned user_sessions; /* sessions of the user on all edges; 0: unknown */
+    /* How many more frames may be rejected by the rate limit before the session is closed; see EDGE_LIMITED_MAX. */
+    edge_token_bucket flood_budget;
     edge_sendq queue;
 };
 
@@ -191,8 +208,8 @@ void edge_session_drop_token(edge_core *core, edge_session *s); /* frees s->toke
 mesh_ms edge_session_silence(const edge_core *core);
 size_t edge_session_count(const edge_core *core);
 edge_session *edge_session_find(const edge_core *core, edge_session_id id); /* NULL if there is none */
-/* Looks up a session that a message from router `from` refers to, and updates router_seen_at. If the session is not
- * attached to that router, counts the message as stray and returns NULL. */
+/* Looks up the session that a message from the router `from` refers to, and updates its router_seen_at. Returns NULL
+ * if the session is not subscribed to its inbox at that router, and counts the unexpected message in the metrics. */
 edge_session *edge_session_find_attached(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id);
 
 /* ---- state ---- */
@@ -201,10 +218,11 @@ void edge_session_move(edge_session *s, edge_state to);
 /* Schedules the timeout check of s for its next deadline. Call this after any change that can make a deadline
  * earlier. */
 void edge_session_schedule(edge_core *core, edge_session *s);
-void edge_session_queue_ack(edge_core *core, edge_session *s); /* no effect if the ack is already sent or queued */
-/* Returns whether the client has explicitly reported that the user is active. Delivered messages then count as seen,
- * and need no push notification on other devices. For a client that never reports its state this returns false,
- * although presence treats that client as active. */
+/* Queues the client's latest ack for the router, unless it is already sent or queued. */
+void edge_session_queue_ack(edge_core *core, edge_session *s);
+/* Returns true if the client has explicitly reported that the user is active. Messages delivered to it then count as
+ * seen, so the user's other devices get no push notification. A client that never reports its state does not count
+ * as active here, although its user appears as active in presence. */
 bool edge_session_is_active(const edge_session *s);
 
 /* ---- sending events ---- */
@@ -213,7 +231,7 @@ bool edge_session_is_active(const edge_session *s);
 void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event);
 /* Like edge_session_put, for events already encoded in the session's codec. */
 void edge_session_put_ready(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames);
-/* Queues the inbox entry that was prepared in core->push[form]. */
+/* Queues an inbox entry for the client. The caller has already set the entry in core->push[form]. */
 void edge_session_push(const mesh_turn *turn, edge_core *core, edge_session *s, edge_form form, uint64_t inbox_seq);
 /* Queues an error event. If detail is NULL or empty, the client gets the fault's default message. */
 void edge_session_error(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
@@ -224,8 +242,9 @@ void edge_session_error_after(const mesh_turn *turn, edge_core *core, edge_sessi
 /* Queues an error event with both a retry delay and a message. */
 void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                          uint32_t after_ms, const char *detail);
-/* Handles a mesh request that got no response: the client's request `id` fails with FAULT_UNAVAILABLE. An `id` of 0
- * means the edge's own read of the user's state, which edge/inbox/state_feed.c may then retry. */
+/* Handles a request to a router that got no response. The client's request `id` fails with FAULT_UNAVAILABLE. An
+ * `id` of 0 means that the edge itself sent the request, to read the user's state. edge/inbox/state_feed.c may then
+ * retry that read. */
 void edge_session_unanswered(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id); /* no effect if id is 0 */
 void edge_session_ready(edge_core *core, edge_session *s); /* tells the I/O layer that s has output or must be closed */

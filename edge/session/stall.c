@@ -1,4 +1,4 @@
-/* Detects stalls of the event loop from the time between its turns. */
+/* Detects stalls of the event loop from the time between its iterations. */
 #include "edge/session/stall.h"
 
 #include <inttypes.h>
@@ -24,7 +24,8 @@ mesh_ms edge_stall_tick(edge_core *core, mesh_ms now)
     return now + EDGE_STALL_TICK_MS;
 }
 
-/* The loop reads sockets before it runs the next turn, so a stall can be over before edge_stall_tick records it. */
+/* Also check for a stall that edge_stall_tick has not recorded yet. After a stall, the event loop handles socket
+ * input before it calls that function. */
 bool edge_stall_is_recent(const edge_core *core, mesh_ms now)
 {
     return is_overdue(core, now) || now < core->stall_drained_at;

@@ -18,10 +18,11 @@
 
 #define EDGE_STALL_MIN_MS 1000  /* a shorter pause is never a stall, even if router.ttl_ms is lower */
 #define EDGE_STALL_DRAIN_MS 500 /* writes are rejected for this long after a stall */
-#define EDGE_STALL_TICK_MS 250  /* longest sleep of an idle edge, so that idleness is not mistaken for a stall */
+/* Longest time that an idle event loop sleeps, so that idleness is not mistaken for a stall. */
+#define EDGE_STALL_TICK_MS 250
 
-/* Call at the start of every turn of the event loop. Returns the deadline for the next call. Stalls are detected only
- * after the first call. */
+/* Call this at the start of every event loop iteration. Returns the deadline for the next call. Stalls are detected
+ * only after the first call. */
 mesh_ms edge_stall_tick(edge_core *core, mesh_ms now);
 /* Returns true if a write that is handled now may have waited during a stall. */
 bool edge_stall_is_recent(const edge_core *core, mesh_ms now);

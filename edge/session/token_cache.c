@@ -21,7 +21,8 @@ void edge_token_cache_fini(edge_core *core)
     free(core->token_cache);
 }
 
-/* Returns the slot for the token of s, which may hold another token, and stores the token's hash in *token. */
+/* Returns the cache slot for the token of s, and stores the token's hash in *token. The slot may currently hold a
+ * different token. */
 static edge_token_cache_entry *slot_of(const edge_core *core, const edge_session *s, uint64_t *token)
 {
     char text[MESH_QID_MAX + MESH_ID_MAX + MESH_JTI_MAX + 32];

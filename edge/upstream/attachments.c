@@ -11,7 +11,7 @@ static unsigned queue_files(edge_core *core, uint64_t corr, const edge_media_use
 {
     unsigned named = 0;
     for (size_t i = 0; i < n; i++) {
-        edge_media_named one = { .corr = corr, .use = *by };
+        edge_media_pending_use one = { .corr = corr, .use = *by };
         if (edge_media_ref_id(files[i]->ref, one.use.id) && edge_media_is_tracked(core->media, one.use.id)) {
             mesh_buf_put(&core->files_to_mark, &one,
                          core->files_to_mark.size < EDGE_ATTACHMENTS_QUEUE_MAX * sizeof one ? sizeof one : 0);

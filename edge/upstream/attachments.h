@@ -17,8 +17,8 @@ unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *m
 /* Like edge_attachments_all, for an explicit list of files that the message will have. */
 unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,
                                 size_t n);
-/* Returns the source of a forwarded message, whose attachments the copy inherits. Returns NULL if msg is not a forward
- * or file storage is disabled. */
+/* If msg forwards a message, returns the location of the original, whose attachments the copy inherits. Returns NULL
+ * if msg is not a forward or file storage is disabled. */
 const Mesh__Forwarded *edge_attachments_forward_source(const edge_core *core, const Mesh__Msg *msg);
 
 #endif

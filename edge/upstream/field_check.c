@@ -111,7 +111,7 @@ const char *edge_field_check_attachment(const edge_ctx *ctx, const char *field, 
     return error != NULL ? say(ctx, "%s.%s", field, error) : NULL;
 }
 
-/* ---- values that need cluster level 6 ---- */
+/* ---- values that older nodes reject during a rolling upgrade ---- */
 
 static bool has_level(const edge_ctx *ctx)
 {
@@ -120,7 +120,8 @@ static bool has_level(const edge_ctx *ctx)
 
 static uint32_t refuse_wide(const edge_ctx *ctx, const mesh_wide_value *value, uint32_t fault)
 {
-    if (mesh_ring_epoch(ctx->core->ring) == 0) { /* the edge has just started and does not know the level yet */
+    /* The edge has just started, and does not know yet whether all nodes are upgraded. */
+    if (mesh_ring_epoch(ctx->core->ring) == 0) {
         edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
         return FAULT_UNAVAILABLE;
     }

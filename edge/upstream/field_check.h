@@ -1,6 +1,6 @@
 /* Validates single fields of client requests. Each function returns NULL if the value is valid. Otherwise it returns
- * the error message, in the turn's arena. For a value that is too large, the message names the field, the actual size
- * and the limit. */
+ * the error message, allocated in turn->arena. For a value that is too large, the message names the field, the
+ * actual size and the limit. */
 #ifndef EDGE_FIELD_CHECK_H
 #define EDGE_FIELD_CHECK_H
 
@@ -10,7 +10,7 @@ const char *edge_field_check_id(const edge_ctx *ctx, const char *field, const ch
 const char *edge_field_check_user(const edge_ctx *ctx, const char *field, const char *id);
 /* Validates a list of at most max user IDs. */
 const char *edge_field_check_users(const edge_ctx *ctx, const char *field, char *const *ids, size_t n, size_t max);
-/* Validates the size n of a list, or a number. */
+/* Checks that n is at most max. n is the length of a list or the value of a numeric field. */
 const char *edge_field_check_count(const edge_ctx *ctx, const char *field, size_t n, size_t max);
 const char *edge_field_check_number(const edge_ctx *ctx, const char *field, uint64_t n, uint64_t max);
 const char *edge_field_check_bytes(const edge_ctx *ctx, const char *field, const char *text, size_t max);
@@ -21,8 +21,9 @@ const char *edge_field_check_name(const edge_ctx *ctx, const char *field, const 
 const char *edge_field_check_content_type(const edge_ctx *ctx, const char *field, const char *type);
 const char *edge_field_check_attachment(const edge_ctx *ctx, const char *field, const Client__Attachment *file);
 
-/* The next two functions hold back the values of mesh/msg/wide_values.h until the cluster level is 6. They respond with
- * an error and return its fault, or return FAULT_NONE. */
+/* The next two functions reject values that older nodes cannot handle, such as long user IDs
+ * (mesh/msg/wide_values.h). They do so until every node supports feature level 6. If the value is allowed, they
+ * return FAULT_NONE. Otherwise they respond with an error and return its fault. */
 uint32_t edge_field_check_level(const edge_ctx *ctx, const Client__Request *request);
 uint32_t edge_field_check_user_level(const edge_ctx *ctx, const char *field, const char *id, uint32_t fault);
 

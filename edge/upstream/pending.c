@@ -106,7 +106,8 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
         if (!r->unsent) {
             continue;
         }
-        /* If the deadline passed during a stall, edge_response_expire fails the request in this turn. */
+        /* Stop if r still waits for attachments to be marked. Also stop if r timed out while the edge was stalled,
+         * because edge_response_expire is about to fail it. */
         if (r->n_unmarked > 0 || (r->deadline <= turn->now.mono && edge_stall_is_recent(core, turn->now.mono))) {
             return;
         }
@@ -129,8 +130,8 @@ static void set_postponed(edge_core *core, edge_request *r)
     mesh_stats_add(core->stats, EDGE_METRIC_POSTPONED, 1);
 }
 
-/* Reads the source message of the forward r from its store. The forward itself is sent later, once the source's
- * attachments are marked as in use. */
+/* r is a request that forwards a message. This function reads the original message from its store. r itself is sent
+ * later, once the original's attachments are marked as in use. */
 static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
                                 const Mesh__Forwarded *copied)
 {
@@ -143,7 +144,8 @@ static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_req
     put(turn, core, r, &msg, copied->chat);
 }
 
-/* Applies load shedding. Attaches are exempt, because a session can do nothing without one. */
+/* Returns false if load shedding rejects the request. Inbox subscriptions (attaches) are exempt, because a session
+ * can do nothing without one. */
 static bool admit(const mesh_turn *turn, edge_core *core, uint32_t shard, Mesh__Msg__BodyCase answer)
 {
     return answer == MESH__MSG__BODY_ATTACHED || edge_load_shed_open(core->load_shed, shard, turn->now.mono);
@@ -244,7 +246,7 @@ void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_requ
 {
     if (!edge_pending_is_attach(r)) {
         edge_load_shed_served(core->load_shed, r->shard, r->sent_at, turn->now.mono);
-        edge_metrics_took(core->stats, turn->now.mono - r->sent_at);
+        edge_metrics_record_response(core->stats, turn->now.mono - r->sent_at);
     }
 }
 

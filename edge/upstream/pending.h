@@ -5,12 +5,12 @@
 #include "edge/session/ctx.h"
 #include "mesh/fault.h"
 
-#define EDGE_ATTACH_MS 2000 /* timeout of an attach, which is then retried */
+#define EDGE_ATTACH_MS 2000 /* timeout of an inbox subscription request (attach), which is then retried */
 
-/* Called with the response to a pending request, which is a fault or has the expected type. saved is the `saved` field
- * of the request, valid during the call. Returns false to have the response converted to a client event as usual.
- *
- * It is not called if the request times out or its router goes down; the client then gets FAULT_UNAVAILABLE. */
+/* Callback for the response to a pending request. The response is either an error (a fault) or of the expected type.
+ * `saved` holds the data that the sender stored in the request's field of that name, and is valid only during the
+ * call. The callback returns false to have the response converted to a client event as usual. It is not called if
+ * the request times out or its router goes down; the client then gets FAULT_UNAVAILABLE. */
 typedef bool edge_on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved);
 
 struct edge_request {
@@ -20,17 +20,21 @@ struct edge_request {
     uint64_t trace;
     Mesh__Msg__BodyCase response_type; /* expected type of a successful response */
     mesh_peer peer;
-    uint32_t shard; /* shard of the key when the request was sent */
+    uint32_t shard; /* the shard that the request was sent to, for load shedding */
     mesh_ms sent_at, deadline;
     edge_on_response *on_response; /* NULL: the response is converted to a client event */
     mesh_buf saved;                /* data for on_response */
-    mesh_buf packed;               /* the encoded message of a read or an unsent request; otherwise empty */
-    /* Number of attachments that are not yet marked as in use, plus 1 while the source message of a forward is being
-     * read. See edge/handler/handle_media.h. */
+    /* A copy of the encoded request, kept if it may have to be sent later: for a read, or a request that is not sent
+     * yet. Otherwise empty. */
+    mesh_buf packed;
+    /* Number of steps that must finish before the request is sent: one for each attachment that is not yet marked as
+     * in use, and one while the original of a forwarded message is being read. See edge/handler/handle_media.h. */
     unsigned n_unmarked;
     /* Not sent yet, because the attachments of this request or of an earlier one are still being marked as in use. */
     bool unsent;
-    bool postponed; /* a read that waits for the client's send queue to drain; only in the session's list */
+    /* This read waits for the client's send queue to drain. Until then it is in the session's list of requests, but
+     * not in the core's tables of requests in flight. */
+    bool postponed;
     bool resumed;   /* a postponed read that is now in flight */
     bool uncharged; /* the response does not count towards the user's rate limit */
     TAILQ_ENTRY(edge_request) age;
@@ -48,7 +52,8 @@ struct edge_request {
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
                                 Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p);
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r); /* decodes r->packed */
-/* Sends the unsent requests of s in order, stopping at the first one whose files are not marked yet. */
+/* Sends the requests of s that were waiting for attachments to be marked as in use. Sends them in order, and stops
+ * at the first one that must still wait. */
 void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* Postpones the read r because the client's send queue is full. Its response is dropped, and the read is sent again
  * later. */
@@ -57,7 +62,7 @@ void edge_pending_postpone(edge_core *core, edge_request *r);
 bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r);
 edge_request *edge_pending_find(const edge_core *core, uint64_t corr);
 bool edge_pending_is_attach(const edge_request *r);
-/* Records the response time. Not called if the request was rejected as busy or unavailable. */
+/* Records the response time of r. Not called if the request was rejected as busy or unavailable. */
 void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r);
 void edge_pending_log(const edge_request *r, const char *kind, uint32_t fault); /* logs the end of r's trace */
 void edge_pending_remove(edge_core *core, edge_request *r);                     /* also frees r */
@@ -70,7 +75,7 @@ mesh_ms edge_pending_next(const edge_core *core); /* the earliest deadline */
 /* Returns the router that owns key, or MESH_NO_PEER if there is none or it is down. */
 mesh_peer edge_pending_router(const edge_core *core, const char *key);
 uint64_t edge_pending_corr(edge_core *core); /* returns a new correlation ID */
-/* Sets the key, ring epoch and trace ID of msg. Leaves corr and ttl_ms unchanged. */
+/* Sets the routing key, the hash ring version (epoch) and the trace ID of msg. Leaves its corr and ttl_ms unchanged. */
 void edge_pending_stamp(edge_core *core, Mesh__Msg *msg, const char *key);
 
 /* ---- for edge/upstream/backpressure.h ---- */

@@ -7,7 +7,8 @@
 #include "edge/upstream/field_check.h"
 #include "edge/upstream/pending.h"
 
-/* Returns a chat ID qualified with the session's tenant, in the turn's arena, or NULL if id is invalid. */
+/* Returns the chat ID with the session's tenant as a prefix, allocated in turn->arena. Returns NULL if id is
+ * invalid. */
 char *edge_upstream_qualify(const edge_ctx *ctx, const char *id);
 char *edge_upstream_qualify_user(const edge_ctx *ctx, const char *id); /* the same for a user ID */
 /* Charges the rate limit and sends msg. On failure, responds with busy, rate_limited or unavailable and returns

@@ -139,7 +139,8 @@ static int established(edge_ws *ws, struct lws *wsi, edge_ws_socket *s)
 static int peer_closes(edge_ws *ws, edge_ws_socket *s)
 {
     edge_ws_leave(ws, s, mesh_clock_now());
-    return s->closing ? -1 : 0; /* 0 makes lws echo the close code */
+    /* Returning 0 makes libwebsockets echo the peer's close code, and -1 closes the socket. */
+    return s->closing ? -1 : 0;
 }
 
 static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user, void *in, size_t size)
@@ -181,7 +182,9 @@ void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, i
     ws->adopting.address = address;
     struct lws *wsi = lws_adopt_socket_vhost_readbuf(ws->lws.vhost, fd, (const char *)request.data, request.size);
     if (!ws->adopting.pending) {
-        return; /* the WebSocket was established; if it has closed since, the CLOSED callback cleaned up */
+        /* The WebSocket was established, so there is nothing to clean up here. If it has already closed again, the
+         * CLOSED callback did the cleanup. */
+        return;
     }
     ws->adopting.pending = false;
     mesh_stats_add(ws->stats, EDGE_WS_STAT_ADOPT_FAILED, 1);

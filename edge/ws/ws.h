@@ -21,11 +21,12 @@
 #include "edge/net/conn_limit.h"
 
 #define EDGE_WS_PIECE (64u * 1024) /* maximum fragment size; fits in one lws send, including the frame header */
-#define EDGE_WS_PIECES_PER_TURN 8  /* maximum fragments per session and turn */
+#define EDGE_WS_PIECES_PER_TURN 8  /* maximum fragments per session in one event loop iteration */
 #define EDGE_WS_CLOSE_MS 5000      /* timeout for the closing handshake */
 #define EDGE_WS_CHECK_MS 1000      /* how often blocked sockets are checked */
 #define EDGE_WS_KILLS_PER_TURN 256
-/* Backpressure threshold, in bytes queued for the mesh. Above it, reading pauses for the rest of the turn. */
+/* Backpressure threshold, in bytes queued for other nodes. Above it, reading from clients pauses for the rest of the
+ * event loop iteration. */
 #define EDGE_WS_OUT_HIGH (8u * 1024 * 1024)
 
 typedef struct edge_ws edge_ws;
@@ -48,8 +49,10 @@ void edge_ws_destroy(edge_ws **ws_p);
  * edge_http_conn_handler. */
 void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                    mesh_slice request);
-void edge_ws_flush(edge_ws *ws, mesh_time now);   /* writes pending output; once per turn */
-void edge_ws_resume(edge_ws *ws);                 /* resumes reading after the mesh send; once per turn */
+void edge_ws_flush(edge_ws *ws, mesh_time now); /* writes pending output; call once per loop iteration */
+/* Resumes reading from paused clients. Call this once per loop iteration, after sending the queued messages to other
+ * nodes. */
+void edge_ws_resume(edge_ws *ws);
 mesh_ms edge_ws_tick(edge_ws *ws, mesh_time now); /* checks blocked sockets; returns the next deadline */
 size_t edge_ws_sockets(const edge_ws *ws);        /* open sockets, including closing ones */
 void edge_ws_print_stats(edge_ws *ws, const char *node, mesh_buf *out);

@@ -26,8 +26,8 @@ void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* Adds s to the list of closing sockets, which is sorted by close_at. The caller must pass true for `first` if close_at
- * is the current time; s then goes to the front of the list. */
+/* Adds s to the list of closing sockets, which is sorted by close_at. `first` must be true if close_at is the
+ * current time, and puts s at the front of the list. */
 static void wait_for_close(edge_ws *ws, edge_ws_socket *s, mesh_ms close_at, bool first)
 {
     s->closing = 1;
@@ -46,11 +46,10 @@ static void kill_socket(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     wait_for_close(ws, s, now.mono, true);
 }
 
-/* Writes the close frame directly, after any data that lws has buffered. The socket is closed when the peer responds or
- * the timeout expires.
- *
- * The usual method, returning -1 from the WRITEABLE callback, does not work: Debian's lws on libuv then closes twice
- * and loses the close frame. */
+/* Starts the closing handshake by writing the close frame directly, after any data that libwebsockets has buffered.
+ * The socket is closed when the peer responds or the timeout expires. The usual way to close is to return -1 from
+ * the WRITEABLE callback. That does not work with Debian's libwebsockets on libuv, which then closes the socket
+ * twice and loses the close frame. */
 static void start_close(edge_ws *ws, edge_ws_socket *s, uint16_t code, const char *reason, mesh_time now)
 {
     uint8_t frame[LWS_PRE + 4 + CLOSE_REASON_MAX];
@@ -221,8 +220,8 @@ void edge_ws_flush(edge_ws *ws, mesh_time now)
             edge_core_closed(ws->conf.core, id, now, ws->conf.out);
             continue;
         }
-        /* Stop at the first session that was already served in this turn, because every ready session has then been
-         * served once. */
+        /* Stop at the first session that was already served in this loop iteration. The list is round robin, so
+         * every ready session has then been served once. */
         if (s->turn == ws->turn) {
             break;
         }

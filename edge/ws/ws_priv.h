@@ -32,7 +32,7 @@ typedef struct edge_ws_socket { /* per-connection data, allocated by libwebsocke
     struct lws *wsi;
     edge_conn_limit *address;
     edge_ws_reassembly partial; /* the partially received message */
-    uint32_t turn;              /* the last turn that wrote to this socket */
+    uint32_t turn;              /* number of the last event loop iteration that wrote to this socket */
     uint8_t kind;
     uint8_t mid_message; /* part of the outgoing message has been written */
     uint8_t skipping;    /* the incoming message was rejected; discard the rest */
@@ -63,7 +63,9 @@ struct edge_ws {
         edge_session_id session;
         edge_codec_kind kind;
         edge_conn_limit *address;
-    } adopting; /* arguments for established(), which lws calls during adoption without user data */
+        /* Arguments for established(). libwebsockets calls it while it adopts a socket, and cannot pass user data to
+         * it. */
+    } adopting;
     uint8_t piece[LWS_PRE + EDGE_WS_PIECE];
     mesh_stats *stats;
 };

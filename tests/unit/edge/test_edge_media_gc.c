@@ -66,7 +66,7 @@ static place *begin_with_file(world *w)
 /* Runs turns until the edge sends a request or has scanned all subdirectories. Returns the number of requests. */
 static size_t run_scan(world *w, place *p, mesh_time now)
 {
-    for (int i = 0; i < 2 * EDGE_MEDIA_SHELVES + 2; i++) {
+    for (int i = 0; i < 2 * EDGE_MEDIA_SUBDIRS + 2; i++) {
         (void)edge_media_gc_turn(p->keep, now);
         uv_run(&p->uv, UV_RUN_ONCE); /* wait for the worker thread */
         if (edge_collect(w) > 0) {
@@ -186,10 +186,10 @@ EDGE_TEST(file_is_kept_if_the_store_does_not_respond)
 /* Stalls the scan: each subdirectory gets a file whose usage record is a FIFO without a writer. */
 static void block(const edge_media_dir *dir)
 {
-    for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
+    for (unsigned subdir = 0; subdir < EDGE_MEDIA_SUBDIRS; subdir++) {
         char id[EDGE_MEDIA_ID + 1], name[EDGE_MEDIA_NAME_SIZE];
-        snprintf(id, sizeof id, "%.30s%02x", ID, shelf);
-        snprintf(name, sizeof name, "%02x", shelf);
+        snprintf(id, sizeof id, "%.30s%02x", ID, subdir);
+        snprintf(name, sizeof name, "%02x", subdir);
         assert_int_equal(mkdirat(dir->fd, name, 0700), 0);
         edge_media_dir_path(id, "", name);
         close(openat(dir->fd, name, O_CREAT | O_WRONLY, 0600));
@@ -200,16 +200,16 @@ static void block(const edge_media_dir *dir)
 
 static void unblock(const edge_media_dir *dir)
 {
-    int fds[EDGE_MEDIA_SHELVES];
-    for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
+    int fds[EDGE_MEDIA_SUBDIRS];
+    for (unsigned subdir = 0; subdir < EDGE_MEDIA_SUBDIRS; subdir++) {
         char id[EDGE_MEDIA_ID + 1], name[EDGE_MEDIA_NAME_SIZE];
-        snprintf(id, sizeof id, "%.30s%02x", ID, shelf);
+        snprintf(id, sizeof id, "%.30s%02x", ID, subdir);
         edge_media_dir_path(id, EDGE_MEDIA_NAMED, name);
-        fds[shelf] = openat(dir->fd, name, O_RDWR | O_NONBLOCK);
+        fds[subdir] = openat(dir->fd, name, O_RDWR | O_NONBLOCK);
         assert_int_equal(unlinkat(dir->fd, name, 0), 0);
     }
-    for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
-        close(fds[shelf]);
+    for (unsigned subdir = 0; subdir < EDGE_MEDIA_SUBDIRS; subdir++) {
+        close(fds[subdir]);
     }
 }
 
@@ -218,7 +218,7 @@ static void unblock(const edge_media_dir *dir)
 EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
 {
     world *w = *state;
-    edge_media_named named = { .use = { .id = "00000000000000000000000000000000", .chat = { "default/c1" } } };
+    edge_media_pending_use named = { .use = { .id = "00000000000000000000000000000000", .chat = { "default/c1" } } };
     place *p = begin(w);
     const edge_media_dir *dir = edge_media_get_dir(p->media);
     block(dir);

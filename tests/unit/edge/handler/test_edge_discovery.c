@@ -161,7 +161,7 @@ TEST(down_or_stale_edge_is_not_listed)
     connect_edge(n, US1);
     turn(n);
     assert_non_null(strstr(ask(n, EU1, "", 200), "us1"));
-    n->now.mono += EDGE_DISCOVERY_OLD_MS; /* the load reports become stale */
+    n->now.mono += EDGE_DISCOVERY_MAX_AGE_MS; /* the load reports become stale */
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu1", "eu")));
 }
 

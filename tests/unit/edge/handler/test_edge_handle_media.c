@@ -130,9 +130,9 @@ EDGE_TEST(attachment_must_match_its_upload)
 
 /* Takes the next pending usage mark, which records that a message uses a file. Reports to the core that the mark was
  * written to disk, and returns it. */
-static edge_media_named mark(world *w)
+static edge_media_pending_use mark(world *w)
 {
-    edge_media_named named;
+    edge_media_pending_use named;
     assert_mesh_idle(w);
     assert_true(edge_handle_media_next(w->core, &named));
     edge_response_marked(w->core, &named, w->now, w->out);
@@ -196,12 +196,12 @@ EDGE_TEST(message_is_forwarded_after_its_file_is_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_named other;
+    edge_media_pending_use other;
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
     send_file(w, id, "c1", ref, 9);
-    edge_media_named named = mark(w);
+    edge_media_pending_use named = mark(w);
     assert_use(&named.use, ref);
     assert_false(edge_handle_media_next(w->core, &other));
     respond_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
@@ -218,7 +218,7 @@ EDGE_TEST(message_is_rejected_if_its_file_cannot_be_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_named named;
+    edge_media_pending_use named;
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
@@ -242,7 +242,7 @@ EDGE_TEST(later_messages_do_not_overtake_an_attachment)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_named lost;
+    edge_media_pending_use lost;
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
@@ -267,7 +267,7 @@ EDGE_TEST(pending_marks_are_limited)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
-    edge_media_named named = { .corr = 0 };
+    edge_media_pending_use named = { .corr = 0 };
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
@@ -298,7 +298,7 @@ EDGE_TEST(files_of_imported_messages_are_marked)
               "1546300800000,"
               "\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}]}]}",
               ref);
-    const edge_media_named named = mark(w);
+    const edge_media_pending_use named = mark(w);
     assert_use(&named.use, ref);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MANY);
 }
@@ -343,7 +343,7 @@ EDGE_TEST(forward_is_sent_after_its_files_are_marked)
     send_forward(w, id);
     respond_with_original(w, ref);
     send_json(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"n\",\"body\":\"nice\"}");
-    const edge_media_named named = mark(w);
+    const edge_media_pending_use named = mark(w);
     assert_use(&named.use, ref);
     assert_int_equal(edge_collect(w), 2);
     assert_string_equal(w->sent[0].msg->send_more->forwarded->chat, "default/c2");

@@ -82,8 +82,8 @@ static void expect_file(const place *p, const char *bytes)
 static size_t sweep(const place *p, mesh_ms wall)
 {
     size_t n = 0;
-    for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
-        n += edge_media_usage_sweep(&p->dir, shelf, wall);
+    for (unsigned subdir = 0; subdir < EDGE_MEDIA_SUBDIRS; subdir++) {
+        n += edge_media_usage_sweep(&p->dir, subdir, wall);
     }
     return n;
 }
@@ -214,8 +214,8 @@ TEST(expired_file_is_deleted_with_its_usage_records)
 static size_t due(const place *p, mesh_ms wall, edge_media_use *uses, size_t max)
 {
     size_t n = 0;
-    for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
-        n += edge_media_usage_due(&p->dir, shelf, wall, uses + n, max - n);
+    for (unsigned subdir = 0; subdir < EDGE_MEDIA_SUBDIRS; subdir++) {
+        n += edge_media_usage_due(&p->dir, subdir, wall, uses + n, max - n);
     }
     return n;
 }

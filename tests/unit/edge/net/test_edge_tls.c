@@ -212,7 +212,7 @@ TEST(plain_http_is_accepted_only_if_allowed)
     assert_true(recv(f->outside, got, sizeof got - 1, MSG_WAITALL) > 0);
     assert_ptr_equal(strstr(got, "HTTP/1.1 400 "), got);
     assert_non_null(strstr(got, "\r\n\r\nthis port speaks TLS: use https://\n"));
-    f = open_pair(EDGE_TLS_PLAIN_TOO);
+    f = open_pair(EDGE_TLS_ALLOW_PLAIN);
     assert_int_equal(send(f->outside, request, sizeof request - 1, 0), sizeof request - 1);
     memset(got, 0, sizeof got);
     assert_int_equal(take(f, (uint8_t *)got, sizeof got - 1), sizeof request - 1);
@@ -221,7 +221,7 @@ TEST(plain_http_is_accepted_only_if_allowed)
     close(f->inside);
     f->inside = -1;
     assert_int_equal(recv(f->outside, got, sizeof got, MSG_WAITALL), 3);
-    f = open_pair(EDGE_TLS_PLAIN_TOO);
+    f = open_pair(EDGE_TLS_ALLOW_PLAIN);
     assert_int_equal(SSL_connect(f->client), 1); /* TLS still works */
 }
 
@@ -280,7 +280,7 @@ static int leave_rest(const slow_fixture *f, size_t *size)
     SSL *ssl = SSL_new(f->context);
     assert_int_equal(SSL_set_fd(ssl, outside[1]), 1);
     assert_int_equal(send(outside[0], "G", 1, 0), 1);
-    edge_tls_relay_add(f->relay, ssl, outside[1], pair[0], EDGE_TLS_PLAIN_TOO);
+    edge_tls_relay_add(f->relay, ssl, outside[1], pair[0], EDGE_TLS_ALLOW_PLAIN);
     struct pollfd there = { .fd = pair[1], .events = POLLIN };
     assert_int_equal(poll(&there, 1, WAIT_S * 1000), 1);
     assert_int_equal(recv(pair[1], &first, 1, 0), 1);

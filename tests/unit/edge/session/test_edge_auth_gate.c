@@ -121,7 +121,7 @@ EDGE_TEST(a_revocation_holds_requests_until_the_token_is_checked_again)
 EDGE_TEST(a_starved_session_attaches_to_a_restarted_router)
 {
     world *w = *state;
-    edge_attach_starve(w->core, edge_session_find(w->core, login(w)));
+    edge_attach_pause(w->core, edge_session_find(w->core, login(w)));
     edge_core_up(w->core, ROUTER1, 99, w->now, w->out);
     assert_int_equal(TAILQ_FIRST(&w->core->all)->attach_state, EDGE_ATTACH_QUEUED);
 }
