@@ -35,7 +35,7 @@ LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) -o $@ $^
 
 PROTOS := client mesh store
 PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h)
-PROTO_O := $(PROTOS:%=$(B)/proto/%.pb-c.o)
+PROTO_O := $(PROTOS:%=$(B)/proto/%.pack.o)
 sources = $(sort $(shell find $(1) -name '$(or $(2),*.c)'))
 LIB_C := $(filter-out command/main.c,$(call sources,mesh presence edge router push store client command))
 LIB_O := $(LIB_C:%.c=$(B)/%.o)
@@ -54,7 +54,11 @@ $(B)/proto/%.pb-c.c $(B)/proto/%.pb-c.h &: proto/%.proto
 	@mkdir -p $(B)/proto
 	$(call show,PROTOC) protoc-c --proto_path=proto --c_out=$(B)/proto $<
 
-$(B)/proto/%.pb-c.o: $(B)/proto/%.pb-c.c
+# SCHEMA.pack.c includes SCHEMA.pb-c.c, so a program that links a descriptor also links its pack functions.
+$(B)/proto/%.pack.c: $(B)/proto/%.pb-c.c proto/pack.awk
+	$(call show,GEN) awk -f proto/pack.awk $< > $@.tmp && mv $@.tmp $@
+
+$(B)/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
 	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
 
 $(B)/llhttp/%.o: /usr/share/llhttp/%.c

@@ -6,8 +6,8 @@ LIBPARLEY_ABI := 0
 LIBPARLEY_SO := libparley.so.$(LIBPARLEY_ABI)
 LIBPARLEY_PKGS := libwebsockets libuv libprotobuf-c libsodium openssl
 LIBPARLEY_C := $(wildcard libparley/*.c) $(filter-out client/probe.c,$(wildcard client/*.c)) \
-    $(patsubst %,mesh/%.c,alloc arena buf clock err id lws rand table utf8 wire)
-LIBPARLEY_O := $(LIBPARLEY_C:%.c=$(B)/pic/%.o) $(B)/pic/proto/client.pb-c.o $(B)/pic/proto/mesh.pb-c.o
+    $(patsubst %,mesh/%.c,alloc arena buf clock err id lws rand table utf8 wire wire_pack wire_unpack)
+LIBPARLEY_O := $(LIBPARLEY_C:%.c=$(B)/pic/%.o) $(B)/pic/proto/client.pack.o $(B)/pic/proto/mesh.pack.o
 # The HTTP parser is either linked as a library or compiled in (see LLHTTP in the Makefile).
 LIBPARLEY_O += $(LLHTTP:/usr/share/llhttp/%.c=$(B)/pic/llhttp/%.o)
 LIBPARLEY_LIBS := $(if $(LLHTTP),,-lllhttp)
@@ -15,7 +15,7 @@ PIC := $(filter-out -fPIE,$(HARDEN)) -fPIC
 
 libparley: $(B)/lib/$(LIBPARLEY_SO) $(B)/libparley/libparley.a
 
-$(B)/pic/proto/%.pb-c.o: $(B)/proto/%.pb-c.c
+$(B)/pic/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
 	@mkdir -p $(@D)
 	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
 

@@ -4,8 +4,9 @@
  * this module packs and unpacks them.
  *
  * protobuf-c is unsafe on untrusted input: it recurses without limit, can allocate 50 times the input size, and accepts
- * NUL and invalid UTF-8 in strings. mesh_wire_unpack therefore first checks depth, element count, UTF-8, NUL and enum
- * values against the descriptor, and only then lets the library unpack into an arena.
+ * NUL and invalid UTF-8 in strings. It is also slow, because it visits every field that a message can have.
+ * mesh/wire_unpack.c therefore parses and validates messages, and mesh/wire_pack.c packs them with generated code. See
+ * docs/internals/codec.md.
  *
  * Source: protobuf encoding, https://protobuf.dev/programming-guides/encoding/ */
 #ifndef MESH_WIRE_H

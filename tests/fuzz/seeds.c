@@ -385,6 +385,13 @@ static void put_mesh(const char *dir, mesh_buf *out)
                                     &m.heads, &m.user_chats, &m.inbox_read, &m.read,    &m.send };
     size_t n = sizeof to_store / sizeof *to_store;
 
+    seeds_begin(dir, "codec");
+    for (size_t i = 0; i < n; i++) {
+        mesh_buf_put(out, "\1\0\0", 3); /* selects Msg, the first type of mesh.proto */
+        mesh_wire_pack(to_store[i], out);
+        seeds_put_buf(out);
+    }
+
     seeds_begin(dir, "frame");
     for (size_t i = 0; i < n; i++) {
         mesh_frame_put(out, to_store[i]);

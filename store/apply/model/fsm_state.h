@@ -36,7 +36,7 @@
 /* Limits of one page of a paginated response. */
 #define STORE_PAGE_BYTES (256u * 1024)
 #define STORE_PAGE_ROWS 200
-/* protobuf elements per page (mesh/wire.c); below the receivers' limit, MESH_WIRE_ELEMENTS */
+/* protobuf elements per page (mesh/wire.h); below the receivers' limit, MESH_WIRE_ELEMENTS */
 #define STORE_PAGE_ELEMENTS 4096
 
 #define STORE_STAMP_SIZE 8

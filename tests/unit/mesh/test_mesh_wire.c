@@ -1,4 +1,4 @@
-/* Tests mesh/wire.c, mesh/arena.c and mesh/msg/out.c: round trips, and safe rejection of malformed input. */
+/* Tests mesh/wire.h, mesh/arena.c and mesh/msg/out.c: round trips, and safe rejection of malformed input. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
