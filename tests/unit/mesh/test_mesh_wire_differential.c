@@ -175,7 +175,9 @@ static void put_random_field(mesh_buf *out, const ProtobufCMessageDescriptor *de
 {
     uint64_t number = desc->n_fields > 0 && below(8) > 0 ? desc->fields[below(desc->n_fields)].id : random_number();
     size_t wire_type = below(4) == 0 ? below(8) : below(3);
-    size_t length = wire_type == PROTOBUF_C_WIRE_TYPE_64BIT ? 8 : wire_type == PROTOBUF_C_WIRE_TYPE_32BIT ? 4 : below(3);
+    size_t length = wire_type == PROTOBUF_C_WIRE_TYPE_64BIT   ? 8
+                    : wire_type == PROTOBUF_C_WIRE_TYPE_32BIT ? 4
+                                                              : below(3);
     put_varint(out, number << 3 | wire_type, below(4) == 0 ? below(7) : 0);
     if (wire_type == PROTOBUF_C_WIRE_TYPE_VARINT) {
         put_varint(out, below(2) == 0 ? below(4) : random_number(), below(4) == 0 ? below(12) : 0);
