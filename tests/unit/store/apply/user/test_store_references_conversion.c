@@ -1,0 +1,100 @@
+/* Tests the conversion of legacy inbox rows to references. */
+#include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/inbox_sweep.h"
+#include "store/core_state.h"
+#include "tests/fixtures/store/copies.h"
+
+TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
+{
+    cast c = cast_at(STORE_GROUP_LEVEL_APPS, 10, 1);
+    cast_post(&c, fixture_body(c.home, 3000));
+    for (unsigned i = 0; i < 120; i++) {
+        ASSERT_KIND(fixture_post_text(c.home, c.ann, c.group, i == 0 ? CANARY : "more"), SENT);
+    }
+    pair_settle(c.p);
+    assert_int_equal(change_count_rows_with(c.there, CANARY), 10);
+    assert_int_equal(fixture_rows(c.there, "x"), 1);
+    cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL);
+    cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL); /* this log entry runs the first step */
+    pair_restart(c.p, 1);
+    assert_true(store_fsm_has_legacy_inboxes(c.there->core->fsm) && c.there->core->fsm->sweep.next.size > 0);
+    fixture_sleep(c.there, 1000);
+    assert_false(store_inbox_sweep_pending(c.there->core->fsm));
+    assert_int_equal(change_count_rows_with(c.there, CANARY), 1);
+    assert_int_equal(fixture_rows(c.there, "x"), 0);
+    assert_int_equal(fixture_rows(c.there, "X"), 122);
+    for (unsigned i = 0; i < 10; i++) {
+        assert_int_equal(cast_inbox(&c, c.members[i], 2)->body.len, 3000);
+        assert_string_equal(cast_text_at(&c, c.members[i], 3), CANARY);
+    }
+    pair_destroy(c.p);
+}
+
+/* Rows from before STORE_GROUP_LEVEL_CONVERSATION have no links, so the legacy search does not find them. */
+TEST(conversion_applies_deletions_that_the_legacy_search_missed)
+{
+    harness *r = fixture_ready();
+    cast_attach(r, "bob", STORE_GROUP_LEVEL_SPARSE);
+    far_append(r, far_text(r, 1, CANARY), "bob");
+    far_append(r, far_text(r, 2, "second"), "bob");
+    r->core->fsm->level = STORE_GROUP_LEVEL_APPS;
+    far_append(r, far_change(r, DELETED, 3, 1, ""), "bob");
+    assert_int_equal(change_count_rows_with(r, CANARY), 1);
+    cast_attach(r, "cat", STORE_GROUP_LEVEL);
+    fixture_sleep(r, 300);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
+    assert_true(cast_entry_at(r, "bob", 1)->deleted);
+}
+
+/* Below level 6, an erasure removes the names from the last row of the user's inbox, whichever entry it is. */
+TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
+{
+    harness *r = fixture_ready();
+    Mesh__Entry entry = far_change(r, MESH__ENTRY_KIND__ENTRY_RENAMED, 1, 0, "");
+    entry.name = mesh_arena_strdup(r->arena, "Hikers");
+    entry.sender_name = mesh_arena_strdup(r->arena, NAME);
+    cast_attach(r, "bob", STORE_GROUP_LEVEL_APPS);
+    cast_attach(r, "cat", STORE_GROUP_LEVEL_APPS);
+    far_append(r, entry, "bob cat");
+    Mesh__Erase ask = MESH__ERASE__INIT;
+    ask.user = fixture_qualify(r, "bob");
+    MESH_MSG(msg, ERASE, erase, &ask);
+    msg.key = ask.user;
+    ASSERT_KIND(fixture_call(r, &msg), ERASE_TOLD);
+    store_user *bob;
+    assert_int_equal(store_users_get(r->core->fsm->users, ask.user, &bob), MESH_OK);
+    assert_true(store_inbox_drop(r->core->fsm, bob, 1)); /* the last step of the erasure */
+    cast_attach(r, "zed", STORE_GROUP_LEVEL);
+    fixture_sleep(r, 300);
+    assert_false(store_inbox_sweep_pending(r->core->fsm));
+    assert_string_equal(cast_entry_at(r, "cat", 1)->sender_name, NAME);
+    assert_string_equal(cast_entry_at(r, "cat", 1)->name, "Hikers");
+}
+
+TEST(unconverted_rows_do_not_serve_outdated_text)
+{
+    harness *r = fixture_ready();
+    cast_attach(r, "bob", STORE_GROUP_LEVEL_APPS);
+    cast_attach(r, "zed", STORE_GROUP_LEVEL_APPS);
+    for (uint64_t seq = 1; seq <= 2 * STORE_INBOX_SWEEP_ROWS; seq++) { /* these rows delay the conversion of zed's */
+        Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "other"), seq, "ann", "filler");
+        entry.ts_ms = FIXTURE_WALL;
+        far_append(r, entry, "bob zed");
+    }
+    far_append(r, far_text(r, 1, CANARY), "zed");
+    far_append(r, far_text(r, 2, CANARY), "zed");
+    cast_attach(r, "cat", STORE_GROUP_LEVEL);
+    far_append(r, far_change(r, EDITED, 3, 1, "edited"), "zed");
+    far_update(r, far_change(r, DELETED, 9, 2, ""), "zed", 3);
+    for (size_t legacy = 2;; legacy = 0) {
+        assert_int_equal(change_count_rows_with(r, CANARY), legacy);
+        assert_string_equal(change_text(r, cast_entry_at(r, "zed", 2 * STORE_INBOX_SWEEP_ROWS + 1)), "edited");
+        assert_true(cast_entry_at(r, "zed", 2 * STORE_INBOX_SWEEP_ROWS + 2)->deleted);
+        if (legacy == 0) {
+            break;
+        }
+        fixture_sleep(r, 2000);
+    }
+    assert_int_equal(fixture_rows(r, "X"),
+                     2 * STORE_INBOX_SWEEP_ROWS + 2); /* none for the deleted message or its deletion */
+}

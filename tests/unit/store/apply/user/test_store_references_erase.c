@@ -1,0 +1,71 @@
+/* Tests that an erased user is removed from the copies in other shards. */
+#include "store/apply/slot_rows.h"
+#include "store/core_state.h"
+#include "tests/fixtures/store/copies.h"
+#include "tests/fixtures/store/presence.h"
+
+TEST(name_of_an_erased_user_without_messages_leaves_the_copies)
+{
+    for (unsigned removed = 0; removed < 2; removed++) {
+        cast c = cast_new(1, 1);
+        const char *eve = pair_name_on_shard(c.p, "eve", 0);
+        cast_attach(c.home, eve, STORE_GROUP_LEVEL);
+        ASSERT_KIND(fixture_rename(c.home, eve, NAME), DONE);
+        cast_post(&c, "hello");
+        cast_done(&c, fixture_edit(c.home, c.ann, c.group, "in", MESH__EDIT_OP__EDIT_ADD, eve));
+        Mesh__Change react = change_of(c.home, eve, c.group, MESH__CHANGE_OP__CHANGE_REACT, 2);
+        react.user_name = mesh_arena_strdup(c.home->arena, NAME);
+        react.reaction = mesh_arena_strdup(c.home->arena, "+1");
+        cast_done(&c, change_request(c.home, &react));
+        if (removed) {
+            cast_remove(&c, c.members[0]);
+            cast_remove(&c, eve);
+        }
+        assert_int_equal(change_count_rows_with(c.there, NAME), 2);
+        Mesh__Erase ask = MESH__ERASE__INIT;
+        ask.user = fixture_qualify(c.home, eve);
+        MESH_MSG(msg, ERASE, erase, &ask);
+        msg.key = ask.user;
+        ASSERT_KIND(fixture_call(c.home, &msg), ERASE_TOLD);
+        pair_settle(c.p);
+        assert_int_equal(cast_rows_with(&c, NAME), 0);
+        assert_int_equal(fixture_rows(c.there, "E"), 0);
+        pair_destroy(c.p);
+    }
+}
+
+/* A copy with the name may have been deleted with its last reference, and still be in a file. */
+TEST(erased_user_starts_a_purge_even_if_no_copy_has_the_name)
+{
+    cast c = cast_new(1, 1);
+    Mesh__Entry entry = *cast_inbox(&c, c.members[0], 1);
+    char *eve = fixture_qualify(c.home, "eve");
+    uint64_t before = c.there->core->fsm->purge_index;
+    entry.n_erased_users = 1;
+    entry.erased_users = &eve;
+    assert_int_equal(far_append(c.there, entry, c.members[0]), MESH__APPEND_STATE__APPEND_DUP);
+    pair_settle(c.p);
+    assert_true(c.there->core->fsm->purge_index > before);
+    pair_destroy(c.p);
+}
+
+TEST(inbox_that_moves_before_the_names_are_removed_carries_none)
+{
+    cast c = cast_new(1, 1);
+    Mesh__Entry entry = fixture_entry(c.there, c.chat, 2, "eve", "hello");
+    entry.sender_name = mesh_arena_strdup(c.there->arena, NAME);
+    far_append(c.there, entry, c.members[0]);
+    entry.n_erased_users = 1;
+    entry.erased_users = &entry.sender;
+    far_append(c.there, entry, c.members[0]);
+    assert_int_equal(change_count_rows_with(c.there, NAME), 1);
+    mesh_buf rows = { 0 };
+    bool last;
+    mesh_slot slot = mesh_ring_slot(c.there->core->fsm->ring, fixture_qualify(c.there, c.members[0]));
+    assert_int_equal(store_slot_part(c.there->core->fsm, c.there->arena, slot, (mesh_slice){ 0 }, &rows, &last),
+                     MESH_OK);
+    assert_non_null(memmem(rows.data, rows.size, "hello", strlen("hello")));
+    assert_null(memmem(rows.data, rows.size, NAME, strlen(NAME)));
+    mesh_buf_fini(&rows);
+    pair_destroy(c.p);
+}

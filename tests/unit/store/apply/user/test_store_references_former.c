@@ -1,0 +1,54 @@
+/* Tests that changes to messages reach former members. */
+#include "store/core_state.h"
+#include "tests/fixtures/store/copies.h"
+
+TEST(changes_reach_the_copy_of_a_former_member_without_an_inbox_row)
+{
+    cast c = cast_new(1, 1);
+    cast_post(&c, CANARY);
+    cast_remove(&c, c.members[0]);
+    cast_done(&c, change_edit(c.home, c.ann, c.group, 2, "after you left"));
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    assert_string_equal(cast_text_at(&c, c.members[0], 2), "");
+    assert_true(change_fetch(c.home, c.members[0], c.group, 2)->withheld);
+    cast_done(&c, change_do(c.home, c.ann, c.group, DELETE, 2));
+    assert_int_equal(cast_rows_with(&c, "after you left"), 0);
+    assert_true(cast_inbox(&c, c.members[0], 2)->deleted);
+    assert_int_equal(fixture_inbox(c.there, c.members[0], 0, 10)->head, 3);
+    pair_destroy(c.p);
+}
+
+TEST(update_for_a_former_member_waits_for_the_original)
+{
+    harness *r = far_store();
+    assert_int_equal(far_update(r, far_change(r, DELETED, 5, 1, ""), "bob", 1), MESH__APPEND_STATE__APPEND_GAP);
+    far_append(r, far_text(r, 1, CANARY), "bob");
+    assert_int_equal(far_update(r, far_change(r, DELETED, 5, 1, ""), "bob", 1), MESH__APPEND_STATE__APPEND_DUP);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
+    assert_int_equal(fixture_rows(r, "X"), 1);
+}
+
+TEST(more_former_members_than_one_append_allows_are_updated_in_pages)
+{
+    cast c = cast_new(1, 1);
+    cast_post(&c, CANARY);
+    cast_remove(&c, c.members[0]);
+    store_chat *chat;
+    assert_int_equal(store_chats_get(c.home->core->fsm->chats, c.chat, &chat), MESH_OK);
+    for (unsigned i = 0; i < MESH_GROUP_MAX + 10; i++) { /* their IDs sort before that of the real member */
+        char like[16];
+        store_member *member;
+        snprintf(like, sizeof like, "b%u.", i);
+        const char *user = pair_name_on_shard(c.p, like, 1);
+        assert_int_equal(store_chat_join(chat, fixture_qualify(c.home, user), MESH__ROLE__ROLE_MEMBER, 3, &member),
+                         MESH_OK);
+        store_chat_part(chat, member, 3);
+        Mesh__Entry last = *cast_inbox(&c, c.members[0], 3);
+        ASSERT_KIND(fixture_append(c.there, &last, 0, user), APPENDED);
+    }
+    unsigned before = c.p->deliveries;
+    cast_done(&c, change_do(c.home, c.ann, c.group, DELETE, 2));
+    assert_int_equal(c.p->deliveries - before, 3); /* one for ann, and two pages */
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    pair_destroy(c.p);
+}
