@@ -261,6 +261,8 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->draft_reply_to = from->draft_reply_to;
     to->request = (features & EDGE_FEATURE_REQUESTS) != 0 && from->request;
     to->left = from->left;
+    to->n_hidden = from->n_hidden;
+    to->hidden = from->hidden;
     return to;
 }
 

@@ -7,6 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/names.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
@@ -70,6 +71,7 @@ static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
         fsm->error = MESH_CORRUPT;
         return false;
     }
+    store_names_fill_leaving(fsm, fsm->row_arena, chat, (Mesh__Entry *)entry); /* relies on 'm' going before 'p' */
     store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), (const Mesh__Entry *)entry, 0);
     return true;
 }

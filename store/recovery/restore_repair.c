@@ -259,6 +259,13 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
         state->others_delivered_seq = mesh_min(state->others_delivered_seq, end);
         state->others_read_seq = mesh_min(state->others_read_seq, end);
         state->mentions = mentions;
+        size_t kept = 0;
+        for (size_t i = 0; i < state->n_hidden; i++) {
+            if (state->hidden[i] <= end) {
+                state->hidden[kept++] = state->hidden[i];
+            }
+        }
+        state->n_hidden = kept;
         restore_put_row(&m->shards[m->at], &key, message);
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;

@@ -515,3 +515,77 @@ test('searchOlder pages through the history on the server', async () => {
   const last = await search(third.before);
   assert.deepEqual([last.found, last.hasMore], [[], false]);
 });
+
+// Holds back inbox deliveries. Returns a function that releases them.
+function holdDeliveries(server) {
+  const deliver = server.deliver.bind(server);
+  server.deliver = () => {};
+  return () => {
+    server.deliver = deliver;
+    deliver('bob', server.chats.get('d:ann.bob'));
+  };
+}
+
+test('a confirmed message stays pending through a resync until it arrives, or for a limited time', async () => {
+  for (const arrives of [true, false]) {
+    const { world, server, engine, page } = await begin();
+    const release = holdDeliveries(server);
+    await world.during(engine.write('send', { chat: 'd:ann.bob', body: 'mine' }, 'own'));
+    let resets = 0;
+    const hello = server.hello.bind(server);
+    server.hello = (wire, frame) => {
+      resets++;
+      hello(wire, { ...frame, cursor: undefined });
+    };
+    for (const wire of [...server.wires]) server.cut(wire, 1006);
+    await world.run(3000);
+    assert.deepEqual([resets, engine.snapshot().pending.length], [1, 1]);
+    if (arrives) release();
+    await world.run(arrives ? 1000 : 15000);
+    assert.deepEqual(engine.snapshot().pending, []);
+    if (arrives) assert.deepEqual(await page({ limit: 1 }), ['21 mine']);
+  }
+});
+
+test('history includes a message that the chat list has reported ahead of the inbox', async () => {
+  const { world, server, engine, page } = await begin();
+  await page({ limit: 5 });
+  holdDeliveries(server);
+  server.store('ann', { type: 'send', to: 'bob', client_msg_id: 'ahead', body: 'ahead' });
+  const summaries = server.summaries.bind(server);
+  server.summaries = (user) =>
+    summaries(user).map((summary) => ({ ...summary, last: server.chats.get(summary.chat).entries.at(-1) }));
+  // A change of `left` makes the client request the chat list.
+  for (const left of [true, false])
+    for (const wire of server.wires)
+      server.say(wire, {
+        type: 'state',
+        era: server.era,
+        state_seq: left ? 1 : 2,
+        chats: [{ chat: 'd:ann.bob', left }],
+      });
+  await world.run(3000);
+  assert.equal(engine.snapshot().chats[0].last.seq, 21);
+  assert.deepEqual(await page({ limit: 2 }), ['20 text 20', '21 ahead']);
+});
+
+test('messages that the state lists as hidden are deleted, whether they arrive before or after it', async () => {
+  const { world, server, bob, engine, page } = await begin();
+  await page({ limit: 5 });
+  const changed = [];
+  bob.hear = (event, detail) => event === 'changed' && changed.push([detail.seq, detail.deleted]);
+  for (const wire of server.wires)
+    server.say(wire, {
+      type: 'state',
+      era: server.era,
+      state_seq: 1,
+      chats: [{ chat: 'd:ann.bob', hidden: [20, 21] }],
+    });
+  await world.run(1000);
+  assert.deepEqual(changed, [[20, true]]);
+  assert.equal(engine.snapshot().chats[0].last.deleted, true);
+  server.store('ann', { type: 'send', to: 'bob', client_msg_id: 'late', body: 'late' });
+  await world.run(1000);
+  assert.deepEqual(await page({ limit: 3 }), ['19 text 19', '20 undefined', '21 undefined']);
+  assert.equal(engine.snapshot().chats[0].last.deleted, true);
+});

@@ -158,6 +158,21 @@ test('group, chat state, contact and settings methods work', async () => {
   await Promise.all([cat.close(), dan.close()]);
 });
 
+test("a former member's deletion for themselves reaches their other devices", async () => {
+  const [ida, phone, laptop] = await Promise.all([enter('ida'), enter('jon'), enter('jon')]);
+  const { chat } = await ida.createGroup('hikers', ['jon']);
+  const { seq } = await ida.send({ chat, body: 'secret' });
+  await until('the message arrives', () => laptop.chat(chat)?.last?.seq === seq);
+  await phone.leave(chat);
+  const changed = [];
+  laptop.on('changed', (message) => changed.push([message.seq, message.deleted]));
+  await phone.remove(chat, seq, { forMe: true });
+  await until('the other device deletes the message', () => changed.length > 0);
+  assert.deepEqual(changed, [[seq, true]]);
+  assert.deepEqual(await laptop.search('secret'), []);
+  await Promise.all([ida.close(), phone.close(), laptop.close()]);
+});
+
 test('a rejected message is reported and does not block later ones', async () => {
   const hal = await enter('hal');
   const refused = [];
@@ -308,10 +323,10 @@ test('a token for another user rejects mutations, which are sent later with a va
   await assert.rejects(vic.live(), { name: 'closed' });
   const again = await enter('vic', { file });
   await until('the outbox is empty', () => again.pending.length === 0 && again.directWith('wes'));
-  // A resync can empty the outbox before the inbox entries of its messages arrive.
-  const bodies = async () => (await again.history(again.directWith('wes').id)).messages.map(({ body }) => body);
-  await until('the messages have arrived', async () => (await bodies()).length >= 2);
-  assert.deepEqual(await bodies(), ['early', 'late']);
+  assert.deepEqual(
+    (await again.history(again.directWith('wes').id)).messages.map(({ body }) => body),
+    ['early', 'late'],
+  );
   await again.close();
 });
 

@@ -56,6 +56,18 @@ export function newChat(id) {
 // ---- messages ----
 
 /**
+ * Removes a message's content. Returns the same object if the message is already deleted.
+ * @param {StoredMessage} message
+ * @returns {StoredMessage}
+ */
+export function asDeleted(message) {
+  if (message.deleted) return message;
+  const { body, contentType, attachments, mentions, mentionAll, quote, forwarded, editedMs, reactions, ...rest } =
+    message;
+  return { ...rest, ...(rest.kind === 'renamed' && { off: true }), deleted: true };
+}
+
+/**
  * Applies an entry of kind `edited`, `deleted` or `reacted` to a message. Returns the same object if nothing changes.
  * @param {StoredMessage} message
  * @param {Message} entry
@@ -67,11 +79,7 @@ export function changeMessage(message, entry, me) {
   if ((message.asOf ?? 0) >= entry.seq || (entry.kind === 'edited' && entry.off)) return message;
   const asOf = entry.seq;
   if (message.deleted) return { ...message, asOf };
-  if (entry.kind === 'deleted' || entry.deleted) {
-    const { body, contentType, attachments, mentions, mentionAll, quote, forwarded, editedMs, reactions, ...rest } =
-      message;
-    return { ...rest, ...(rest.kind === 'renamed' && { off: true }), deleted: true, asOf };
-  }
+  if (entry.kind === 'deleted' || entry.deleted) return { ...asDeleted(message), asOf };
   if (entry.kind === 'edited') {
     return {
       ...message,

@@ -439,6 +439,8 @@ export class Engine {
   async #applyState(frame) {
     for (const state of frame.chats ?? []) this.#cache.applyState(state, this.#options.clock.wall());
     this.#cache.applyChanges(frame);
+    if (frame.chats?.some((/** @type {Frame} */ { hidden }) => hidden))
+      this.#emitChanged(await this.#messages.applyHidden(frame.chats));
     const rows = this.#cache.takeDirtyRows();
     this.#emitUpdates();
     const isOutdated = frame.chats?.some((/** @type {Frame} */ { chat }) => this.#cache.get(chat)?.outdated);

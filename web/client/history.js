@@ -39,7 +39,9 @@ export class History {
     if (thread) return this.#remote(fields);
     // A former member receives no entries, so only the server knows which messages have been deleted since.
     const record = this.#cache.get(chat);
-    if (messagesOnly || record?.role === 'none' || record?.own.left) {
+    // The chat list can report a message before the inbox delivers it.
+    const isBehind = !before && !around && record?.head && (record.last?.seq ?? 0) > record.head;
+    if (messagesOnly || isBehind || record?.role === 'none' || record?.own.left) {
       try {
         return await this.#remote(fields);
       } catch (error) {

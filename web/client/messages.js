@@ -4,7 +4,15 @@
 // its `head` have no gaps, so that range can be read without the server. Rows outside it come from older pages that the
 // user viewed, and receive the same updates. A message's `asOf` is the last entry of its chat that has been applied to
 // it.
-import { addsUser, applyEntry, applyToMessage, isDisplayed, toPublicMessage, withoutErased } from './chats.js';
+import {
+  addsUser,
+  applyEntry,
+  applyToMessage,
+  asDeleted,
+  isDisplayed,
+  toPublicMessage,
+  withoutErased,
+} from './chats.js';
 import { Search } from './search.js';
 
 /**
@@ -151,6 +159,7 @@ export class Messages {
     const old = entry.seq <= before ? await changes.get(key) : undefined;
     if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.seq });
     if (entry.quote) changes.put.set(quoteOf(chat.id, entry.quote.seq, entry.seq), entry.seq);
+    if (chat.own.hidden?.includes(entry.seq)) await this.#hide(chat.id, entry.seq, changes);
     if (entry.erased) changes.erasures.set(`${chat.id} ${entry.sender}`, entry);
     for (const seq of await affectedBy(entry, changes)) {
       const message = await changes.get(rowOf(chat.id, seq));
@@ -160,6 +169,28 @@ export class Messages {
     const { last } = chat;
     if (entry.kind === 'edited' && entry.off && last && last.quote?.seq === entry.refSeq)
       changes.stale.set(rowOf(chat.id, last.seq), { chat: chat.id, seq: last.seq });
+  }
+
+  /**
+   * Deletes the messages that the user deleted for themselves while not a member, and persists the changed chats.
+   * @param {import('./protocol.js').ChatState[]} states
+   * @returns {Promise<Message[]>} The messages that changed.
+   */
+  applyHidden(states) {
+    return this.serialize(async () => {
+      const changes = new Changes(this.#rows);
+      for (const { chat, hidden = [] } of states) for (const seq of hidden) await this.#hide(chat, seq, changes);
+      await this.#write(changes);
+      return [...changes.changed.values()].map(toPublicMessage);
+    });
+  }
+
+  /** @param {string} chat @param {number} seq @param {Changes} changes */
+  async #hide(chat, seq, changes) {
+    const message = await changes.get(rowOf(chat, seq));
+    if (message) changes.replace(message, asDeleted(message));
+    const last = this.#cache.get(chat)?.last;
+    if (last?.seq === seq && !last.deleted) this.#cache.edit(chat).last = asDeleted(last);
   }
 
   /**

@@ -23,6 +23,7 @@ const DRAFT_MAX = 4000;
 const THROTTLE_ABOVE = 100;
 const THROTTLE_MS = 100; // interval between throttled `pending` events
 const LOOKUP_RETRY_MS = 1000; // delay before an edit looks up its message again
+const RESYNC_WAIT_MS = 10000; // how long a confirmed message stays pending after a resync
 const SOON_MS = 5000; // close() waits for a delayed mutation only if its retry delay is shorter than this.
 
 // Request types that the server deduplicates by client_msg_id.
@@ -51,6 +52,8 @@ export class Mutations {
   #isSendScheduled = false;
   /** @type {unknown} The timer of a throttled `pending` event. */
   #throttleTimer;
+  /** @type {unknown} The timer that ends the wait for confirmed messages after a resync. */
+  #resyncTimer;
   #whenSettled = () => {};
   #isClosed = false;
 
@@ -105,6 +108,7 @@ export class Mutations {
   /** Rejects all promises. Unsent mutations stay in storage. */
   close() {
     this.#isClosed = true;
+    this.#options.clock.clear(this.#resyncTimer);
     if (this.#throttleTimer) this.#emitPending();
     this.abandon({ name: 'closed', message: 'the client was closed before the server confirmed the request', code: 0 });
   }
@@ -264,9 +268,20 @@ export class Mutations {
     this.send();
   }
 
-  /** Drops confirmed items after a resync, because their inbox entries will never arrive. */
+  /**
+   * Handles a resync. Drops the confirmed messages that the new chat list includes. The others stay pending until their
+   * inbox entries arrive. That wait is limited, because the resync may have skipped the entry, or a restore lost it.
+   */
   reset() {
-    this.#outbox.settle();
+    const { cache, clock } = this.#options;
+    this.#outbox.drop(this.items.filter(({ sent }) => sent && cache.has(sent.chat, sent.seq)));
+    const waiting = this.items.filter(({ sent }) => sent);
+    clock.clear(this.#resyncTimer);
+    if (waiting.length > 0 && !this.#isClosed)
+      this.#resyncTimer = clock.set(() => {
+        this.#outbox.drop(waiting);
+        this.#notify();
+      }, RESYNC_WAIT_MS);
     this.#notify();
   }
 

@@ -136,15 +136,4 @@ export class Outbox {
     const gone = new Set(items);
     this.items = this.items.filter((one) => !gone.has(one));
   }
-
-  /**
-   * Removes all confirmed items after a resync.
-   * @returns {boolean} True if there were any.
-   */
-  settle() {
-    const left = this.items.filter((item) => !item.sent);
-    const isNew = left.length < this.items.length;
-    this.items = left;
-    return isNew;
-  }
 }

@@ -174,6 +174,8 @@ export interface ChatState {
   markedUnread?: boolean;
   draft?: string;
   draftReplyTo?: number;
+  /** The seqs of the last 100 messages that the user deleted for themselves while not a member. */
+  hidden?: number[];
   request?: boolean;
   left?: boolean;
 }

@@ -13,6 +13,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/user/hidden_messages.h"
 #include "store/apply/user/inbox_legacy.h"
 
 static char empty[] = "";
@@ -125,8 +126,8 @@ static mesh_fault erase(store_fsm *fsm, change *c)
 }
 
 /* Deletes the message for the requesting user only. The resulting entry still goes to all members, because devices rely
- * on gapless seqs. The edge shows the entry's content only to the requester. If the requester is a former member, no
- * entry is created, because the requester would not receive it. */
+ * on gapless seqs. The edge shows the entry's content only to the requester. If the requester is a former member, a
+ * notice replaces the entry, which the requester would not receive. */
 static mesh_fault hide(store_fsm *fsm, change *c)
 {
     put_ref_count(fsm, c);
@@ -136,6 +137,9 @@ static mesh_fault hide(store_fsm *fsm, change *c)
     c->entry->n_users = 1;
     mesh_fault fault =
         store_reactions_hide(fsm, (store_message_ref){ c->chat, c->message }, c->request->user, &c->changed);
+    if (fault == FAULT_NONE && c->changed && !store_member_present(c->by)) {
+        store_hidden_messages_notify(fsm, c->request->chat, c->request->user, c->request->seq);
+    }
     c->changed = c->changed && store_member_present(c->by);
     return fault;
 }

@@ -88,16 +88,9 @@ static bool is_of(const Mesh__Entry *entry, const char *user)
 static bool clean(Mesh__Entry *entry, const char *user)
 {
     static char none[] = "";
-    size_t n = 0, before = entry->n_mentions;
     bool named = strcmp(entry->sender, user) == 0 && entry->sender_name[0] != '\0';
     entry->sender_name = named ? none : entry->sender_name;
-    for (size_t i = 0; i < before; i++) {
-        if (strcmp(entry->mentions[i], user) != 0) {
-            entry->mentions[n++] = entry->mentions[i];
-        }
-    }
-    entry->n_mentions = n;
-    return named || n < before;
+    return store_entry_resolve_erase_mention(entry, user) || named;
 }
 
 /* Returns true if the entry has text or an avatar to delete. */

@@ -178,7 +178,7 @@ static bool merge(copy *c, const Mesh__Entry *from)
         c->fsm->error = MESH_CORRUPT;
         return false;
     }
-    if (!store_copy_merge(c->arena, entry, from)) {
+    if (!store_copy_merge(c->arena, entry, from, c->fsm->level)) {
         return false;
     }
     c->fsm->needs_purge = c->fsm->needs_purge || from->deleted || from->edited_seq > 0;
@@ -235,7 +235,7 @@ size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, con
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return 0;
     }
-    if (store_entry_resolve_erase_name(entry, user)) {
+    if (store_entry_resolve_erase_user(entry, user, fsm->level)) {
         fsm->needs_purge = true;
         set_entry(&c, entry);
         save(&c);
@@ -265,7 +265,7 @@ mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, ui
         return err;
     }
     if (copied != NULL && original != NULL) {
-        (void)store_copy_merge(arena, copied, (const Mesh__Entry *)original);
+        (void)store_copy_merge(arena, copied, (const Mesh__Entry *)original, fsm->level);
     }
     *entry_p = copied != NULL ? copied : (Mesh__Entry *)original;
     (*entry_p)->chat = mesh_arena_strdup(arena, chat);

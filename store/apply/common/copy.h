@@ -27,7 +27,7 @@ void store_copy_release(store_fsm *fsm, const char *chat, uint64_t seq, uint64_t
 /* Removes the entry from its copy, because the original has arrived with its slot. The count stays. */
 void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Removes the user's display name from a copy. Returns the number of bytes read. */
+/* Removes the user's display name and mentions from a copy. Returns the number of bytes read. */
 size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, const char *user);
 
 /* Reads the newest state of an entry that this shard has, from the original or the copy. The result is in its stored

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/version.h"
 #include "store/apply/common/entry_resolve.h"
 
 bool store_copy_merge_is_change(const Mesh__Entry *entry)
@@ -68,9 +69,46 @@ static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other)
     return learns || erases;
 }
 
-static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other)
+/* Returns false if the copy's text comes from a quote or was withheld. */
+static bool knows_mentions(const Mesh__Entry *copy)
+{
+    if (copy->edited_seq == 0) {
+        return !is_partial(copy) && !copy->deleted;
+    }
+    return copy->edited_ms != 0 && (copy->body.len > 0 || copy->n_mentions > 0 || copy->mention_all);
+}
+
+static bool mentions(const Mesh__Entry *copy, const char *user)
+{
+    size_t i = 0;
+    while (i < copy->n_mentions && strcmp(copy->mentions[i], user) != 0) {
+        i++;
+    }
+    return i < copy->n_mentions;
+}
+
+/* Keeps the mentions that both copies of one version have. Only an erasure makes them differ. */
+static bool merge_mentions(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other)
+{
+    size_t n = 0, before = copy->n_mentions;
+    char **both = mesh_arena_alloc(arena, (before + 1) * sizeof *both);
+    for (size_t i = 0; i < before; i++) {
+        if (mentions(other, copy->mentions[i])) {
+            both[n++] = copy->mentions[i];
+        }
+    }
+    copy->mentions = both;
+    copy->n_mentions = n;
+    return n < before;
+}
+
+static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
 {
     bool changed = merge_sender(copy, other);
+    if (level >= STORE_GROUP_LEVEL_CHANNELS && copy->edited_seq == other->edited_seq && knows_mentions(copy) &&
+        knows_mentions(other) && copy->body.len == other->body.len) {
+        return (copy->n_mentions > 0 && merge_mentions(arena, copy, other)) || changed;
+    }
     if (!has_better_text(other, copy)) {
         return changed;
     }
@@ -78,16 +116,40 @@ static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry
     return true;
 }
 
-bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other)
+/* Returns true if the partial copy comes from an entry that is older than the message, so it describes another one. */
+static bool predates(const Mesh__Entry *part, const Mesh__Entry *whole)
 {
-    if (is_partial(copy) && !is_partial(other)) {
+    return is_partial(part) && !is_partial(whole) && part->id != 0 && part->id < whole->id;
+}
+
+/* The ID follows the text, so that an outdated text does not get the ID of a later entry. */
+static bool merge_parts(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
+{
+    bool later = level >= STORE_GROUP_LEVEL_CHANNELS && other->id > copy->id && !has_better_text(copy, other);
+    copy->id = later ? other->id : copy->id;
+    return merge_fields(arena, copy, other, level) || later;
+}
+
+bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
+{
+    if (predates(other, copy)) {
+        return false;
+    }
+    if (predates(copy, other)) {
+        *copy = *other;
+        return true;
+    }
+    if (is_partial(copy) && is_partial(other)) {
+        return merge_parts(arena, copy, other, level);
+    }
+    if (is_partial(copy)) {
         const Mesh__Entry part = *copy;
         *copy = *other;
-        (void)merge_fields(arena, copy, &part);
+        (void)merge_fields(arena, copy, &part, level);
         return true;
     }
     if (is_partial(other) || other->id == copy->id) {
-        return merge_fields(arena, copy, other);
+        return merge_fields(arena, copy, other, level);
     }
     bool later = other->id > copy->id;
     *copy = later ? *other : *copy;

@@ -2,7 +2,8 @@
  * late or repeated delivery cannot bring back old text.
  *
  * A copy is a chat entry in its stored form (store_entry_resolve_row). A partial copy has the kind ENTRY_NONE. It holds
- * only what a quote, an edit or a deletion says about the message. */
+ * only what a quote, an edit or a deletion says about the message. From STORE_GROUP_LEVEL_CHANNELS on, its `id` is that
+ * of the reply, edit or deletion. Below that level it is 0. */
 #ifndef STORE_COPY_MERGE_H
 #define STORE_COPY_MERGE_H
 
@@ -22,7 +23,10 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry);
  * - A deletion wins over any text, and a later edit (edited_seq) wins over an earlier one.
  * - For the same edit, the more complete text wins. A quote is truncated, and a delivery may withhold the text.
  * - A sender's name that was removed stays removed.
- * - Entries with different IDs are different messages, because a salvaged shard reuses seqs. The later one wins. */
-bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other);
+ * - Entries with different IDs are different messages, because a salvaged shard reuses seqs. The later one wins.
+ * From STORE_GROUP_LEVEL_CHANNELS on:
+ * - A mention that an erasure removed stays removed.
+ * - A partial copy with a lower ID than the message is about a message that a salvage lost, and is discarded. */
+bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
 
@@ -76,14 +77,27 @@ static void clear_names(Mesh__Entry *copy, const Mesh__Entry *now)
     }
 }
 
-bool store_entry_resolve_erase_name(Mesh__Entry *copy, const char *user)
+bool store_entry_resolve_erase_mention(Mesh__Entry *entry, const char *user)
+{
+    size_t n = 0, before = entry->n_mentions;
+    for (size_t i = 0; i < before; i++) {
+        if (strcmp(entry->mentions[i], user) != 0) {
+            entry->mentions[n++] = entry->mentions[i];
+        }
+    }
+    entry->n_mentions = n;
+    return n < before;
+}
+
+bool store_entry_resolve_erase_user(Mesh__Entry *copy, const char *user, uint32_t level)
 {
     Mesh__Entry now = MESH__ENTRY__INIT;
     now.sender = (char *)(uintptr_t)user;
     now.erased = true;
     bool named = names_erased(copy, &now);
+    bool mentioned = level >= STORE_GROUP_LEVEL_CHANNELS && store_entry_resolve_erase_mention(copy, user);
     clear_names(copy, &now);
-    return named;
+    return named || mentioned;
 }
 
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now)
@@ -222,6 +236,7 @@ mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entr
 {
     store_chat *chat;
     if (entry->n_users == 0 || !store_fsm_owns_id(fsm, entry->chat)) {
+        store_names_fill_leaving(fsm, arena, entry->chat, entry);
         return MESH_OK;
     }
     mesh_err err = store_chats_get(fsm->chats, entry->chat, &chat);

@@ -53,8 +53,11 @@ void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const
 void store_entry_resolve_pending(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *now);
 /* Copies the fields that an edit can change. */
 void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now);
-/* Removes the user's display name from the entry. Returns true if the entry contained it. */
-bool store_entry_resolve_erase_name(Mesh__Entry *copy, const char *user);
+/* Removes the user from the entry's mentions, in place. Returns true if the entry changed. */
+bool store_entry_resolve_erase_mention(Mesh__Entry *entry, const char *user);
+/* Removes the user's display name from the entry. From STORE_GROUP_LEVEL_CHANNELS on, also removes the user from its
+ * mentions. Returns true if the entry changed. */
+bool store_entry_resolve_erase_user(Mesh__Entry *copy, const char *user, uint32_t level);
 
 /* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */
 void store_entry_resolve_hide_edit_time(Mesh__Entry *entry, uint64_t end);

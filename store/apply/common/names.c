@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 
 char *store_names_user(store_fsm *fsm, mesh_arena *arena, const char *user)
 {
@@ -47,6 +48,34 @@ static bool is_membership_entry(const Mesh__Entry *entry)
 {
     return (entry->kind >= MESH__ENTRY_KIND__ENTRY_CREATED && entry->kind <= MESH__ENTRY_KIND__ENTRY_LEFT) ||
            entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE;
+}
+
+/* Like store_names_member, but reads the member's row, because a leaving slot has no cached chats. */
+static char *name_in_row(store_fsm *fsm, mesh_arena *arena, const char *chat, const char *user)
+{
+    ProtobufCMessage *row;
+    store_key key;
+    store_key_member(&key, mesh_id_slot(fsm->hash_key, chat), chat, user);
+    if (store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) == MESH_OK &&
+        mesh_wire_unpack(&store__member_row__descriptor, mesh_buf_slice(&fsm->scratch), arena, &row) == MESH_OK &&
+        ((const Store__MemberRow *)row)->name[0] != '\0') {
+        return ((const Store__MemberRow *)row)->name;
+    }
+    return store_names_user(fsm, arena, user);
+}
+
+void store_names_fill_leaving(store_fsm *fsm, mesh_arena *arena, const char *chat, Mesh__Entry *entry)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_CHANNELS || !is_membership_entry(entry) || entry->n_users == 0 ||
+        entry->n_user_names > 0 || fsm->slots[mesh_id_slot(fsm->hash_key, chat)].state != STORE_SLOT_LEAVING) {
+        return;
+    }
+    size_t n = mesh_min(entry->n_users, STORE_NAMED_USERS);
+    entry->user_names = mesh_arena_alloc(arena, n * sizeof *entry->user_names);
+    for (size_t i = 0; i < n; i++) {
+        entry->user_names[i] = name_in_row(fsm, arena, chat, entry->users[i]);
+        entry->n_user_names = entry->user_names[i][0] != '\0' ? n : entry->n_user_names;
+    }
 }
 
 void store_names_fill_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry_resolve.h"
 
@@ -56,7 +57,11 @@ void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
 static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *left)
 {
     store_key key;
-    store_key_copy(&key, mesh_id_slot(fsm->hash_key, job->chat), job->chat, job->after + 1);
+    mesh_slot slot = mesh_id_slot(fsm->hash_key, job->chat);
+    if (fsm->level >= STORE_GROUP_LEVEL_CHANNELS && fsm->slots[slot].state == STORE_SLOT_LEAVING) {
+        return false; /* the copies are about to be filled from rows that may still have the name */
+    }
+    store_key_copy(&key, slot, job->chat, job->after + 1);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof job->after });
     bool more;
     for (store_kv_iter_seek(it, store_key_slice(&key));; store_kv_iter_next(it)) {
@@ -97,11 +102,11 @@ bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left)
     return found;
 }
 
-static void apply_job(const Store__EraseNameRow *job, Mesh__Entry *entry)
+static void apply_job(const Store__EraseNameRow *job, Mesh__Entry *entry, uint32_t level)
 {
     static char none[] = "";
     if (entry->seq <= job->upto) {
-        (void)store_entry_resolve_erase_name(entry, job->user);
+        (void)store_entry_resolve_erase_user(entry, job->user, level);
     }
     if (entry->quote != NULL && entry->quote->seq <= job->upto && strcmp(entry->quote->sender, job->user) == 0) {
         entry->quote->sender_name = none;
@@ -121,7 +126,7 @@ mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry 
         ProtobufCMessage *job;
         err = mesh_wire_unpack(&store__erase_name_row__descriptor, store_kv_iter_value(it), arena, &job);
         if (err == MESH_OK) {
-            apply_job((const Store__EraseNameRow *)job, entry);
+            apply_job((const Store__EraseNameRow *)job, entry, fsm->level);
         }
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;

@@ -1,4 +1,5 @@
-/* Removes an erased user's display name from this shard's copies of a chat's entries (store/apply/common/copy.h).
+/* Removes an erased user's display name and mentions from this shard's copies of a chat's entries
+ * (store/apply/common/copy.h).
  *
  * The name can be in any copy, so this is a background job. Table 'E' has one row per unfinished job.
  * store/apply/user/inbox_sweep.h runs the steps. */

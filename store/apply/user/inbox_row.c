@@ -49,7 +49,8 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
 {
     Mesh__Quote quote;
     Mesh__Entry own = store_entry_resolve_row(entry, &quote);
-    const Mesh__Entry target = store_copy_merge_target(entry);
+    Mesh__Entry target = store_copy_merge_target(entry);
+    target.id = fsm->level >= STORE_GROUP_LEVEL_CHANNELS ? entry->id : 0;
     bool missing = entry->reference || entry->body_elsewhere;
     own.n_user_names = entry->n_user_names; /* only the chat's shard can look them up */
     store_copy_add(fsm, entry->chat, entry->seq, missing ? NULL : &own, rows);
@@ -142,13 +143,13 @@ static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     Mesh__Entry *current;
     mesh_err err = store_copy_read(fsm, arena, entry->chat, entry->seq, &current);
     if (err == MESH_OK && (current->id == entry->id || current->kind == MESH__ENTRY_KIND__ENTRY_NONE)) {
-        (void)store_copy_merge(arena, entry, current);
+        (void)store_copy_merge(arena, entry, current, fsm->level);
     }
     Mesh__Entry target = store_copy_merge_target(entry);
     if (err != MESH_CORRUPT && target.seq != 0 && entry->kind != MESH__ENTRY_KIND__ENTRY_DELETED) {
         err = store_copy_read(fsm, arena, entry->chat, target.seq, &current);
         if (err == MESH_OK) {
-            (void)store_copy_merge(arena, &target, current);
+            (void)store_copy_merge(arena, &target, current, fsm->level);
             store_entry_resolve_target(entry, &target);
         }
     }

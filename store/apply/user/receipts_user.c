@@ -10,6 +10,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/hidden_messages.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
@@ -112,6 +113,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
         store_blocks_apply_leave(fsm, user, marks);
         return;
     }
+    store_hidden_messages_apply(fsm, user, marks);
     if (user->is_placeholder && marks->read_count > 0 && fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
         Store__UserChatRow position;
         (void)read_in_row(fsm, user, marks, NULL, &position);

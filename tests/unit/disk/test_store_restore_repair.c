@@ -129,6 +129,8 @@ static void put_state(unsigned shard, const char *user, const char *chat, uint64
     state.chat = (char *)(uintptr_t)chat;
     state.read_seq = state.read_count = state.others_read_seq = state.others_delivered_seq = seq;
     state.mentions = 1;
+    state.hidden = (uint64_t[]){ seq, 1 };
+    state.n_hidden = 2;
     row.state_seq = 1;
     row.chat = &state;
     store_key_state(&key, mesh_ring_slot(restore_fixture_ring, user), user, chat);
@@ -214,6 +216,8 @@ TEST_WITH(inbox_ahead_of_its_chat_is_rolled_back, restore_fixture_setup, restore
     assert_int_equal(position(kv, ann, chat, arena)->own_count, 5);
     assert_int_equal(position(kv, ann, chat, arena)->n_mentions, 0);
     const Mesh__ChatState *with = state_with(kv, ann, chat, arena);
+    assert_int_equal(with->n_hidden, 1);
+    assert_int_equal(with->hidden[0], 1);
     assert_int_equal(with->read_seq, 5); /* otherwise the next two messages would already count as read */
     assert_int_equal(with->read_count, 5);
     assert_int_equal(with->others_delivered_seq, 5);

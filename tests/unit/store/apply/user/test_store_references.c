@@ -60,6 +60,33 @@ TEST(seq_reused_after_a_salvage_replaces_the_copy)
     assert_int_equal(change_count_rows_with(r, CANARY), 0);
 }
 
+/* bob joined after message 1, so the shard knows only a change to it. The salvage loses both entries. */
+TEST(change_lost_in_a_salvage_does_not_apply_to_the_next_message_with_that_seq)
+{
+    for (unsigned deletes = 0; deletes < 2; deletes++) {
+        harness *r = far_store();
+        Mesh__Entry lost = far_change(r, deletes ? DELETED : EDITED, 2, 1, deletes ? "" : CANARY);
+        Mesh__Entry reused = far_text(r, 1, "new");
+        reused.id = lost.id + 1;
+        ASSERT_KIND(fixture_append(r, &lost, 0, "bob"), APPENDED);
+        far_append(r, reused, "cat");
+        assert_string_equal(change_text(r, cast_entry_at(r, "cat", 1)), "new");
+        far_append(r, lost, "bob"); /* from a stalled router */
+        assert_string_equal(change_text(r, cast_entry_at(r, "cat", 1)), "new");
+        assert_int_equal(change_count_rows_with(r, CANARY), 0);
+        fixture_destroy(r);
+    }
+}
+
+TEST(deletion_that_overtakes_its_message_still_wins)
+{
+    harness *r = far_store();
+    Mesh__Entry deletion = far_change(r, DELETED, 2, 1, "");
+    ASSERT_KIND(fixture_append(r, &deletion, 0, "bob"), APPENDED);
+    far_append(r, far_text(r, 1, CANARY), "cat");
+    assert_true(cast_entry_at(r, "cat", 1)->deleted);
+}
+
 /* 70 inboxes with 1,000 later rows each are more than a search of 65,536 rows can cover. */
 TEST(deletion_reaches_every_inbox_however_many_entries_follow)
 {

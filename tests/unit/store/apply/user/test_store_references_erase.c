@@ -69,3 +69,49 @@ TEST(inbox_that_moves_before_the_names_are_removed_carries_none)
     mesh_buf_fini(&rows);
     pair_destroy(c.p);
 }
+
+TEST(erased_user_leaves_the_mentions_of_copies_for_good)
+{
+    cast c = cast_new(1, 1);
+    const char *eve = pair_name_on_shard(c.p, "eve", 0);
+    cast_attach(c.home, eve, STORE_GROUP_LEVEL);
+    cast_done(&c, fixture_edit(c.home, c.ann, c.group, "in", MESH__EDIT_OP__EDIT_ADD, eve));
+    char *mentions[] = { fixture_qualify(c.home, eve), fixture_qualify(c.home, c.members[0]) };
+    Mesh__Send send = fixture_send_body(c.home, c.ann, c.chat, NULL, fixture_id(c.home), "hello");
+    send.mentions = mentions;
+    send.n_mentions = 2;
+    cast_done(&c, change_send_more(c.home, &send));
+    const Mesh__Entry late = *cast_inbox(&c, c.members[0], 3);
+    assert_int_equal(late.n_mentions, 2);
+    Mesh__Erase ask = MESH__ERASE__INIT;
+    ask.user = mentions[0];
+    MESH_MSG(msg, ERASE, erase, &ask);
+    msg.key = ask.user;
+    ASSERT_KIND(fixture_call(c.home, &msg), ERASE_TOLD);
+    pair_settle(c.p);
+    assert_int_equal(cast_inbox(&c, c.members[0], 3)->n_mentions, 1);
+    assert_int_equal(far_append(c.there, late, c.members[0]), MESH__APPEND_STATE__APPEND_DUP);
+    assert_int_equal(cast_inbox(&c, c.members[0], 3)->n_mentions, 1);
+    assert_string_equal(cast_inbox(&c, c.members[0], 3)->mentions[0], mentions[1]);
+    pair_destroy(c.p);
+}
+
+/* The old shard fills its copies from the chat's rows only at the end of the move. Those rows still have the name. */
+TEST(erasure_during_a_move_of_the_chat_reaches_the_copies_left_behind)
+{
+    cast c = cast_new(1, 0);
+    Mesh__Send send = fixture_send_body(c.home, c.ann, c.chat, NULL, fixture_id(c.home), "hello");
+    send.user_name = mesh_arena_strdup(c.home->arena, NAME);
+    cast_done(&c, change_send_more(c.home, &send));
+    pair_begin_move(c.p, c.chat, 1);
+    Mesh__Entry entry = fixture_entry(c.home, c.chat, 3, c.members[0], "bye");
+    entry.n_erased_users = 1;
+    entry.erased_users = &send.user;
+    assert_int_equal(far_append(c.home, entry, c.members[0]), MESH__APPEND_STATE__APPEND_DONE);
+    fixture_sleep(c.home, 300);
+    pair_end_move(c.p, c.chat, c.home);
+    pair_settle(c.p);
+    assert_string_equal(cast_inbox(&c, c.members[0], 2)->sender_name, "");
+    assert_int_equal(fixture_rows(c.home, "E"), 0);
+    pair_destroy(c.p);
+}

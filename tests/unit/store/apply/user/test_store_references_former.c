@@ -1,4 +1,5 @@
 /* Tests that changes to messages reach former members. */
+#include "store/apply/user/hidden_messages.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/copies.h"
 
@@ -51,4 +52,29 @@ TEST(more_former_members_than_one_append_allows_are_updated_in_pages)
     assert_int_equal(c.p->deliveries - before, 3); /* one for ann, and two pages */
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
     pair_destroy(c.p);
+}
+
+TEST(delete_for_me_of_a_former_member_reaches_the_state_feed)
+{
+    for (unsigned shard = 0; shard < 2; shard++) {
+        cast c = cast_new(1, shard);
+        const char *user = c.members[0];
+        const uint64_t last = 3 + STORE_HIDDEN_MESSAGES_MAX;
+        for (uint64_t seq = 2; seq <= last; seq++) {
+            ASSERT_KIND(fixture_post_text(c.home, c.ann, c.group, "hello"), SENT);
+        }
+        cast_done(&c, change_do(c.home, user, c.group, MESH__CHANGE_OP__CHANGE_HIDE, 2)); /* an entry reports this */
+        cast_remove(&c, user);
+        assert_int_equal(fixture_chat_state(c.there, user, c.chat)->n_hidden, 0);
+        for (uint64_t seq = 3; seq <= last; seq++) {
+            ASSERT_KIND(change_do(c.home, user, c.group, MESH__CHANGE_OP__CHANGE_HIDE, seq), SENT);
+        }
+        pair_settle(c.p);
+        const Mesh__ChatState *feed = fixture_chat_state(c.there, user, c.chat);
+        assert_int_equal(feed->n_hidden, STORE_HIDDEN_MESSAGES_MAX);
+        assert_int_equal(feed->hidden[0], 4);
+        assert_int_equal(feed->hidden[STORE_HIDDEN_MESSAGES_MAX - 1], last);
+        assert_int_equal(fixture_chat_state(c.home, c.ann, c.chat)->n_hidden, 0);
+        pair_destroy(c.p);
+    }
 }

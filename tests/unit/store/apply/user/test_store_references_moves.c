@@ -4,6 +4,7 @@
 #include "store/core_state.h"
 #include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/copies.h"
+#include "tests/fixtures/store/presence.h"
 
 /* ---- slot moves ---- */
 
@@ -80,6 +81,35 @@ TEST(inbox_from_before_the_second_shard_survives_a_move_of_the_chat)
     assert_string_equal(cast_text_at(&c, c.members[0], 2), CANARY);
     pair_move(c.p, fixture_qualify(c.home, c.members[0]), 1);
     assert_int_equal(fixture_rows(c.home, "X") + fixture_rows(c.home, "x"), 0);
+    pair_destroy(c.p);
+}
+
+static void expect_added_name(const Mesh__Entry *entry)
+{
+    assert_int_equal(entry->n_user_names, 1);
+    assert_string_equal(entry->user_names[0], NAME);
+}
+
+TEST(membership_entry_keeps_its_names_when_the_chat_moves_away)
+{
+    cast c = cast_new(1, 0);
+    const char *eve = pair_name_on_shard(c.p, "eve", 0);
+    cast_attach(c.home, eve, STORE_GROUP_LEVEL);
+    ASSERT_KIND(fixture_rename(c.home, eve, NAME), DONE);
+    cast_done(&c, fixture_edit(c.home, c.ann, c.group, "in", MESH__EDIT_OP__EDIT_ADD, eve));
+    Mesh__Change react = change_of(c.home, eve, c.group, MESH__CHANGE_OP__CHANGE_REACT, 3);
+    cast_post(&c, "hello");
+    react.user_name = mesh_arena_strdup(c.home->arena, NAME);
+    react.reaction = mesh_arena_strdup(c.home->arena, "+1");
+    cast_done(&c, change_request(c.home, &react));
+    pair_move(c.p, fixture_qualify(c.home, eve), 1); /* now only eve's member row has the name */
+    expect_added_name(cast_entry_at(c.home, c.ann, 2));
+    pair_begin_move(c.p, c.chat, 1);
+    expect_added_name(cast_entry_at(c.home, c.ann, 2));
+    pair_end_move(c.p, c.chat, c.home);
+    expect_added_name(cast_entry_at(c.home, c.ann, 2));
+    pair_move(c.p, fixture_qualify(c.home, c.ann), 1);
+    expect_added_name(cast_inbox(&c, c.ann, 2));
     pair_destroy(c.p);
 }
 

@@ -138,6 +138,31 @@ TEST(more_deletions_than_the_row_remembers_are_all_subtracted)
     fixture_destroy(r);
 }
 
+/* The reading device knows its own read, and the state feed has only the deletions. */
+TEST(without_receipts_the_reading_device_and_a_new_one_agree)
+{
+    const char *chat;
+    harness *r = with_group("ann bob", &chat);
+    uint64_t seqs[5];
+    for (size_t i = 0; i < 5; i++) {
+        seqs[i] = say(r, "ann", chat, "");
+    }
+    Mesh__Read read = MESH__READ__INIT;
+    read.user = fixture_qualify(r, "bob");
+    read.chat = fixture_qualify(r, "room");
+    read.seq = seqs[1];
+    MESH_MSG(msg, READ, read, &read);
+    msg.key = read.chat;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+    for (size_t i = 0; i < 5; i++) {
+        seq_of(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_DELETE, seqs[4 - i]));
+        uint64_t seen = mesh_max(fixture_chat_state(r, "bob", chat)->read_count, 2);
+        assert_int_equal(fixture_summary(r, "bob", chat)->unread, 5 - seen);
+    }
+    assert_int_equal(fixture_summary(r, "bob", chat)->unread, 0);
+    fixture_destroy(r);
+}
+
 TEST(leaving_or_blocking_clears_a_direct_chat_without_a_read_receipt)
 {
     for (int blocks = 0; blocks <= 1; blocks++) {

@@ -1,0 +1,20 @@
+/* Reports a former member's "delete for me" to that user's devices.
+ *
+ * A former member receives no entries. The chat therefore sends a notice to the user, whose state feed lists the seqs
+ * of the messages (ChatState.hidden). Both functions do nothing below STORE_GROUP_LEVEL_CHANNELS. */
+#ifndef STORE_HIDDEN_MESSAGES_H
+#define STORE_HIDDEN_MESSAGES_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Maximum seqs per user and chat; the earliest deletion is dropped first. Danger: this value affects how log entries
+ * are applied. To change it, follow rule 6 in proto/README.md. */
+#define STORE_HIDDEN_MESSAGES_MAX 100
+
+/* Sends the notice from the chat's shard. */
+void store_hidden_messages_notify(store_fsm *fsm, char *chat, char *user, uint64_t seq);
+
+/* Applies the notice on the user's shard. */
+void store_hidden_messages_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
+
+#endif
