@@ -284,7 +284,8 @@ static bool parse_int(const mesh_setting *setting, const char *text, int64_t *ou
     return *out >= setting->min && *out <= setting->max;
 }
 
-/* Checks that a quoted ZPL value can hold this text. Otherwise a dump of the config would read back differently. */
+/* Returns true if the text can be written as a quoted value in the config file format (ZPL). Any other text would
+ * read back differently from a dump of the config. */
 bool mesh_conf_text_valid(const char *text)
 {
     size_t n = strlen(text);
@@ -317,27 +318,19 @@ static bool parse_hash_key(const char *text, mesh_hash_key *out)
     return true;
 }
 
-/* Returns the next space-separated word at *p and advances *p past it. Stores its length in *n. Returns NULL at the
- * end. */
-static const char *next_word(const char **p, size_t *n)
+bool mesh_conf_next_word(const char **list_p, char word[MESH_SETTING_MAX + 1])
 {
-    const char *start = *p + strspn(*p, " ");
-    *n = strcspn(start, " ");
-    *p = start + *n;
-    return *n > 0 ? start : NULL;
+    const char *start = *list_p + strspn(*list_p, " ");
+    size_t n = strcspn(start, " ");
+    (void)snprintf(word, MESH_SETTING_MAX + 1, "%.*s", (int)n, start);
+    *list_p = start + n;
+    return n > 0;
 }
 
 static bool tenants_valid(const char *text)
 {
-    size_t n;
     size_t count = 0;
-    for (const char *word; (word = next_word(&text, &n)) != NULL; count++) {
-        char tenant[MESH_TENANT_MAX + 1];
-        if (n > MESH_TENANT_MAX) {
-            return false;
-        }
-        memcpy(tenant, word, n);
-        tenant[n] = '\0';
+    for (char tenant[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&text, tenant); count++) {
         if (!mesh_tenant_valid(tenant)) {
             return false;
         }
@@ -402,7 +395,8 @@ static void put_spaces(mesh_setting_type type, char *list)
     }
 }
 
-/* Shortens HTTP's spelling of "any content type" to a single asterisk, which edges and clients understand. */
+/* Replaces HTTP's wildcard for "any content type" (asterisk, slash, asterisk) with a single asterisk, which is the
+ * form that edges and clients understand. */
 static void shorten_any_type(char *list)
 {
     for (char *p = list; (p = strstr(p, "*/*")) != NULL; p++) {
@@ -500,10 +494,8 @@ const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf)
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant)
 {
     const char *rest = mesh_conf_str(conf, "cluster.tenants");
-    size_t size = strlen(tenant);
-    size_t n;
-    for (const char *word; (word = next_word(&rest, &n)) != NULL;) {
-        if (n == size && memcmp(word, tenant, n) == 0) {
+    for (char word[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&rest, word);) {
+        if (strcmp(word, tenant) == 0) {
             return true;
         }
     }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/conf/conf.h"
+#include "mesh/conf/conf_priv.h"
 #include "mesh/host.h"
 #include "mesh/num.h"
 #include "mesh/utf8.h"
@@ -151,8 +151,8 @@ static void check_links(check *c)
     }
 }
 
-/* Returns true if `address` (HOST:PORT or PORT) conflicts with `hints`, a router's hint endpoint: they conflict if the
- * ports are equal and `address` has either the same host name or no host name. */
+/* Returns true if `address` (HOST:PORT or PORT) conflicts with `hints`, the endpoint on which a router publishes
+ * typing indicators. A conflict needs the same port and the same host. An address without a host matches any host. */
 static bool takes_port(const char *address, const char *hints)
 {
     mesh_host mine;
@@ -163,8 +163,8 @@ static bool takes_port(const char *address, const char *hints)
     return strcmp(mine.port, other.port) == 0 && (other.name[0] == '\0' || strcmp(mine.name, other.name) == 0);
 }
 
-/* Reports a conflict between a router's hint port and another port in the config. The router would still run, but its
- * typing indicators would be lost. */
+/* Reports an error if the port on which a router publishes typing indicators (its hint port) is used elsewhere in
+ * the config. The router would still run, but its typing indicators would be lost. */
 static void check_hints(check *c, const mesh_node_conf *router)
 {
     char hints[MESH_HINTS_ENDPOINT_MAX];
@@ -214,14 +214,10 @@ static void check_key_set_tenants(check *c, const char *setting)
     if (strcmp(list, "*") == 0) {
         return;
     }
-    for (const char *at = list + strspn(list, " "); *at != '\0'; at += strspn(at, " ")) {
-        char tenant[MESH_SETTING_MAX + 1];
-        size_t n = strcspn(at, " ");
-        (void)snprintf(tenant, sizeof tenant, "%.*s", (int)n, at);
+    for (char tenant[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&list, tenant);) {
         if (!mesh_conf_has_tenant(c->conf, tenant)) {
             report(c, "%s: tenant '%s' is not in cluster.tenants", setting, tenant);
         }
-        at += n;
     }
 }
 

@@ -1,8 +1,8 @@
-/* Finds settings whose values are valid but cannot have the intended effect. Nodes start with such values and print a
- * warning, because a running cluster may have them. `parley config check` reports them as errors. */
+/* Finds settings whose values are valid but cannot have the intended effect. `parley config check` reports them as
+ * errors. A node only prints a warning and starts anyway, so that existing clusters with such values keep working. */
 #include <string.h>
 
-#include "mesh/conf/conf.h"
+#include "mesh/conf/conf_priv.h"
 #include "mesh/utf8.h"
 
 typedef struct check {
@@ -12,8 +12,9 @@ typedef struct check {
     size_t found;
 } check;
 
-/* Settings that have an effect only if `needs` or `or_needs` is set. The connection details of a disabled push service
- * or JWKS URL are not listed, because clearing one setting is the documented way to disable those. */
+/* Settings that have an effect only if the setting `needs` or `or_needs` is set. The table omits the connection
+ * details of push services and of the JWKS URL. Those features are disabled by clearing a single setting, so
+ * leftover details are expected. */
 static const struct {
     const char *name, *needs, *or_needs;
 } dependents[] = {
@@ -82,21 +83,18 @@ static bool is_literal(const char *word)
     return strchr(word, '*') == NULL;
 }
 
-/* Checks each word of a list in which a lone asterisk means "any". */
+/* Reports each word of the list setting `name` for which is_effective returns false. The value "*" means "any" and
+ * is always accepted. */
 static void check_words(check *c, const char *name, bool (*is_effective)(const char *), const char *why)
 {
     const char *list = mesh_conf_str(c->conf, name);
     if (strcmp(list, "*") == 0) {
         return;
     }
-    for (const char *at = list + strspn(list, " "); *at != '\0'; at += strspn(at, " ")) {
-        char word[MESH_SETTING_MAX + 1];
-        size_t n = strcspn(at, " ");
-        mesh_utf8_format(word, sizeof word, "%.*s", (int)n, at);
+    for (char word[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&list, word);) {
         if (!is_effective(word)) {
             report(c, name, word, why);
         }
-        at += n;
     }
 }
 

@@ -30,9 +30,13 @@ struct mesh_conf {
     mesh_conf_value values[]; /* indexed like the settings table */
 };
 
-bool mesh_conf_text_valid(const char *text); /* true if a quoted ZPL value can hold it */
+bool mesh_conf_text_valid(const char *text); /* true if the text can be written as a quoted config value */
 bool mesh_conf_name_valid(const char *name); /* node or tenant name */
 bool mesh_conf_url_valid(const char *url);   /* http or https, with a host */
+
+/* Copies the next word of a space-separated setting value to `word` and advances *list_p past it. Returns false at the
+ * end of the list. */
+bool mesh_conf_next_word(const char **list_p, char word[MESH_SETTING_MAX + 1]);
 
 /* Normalizes the text of a config file for zconfig: removes a byte order mark and converts line endings and tabs. Line
  * numbers are preserved. Returns NULL on success, or a description of the problem in line *line. */
