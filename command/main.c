@@ -93,7 +93,9 @@ int main_help(int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-    (void)umask(077); /* Messages, keys and configs are private. The umask also covers files that libraries create. */
+    /* Create files that only this user can access, because they hold messages, keys and configs. The umask also
+     * applies to files that libraries create. */
+    (void)umask(077);
     if (argc < 2) {
         return cmd_args_fail("no command given (run `parley help` for a list)");
     }

@@ -1,6 +1,5 @@
-/* Arena (bump) allocator for memory that lives for one step of a core and is released all at once by a reset.
- *
- * Memory comes from a few large blocks. Under AddressSanitizer, unallocated memory is poisoned. */
+/* Arena (bump) allocator for memory that is needed while one event is handled, and is then released all at once by a
+ * reset. Memory comes from a few large blocks. Under AddressSanitizer, unallocated memory is poisoned. */
 #include "mesh/arena.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Arena allocator: memory that is released all at once. Holds everything decoded or built during one step of a core. */
+/* Arena allocator: memory that is released all at once. It holds everything that is decoded or built while one event
+ * is handled. */
 #ifndef MESH_ARENA_H
 #define MESH_ARENA_H
 

@@ -1,4 +1,4 @@
-/* Reads the system clocks. Event loops read the time once per turn and pass it to their cores. */
+/* Reads the system clocks. An event loop reads the time once per iteration and passes it to the role's logic. */
 #include "mesh/clock.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Monotonic and wall-clock time. Only mesh/clock.c reads a clock; cores receive the time as an argument. */
+/* Monotonic and wall-clock time. Only mesh/clock.c reads a clock. The logic of each role receives the time as an
+ * argument, so that tests can control it. */
 #ifndef MESH_CLOCK_H
 #define MESH_CLOCK_H
 

@@ -23,7 +23,7 @@ typedef enum mesh_err {
     MESH_TOO_BIG,     /* exceeds a documented size limit */
     MESH_IO,          /* disk or network failure */
     MESH_CORRUPT,     /* data on disk differs from what was written */
-    MESH_NO_SPACE,    /* the disk is full or below the watermark */
+    MESH_NO_SPACE,    /* the disk is full, or its free space is below the configured minimum */
     MESH_CLOSED,      /* the object was closed or its peer disconnected */
     MESH_UNSUPPORTED, /* unsupported version or feature */
     MESH_ERRS

@@ -43,24 +43,27 @@ typedef enum mesh_fault {
     FAULT_BUSY = 401,        /* a queue is full; the client should back off */
     FAULT_UNAVAILABLE = 402, /* a node is down or timed out; the outcome is unknown, so retry the same request */
     FAULT_DISK_FULL = 403,   /* writes are rejected until space is freed; reads still work */
-    FAULT_RESYNC = 404,      /* the cursor cannot be served; the client must resynchronize */
+    FAULT_RESYNC = 404,      /* the inbox cursor is no longer valid; the client must resynchronize */
     /* internal to the cluster, never sent to clients */
-    FAULT_NOT_OWNER = 500, /* the request's ring epoch is outdated */
+    FAULT_NOT_OWNER = 500, /* sent to the wrong node, because the sender's hash ring is outdated */
     FAULT_NOT_LEADER = 501,
-    FAULT_ASK_ROOM = 502 /* nothing changed; the router must first check members' chat limits on other shards */
+    /* nothing changed; the router must first check that members on other shards are below their chat limit */
+    FAULT_ASK_ROOM = 502
 } mesh_fault;
 
-/* Values of a Fault's `detail` field. This one accompanies FAULT_NOT_LEADER when a store has closed its database
- * because its disk is full. */
+/* Values of a Fault's `detail` field. FAULT_DETAIL_DISK_FULL accompanies FAULT_NOT_LEADER when a store has closed
+ * its database because its disk is full. The comment on each other value begins with the error that it accompanies. */
 #define FAULT_DETAIL_DISK_FULL "disk_full"
-#define FAULT_DETAIL_BEGUN "begun"         /* denied: import into a chat that already has new messages */
+/* denied: the chat already has regular messages, so history cannot be imported */
+#define FAULT_DETAIL_BEGUN "begun"
 #define FAULT_DETAIL_LATE "late"           /* denied: the time limit for editing or deleting has passed */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
 #define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */
 #define FAULT_DETAIL_BLOCKS "blocks"       /* invalid: the user has blocked too many users */
 #define FAULT_DETAIL_CONTACTS "contacts"   /* invalid: the user has too many contacts */
-#define FAULT_DETAIL_JOINS "joins"         /* invalid: a new member has joined this chat too often */
-#define FAULT_DETAIL_BLOCKED "blocked"     /* denied: the user has blocked the other member of this direct chat */
+/* invalid: a user to be added has already joined this chat too many times */
+#define FAULT_DETAIL_JOINS "joins"
+#define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
 
 typedef struct mesh_fault_info {
     mesh_fault code;

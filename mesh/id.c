@@ -118,8 +118,8 @@ static void base32(const uint8_t digest[DIGEST], char out[DIGEST32 + 1])
     *to = '\0';
 }
 
-/* Derives a chat or token ID: "tenant/<letter>:" followed by the base32 of BLAKE2b-160 over tenant, a and b, separated
- * by NUL bytes. */
+/* Derives the ID of a chat or a push token. The ID is "tenant/<letter>:" followed by the base32 of a BLAKE2b-160
+ * hash. The hash input is `tenant`, `a` and `b`, separated by NUL bytes. */
 static void derive(const char *tenant, size_t tenant_size, char letter, const char *a, const char *b, mesh_qid *out)
 {
     sodium_once();

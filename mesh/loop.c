@@ -1,9 +1,12 @@
-/* Event loop: runs one turn of a role per libuv iteration, and stops all loops on SIGTERM.
+/* Event loop built on libuv. Each iteration calls the role's `turn` callback once. SIGTERM stops all loops of the
+ * process.
  *
- * One iteration runs the timers, then `prepare` (the turn, followed by every ready callback), then the poll (until the
- * deadline at most), then the fd callbacks. Because the turn runs last before the poll, output caused by a timer or an
- * fd callback is sent before the loop blocks. An active idle handle makes the poll return immediately, which starts the
- * next turn.
+ * One iteration runs these steps:
+ * 1. The timers.
+ * 2. `prepare`, which calls `turn` and then every mesh_loop_ready callback.
+ * 3. The poll, which blocks at most until the deadline. While an idle handle is active, it returns immediately.
+ * 4. The callbacks of file descriptors.
+ * Because `turn` runs just before the poll, output caused by any other callback is sent before the loop blocks.
  *
  * SIGTERM sets a flag and writes one byte to a pipe that is never read. Every loop watches the pipe, wakes once and
  * stops watching it. This needs no list of loops, and the signal handler only calls write(2). */
@@ -168,7 +171,8 @@ static void on_prepare(uv_prepare_t *prepare)
     }
     uv_idle_stop(&loop->idle);
     if (deadline != MESH_NEVER) {
-        uv_update_time(&loop->uv); /* timers count from libuv's cached time, which a long turn makes stale */
+        /* Refresh libuv's cached time. Timers count from it, and it is stale if the `turn` callback took long. */
+        uv_update_time(&loop->uv);
         uv_timer_start(&loop->timer, on_nothing_timer, (uint64_t)(deadline - now), 0);
     }
 }

@@ -1,13 +1,14 @@
-/* Event loop: one libuv loop per role and thread, arranged so that every turn ends with one flush.
+/* Event loop: each role runs one libuv loop in its own thread. One iteration of the loop is called a turn.
  *
- * In each turn, libuv polls, callbacks feed the core, and then `turn` is called. There the role reads its links, steps
- * its core and sends the core's output. The next poll times out at the deadline that `turn` returned.
+ * In each turn, libuv polls and runs the callbacks for timers and file descriptors. It then calls the role's `turn`
+ * callback, which reads the links, runs the role's logic and sends all output. The next poll times out at the
+ * deadline that `turn` returned.
  *
- * `turn` runs last before the poll. So all output caused by a timer or an fd, in any library on the same loop, is sent
- * before the loop blocks.
+ * `turn` is the last callback before the poll. All output that other callbacks produced is therefore sent before the
+ * loop blocks.
  *
- * Every turn must read its links even if no fd fired, because ZMQ_FD is edge-triggered and one event can cover many
- * frames. */
+ * `turn` must read the links even if no file descriptor was signaled, because ZMQ_FD is edge-triggered and one event
+ * can cover many frames. */
 #ifndef MESH_LOOP_H
 #define MESH_LOOP_H
 
@@ -17,17 +18,18 @@
 #include "mesh/clock.h"
 
 typedef struct mesh_loop mesh_loop;
-/* Runs one turn. Returns the monotonic deadline for the next turn, or MESH_NEVER to wait for an event. If the deadline
- * is not in the future, the next turn starts immediately. */
+/* Called once per loop iteration (turn). Returns the monotonic deadline for the next call, or MESH_NEVER to wait for
+ * an event. If the deadline has already passed, the next iteration starts immediately. */
 typedef mesh_ms mesh_loop_turn(void *arg, mesh_time now);
 
 mesh_loop *mesh_loop_new(mesh_loop_turn *turn, void *arg);
 void mesh_loop_destroy(mesh_loop **loop_p);
 uv_loop_t *mesh_loop_uv(mesh_loop *loop);           /* for libwebsockets; borrowed */
-void mesh_loop_watch_fd(mesh_loop *loop, int fd);   /* starts a turn when fd is readable */
+void mesh_loop_watch_fd(mesh_loop *loop, int fd);   /* wakes the loop when fd is readable */
 void mesh_loop_unwatch_fd(mesh_loop *loop, int fd); /* call before closing fd */
-/* Called after a turn, before the loop blocks. Returns true if there is work that no fd will signal, which starts the
- * next turn immediately. A loop has at most MESH_LOOP_READY such callbacks, identified by arg. */
+/* Called at the end of each iteration, before the loop blocks. Returns true if there is work that no file descriptor
+ * will signal; the next iteration then starts immediately. A loop has at most MESH_LOOP_READY such callbacks,
+ * identified by `arg`. */
 typedef bool mesh_loop_ready(void *arg);
 #define MESH_LOOP_READY 4
 void mesh_loop_watch_ready(mesh_loop *loop, mesh_loop_ready *ready, void *arg);

@@ -68,10 +68,12 @@ mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_
     return MESH_OK;
 }
 
-/* Sets the descriptor stored in `wsi` to -1, so that libwebsockets does not close it again. There is no setter for that
- * field, and the layout of struct lws is private, so this function searches for the field. It sets each int that equals
- * the descriptor to -1. If lws_get_socket_fd() still returns the descriptor, that int was another field and is
- * restored. The search stops at the field, so it never leaves the struct. */
+/* Sets the file descriptor stored in `wsi` to -1, so that libwebsockets does not close it again.
+ *
+ * The field has no setter and the layout of struct lws is private, so this function searches the struct for it. For
+ * each int that equals the descriptor, it writes -1 and calls lws_get_socket_fd(). If the result has not changed,
+ * the int was a different field and is restored. The search stops at the right field, so it never reads beyond the
+ * struct. */
 static void forget_descriptor(struct lws *wsi)
 {
     const int fd = lws_get_socket_fd(wsi);
@@ -97,9 +99,10 @@ void mesh_lws_close(mesh_lws *lws)
         return;
     }
     /* On a loop that libwebsockets does not own, lws_context_destroy must be called twice. The first call starts
-     * closing the handles, and the second frees the context once the loop has closed them. The first call also closes
-     * the event pipe (unless it is descriptor 0) but leaves the descriptor in its wsi, so the close callback would
-     * close it again. */
+     * closing the handles, and the second frees the context once the loop has closed them.
+     *
+     * The first call also closes the event pipe, unless it is descriptor 0. It leaves the closed descriptor in the
+     * pipe's struct lws, where the close callback would find it and close it again. */
     lws_context_destroy(lws->context);
     if (CLOSES_PIPE_TWICE && lws->event_pipe != NULL && lws_get_socket_fd(lws->event_pipe) > 0) {
         forget_descriptor(lws->event_pipe);

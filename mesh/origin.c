@@ -71,7 +71,7 @@ static bool parse(mesh_slice text, origin_parts *out)
 {
     *out = (origin_parts){ 0 };
     if (text.size == 0) {
-        return false; /* a missing header has no data pointer */
+        return false; /* Return early, because text.data is NULL if the header is missing. */
     }
     size_t n = span(text, "+-.");
     if (n > 0 && text.size >= n + 3 && memcmp(text.data + n, "://", 3) == 0) {

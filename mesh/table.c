@@ -82,8 +82,8 @@ static uint32_t *slot_of(const mesh_table *table, uint64_t hash)
     return &table->slots[hash & (table->n_slots - 1)];
 }
 
-/* Finds the entry with this key, and returns a pointer to the field that refers to it: the bucket head or the previous
- * entry's `chained`. If the key is absent, the result points to the 0 that ends the chain. */
+/* Returns a pointer to the field that holds the index of the entry with this key. That field is the bucket head or
+ * the `chained` field of the previous entry. If the key is absent, the result points to the 0 that ends the chain. */
 static uint32_t *link_of(const mesh_table *table, mesh_slice key, uint64_t hash)
 {
     uint32_t *link = slot_of(table, hash);

@@ -29,7 +29,7 @@
 typedef struct mesh_table mesh_table;
 
 mesh_table *mesh_table_new(const mesh_hash_key *key); /* key is copied; NULL picks a random key */
-mesh_table *mesh_table_new_seeded(uint64_t seed);     /* for cores: derives the hash key from seed */
+mesh_table *mesh_table_new_seeded(uint64_t seed);     /* derives the hash key from seed, for deterministic code */
 void mesh_table_destroy(mesh_table **table_p);        /* does not free the items */
 
 static inline mesh_slice mesh_table_u64(const uint64_t *key)
@@ -51,10 +51,10 @@ void *mesh_table_remove(mesh_table *table, mesh_slice key);
 size_t mesh_table_size(const mesh_table *table);
 size_t mesh_table_capacity(const mesh_table *table); /* capacity in items; for tests */
 
-/* Iterate over the items from oldest to newest, returning NULL at the end. During an iteration:
- * - any item may be removed, and is then not returned;
- * - an item that is put or touched may or may not be returned;
- * - no other iteration may begin. */
+/* These two functions iterate over the items from oldest to newest, and return NULL at the end. During an iteration:
+ * - Any item may be removed. A removed item is not returned.
+ * - An item that is put or touched may or may not be returned.
+ * - No other iteration over the same table may begin. */
 void *mesh_table_first(mesh_table *table);
 void *mesh_table_next(mesh_table *table);
 /* For tests: returns the oldest item, or NULL if the table is empty. Safe during an iteration. */

@@ -20,9 +20,9 @@
  * writes a kind of entry only if every voting replica supports it, as reported by store_group_level. */
 #define STORE_GROUP_LEVEL 7
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2  /* adds attach_once entries */
-#define STORE_GROUP_LEVEL_SPARSE 3       /* writes fewer rows: placeholder users, STORE_COPY_USERS */
+#define STORE_GROUP_LEVEL_SPARSE 3       /* writes fewer rows: placeholder users, shared long entries */
 #define STORE_GROUP_LEVEL_CONVERSATION 4 /* adds state feeds, receipts and message changes */
-#define STORE_GROUP_LEVEL_APPS 5         /* lifts the chat limit for API key users; extends notices */
+#define STORE_GROUP_LEVEL_APPS 5         /* no chat limit for API key users; message request state in receipts */
 #define STORE_GROUP_LEVEL_REFERENCES 6   /* inbox rows reference messages; longer IDs and content limits */
 #define STORE_GROUP_LEVEL_CHANNELS 7     /* adds channels; makes more derived state exact */
 #define STORE_CONF_FORMAT 1              /* encoding of the Raft configuration in the log */

@@ -21,10 +21,11 @@ typedef struct push_apns push_apns;
  * invalid, with *why set to a static error message. */
 push_apns *push_apns_new(const mesh_conf *conf, const char **why);
 void push_apns_destroy(push_apns **apns_p);
-/* Builds the APNs HTTP request for `order` in `request`. Returns NULL on success, or the reason why the order's device
- * cannot be notified. */
+/* Fills in `request` with the APNs HTTP request for `task`. Returns NULL on success, or the reason why the task's
+ * device cannot be notified. */
 const char *push_apns_request(push_apns *apns, const push_order *order, mesh_time now, push_request *request);
-/* Discards the provider token if it was created at made_at (monotonic), so that the next request signs a new one. */
+/* Discards the provider token, so that the next request signs a new one. Does nothing unless the current token is
+ * the one created at the monotonic time made_at. */
 void push_apns_renew(push_apns *apns, mesh_ms made_at);
 
 #endif

@@ -26,7 +26,7 @@ typedef struct check {
     int found, wrong;
 } check;
 
-typedef struct trial { /* one credential check; passed to push_http_post as the ticket */
+typedef struct trial { /* one credential check; push_http_post passes it back to the completion callback */
     check *c;
     Mesh__PushPlatform platform;
     bool access;
@@ -45,7 +45,8 @@ static void try_message(check *c, trial *t, const char *app);
 /* Returns why the credentials were rejected, or NULL if they work. A rejection of the fake device counts as success. */
 static const char *credential_error(const trial *t, const push_reply *reply, push_response *meaning)
 {
-    /* Set accepted_lately, so that the rejection of the fake device is not classified as a configuration error. */
+    /* Pretend that the service has recently accepted a notification. Otherwise its rejection of the fake device
+     * would be classified as a configuration error. */
     const push_response_context facts = { .platform = t->platform,
                                           .credentials = t->access,
                                           .accepted_lately = true,

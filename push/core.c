@@ -32,7 +32,7 @@ struct push_core {
     push_job *jobs;
     size_t n_jobs;
     push_lanes lanes;
-    size_t turn; /* round-robin index of the lane that sends next */
+    size_t turn; /* round-robin index of the push service that sends next */
 };
 
 push_core *push_core_new(const push_core_conf *conf)
@@ -74,8 +74,8 @@ static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *o
     core->n_jobs--;
 }
 
-/* Records a device's result, and responds to the store once all devices of the job have one. `until` is the wall-clock
- * retry time for PUSH_HELD. */
+/* Records a device's delivery result, and responds to the store once all devices of the job have one. If the
+ * notification is deferred (PUSH_HELD), `until` is the wall-clock time of the retry. */
 static void settle(push_core *core, push_notification *notification, Mesh__PushVerdict verdict, const char *reason,
                    mesh_ms until, mesh_time now, mesh_out *out)
 {
@@ -93,8 +93,9 @@ static mesh_ms jitter(push_core *core, mesh_ms most)
     return (mesh_ms)mesh_rand_below(&core->rand, (uint64_t)mesh_later(most, 0) + 1);
 }
 
-/* Returns the retry time for a notification whose service is paused: the end of the pause plus jitter. The jitter grows
- * with the outage, so that a million devices retrying every few minutes do not keep the stores busy. */
+/* Returns the retry time for a notification whose push service is paused: the end of the pause plus random jitter.
+ * The jitter grows with the length of the outage. Otherwise the retries for all devices would recur every few
+ * minutes and keep the stores busy. */
 static mesh_ms after_pause(push_core *core, const push_lane *lane, mesh_time now)
 {
     mesh_ms down = lane->sender.down_at > 0 ? now.mono - lane->sender.down_at : 0;
@@ -162,7 +163,7 @@ void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_s
     const char *closed = core->stopping ? "node stops" : core->n_jobs >= PUSH_JOBS_MAX ? "busy" : NULL;
     push_job *job = push_job_new(&core->jobs, from, packed, message->n_devices);
     core->n_jobs++;
-    job->open++; /* keeps the job open until all devices have been processed */
+    job->open++; /* hold an extra count, so that the job is not closed before this loop ends */
     for (size_t i = 0; i < job->n; i++) {
         if (closed) {
             settle(core, &job->notifications[i], HELD, closed, now.wall + PUSH_BUSY_MS, now, out);
@@ -184,8 +185,8 @@ void push_core_down(push_core *core, mesh_peer store)
 
 /* ---- requests ---- */
 
-/* Fills in `order` with a request for an FCM access token and returns true, if the lane needs a new token now. All
- * notifications queued in the lane share the token. */
+/* Returns true if the push service needs a new FCM access token now, and fills in `task` with the request for it.
+ * All notifications queued for the service share the token. */
 static bool order_access(push_lane *lane, mesh_time now, push_order *order)
 {
     if (lane->sender.platform != FCM || lane->fetching || !lane->first || now.mono < lane->fetch_at) {
@@ -280,7 +281,8 @@ static void handle_access_response(push_core *core, push_lane *lane, const push_
     }
     lane->fetch_at = now.mono + (meaning->outcome == PUSH_RETRY ? retry_delay(core, lane, meaning) : PUSH_PAUSE_MS);
     lane->sender.failures++;
-    if (now.mono >= lane->access_ends_at) { /* pause only if the previous token has expired */
+    /* Pause the service only if the previous access token has expired too. */
+    if (now.mono >= lane->access_ends_at) {
         lane->sender.paused_until = lane->fetch_at;
     }
 }

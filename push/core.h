@@ -1,13 +1,14 @@
 /* Decision logic of a push node. It receives jobs from stores, schedules requests to push services, interprets their
  * responses and reports a delivery result for each device. It uses no sockets, clocks or keys.
  *
- * 1. push_core_job applies the policy (push/policy.h) and queues notifications per service (push/sender.h).
- * 2. push_core_next returns the next order, which push/gateway.c turns into an HTTP request.
- * 3. push_core_answered classifies the response (push/response.h). Once every device of the job has a result, it sends
- * PushFates to the store.
+ * 1. push_core_job applies the policy (push/policy.h) and queues notifications per service (push/service.h).
+ * 2. push_core_next returns the next push_task, which push/gateway.c turns into an HTTP request.
+ * 3. push_core_answered classifies the response (push/response.h).
+ * 4. Once every device of the job has a delivery result, the results are sent to the store.
  *
- * The node persists nothing. A notification that must wait is returned as PUSH_HELD, and the store resubmits it later
- * with up-to-date content. The queue therefore stays short, and stores can fail over to another push node. */
+ * The node persists nothing. A notification that must wait is returned to the store as PUSH_HELD, and the store
+ * resubmits it later with up-to-date content. The queue therefore stays short, and stores can fail over to another
+ * push node. */
 #ifndef PUSH_CORE_H
 #define PUSH_CORE_H
 
@@ -22,10 +23,11 @@
 /* maximum time that a notification stays queued; the store then resubmits the job with fresh content */
 #define PUSH_STALE_MS 5000
 #define PUSH_BUSY_MS 1000 /* retry delay for a notification that was deferred by overload */
-/* minimum range of the random delay added to retries after a service pause */
+/* After a service pause, each retry is delayed by a random time of up to a quarter of the outage. The upper bound of
+ * that delay is at least PUSH_JITTER_MS. */
 #define PUSH_JITTER_MS 30000
-#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum range of that delay; it grows to a quarter of the outage */
-#define PUSH_ANSWERS_MAX 200                 /* distinct responses that the metrics track */
+#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum of that upper bound */
+#define PUSH_ANSWERS_MAX 200                 /* maximum distinct response reasons that get their own metric label */
 #define PUSH_ACCESS_EARLY_MS (5 * 60 * 1000) /* refresh an access token this long before it expires */
 #define PUSH_PLATFORMS 4                     /* number of PushPlatform values, including PUSH_NONE */
 
@@ -38,12 +40,12 @@ typedef struct push_core_conf {
     uint64_t seed;
 } push_core_conf;
 
-typedef struct push_order { /* a request to send; valid until the next push_core call */
-    void *ticket;           /* identifies the order; pass it to push_core_answered */
+typedef struct push_order { /* one HTTP request to send; valid until the next push_core call */
+    void *ticket;           /* opaque handle of the task; pass it to push_core_answered */
     Mesh__PushPlatform platform;
     const char *sender;             /* service name; the origin for Web Push */
     mesh_ms renewed_at;             /* use only connections opened after this time (monotonic); 0 for any */
-    const Mesh__PushDevice *device; /* the device to notify; NULL if the order requests an FCM access token */
+    const Mesh__PushDevice *device; /* the device to notify; NULL if the task requests an FCM access token */
     push_payload payload;
 } push_order;
 
@@ -55,18 +57,19 @@ void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_s
                    mesh_out *out);
 void push_core_down(push_core *core, mesh_peer store); /* call when a store disconnects; it will resubmit its jobs */
 
-/* Gets the next request that may be sent now, or returns false. The caller must complete each order exactly once, with
- * push_core_answered or push_core_request_failed. */
+/* Fills in `task` with the next request that may be sent now, or returns false. The caller must complete each task
+ * exactly once, with push_core_answered or push_core_request_failed. */
 bool push_core_next(push_core *core, mesh_time now, push_order *order);
-bool push_core_is_access(const void *ticket); /* true if the order requests an access token */
-/* Completes an order with its response. `lives` is the lifetime of a received access token in milliseconds, or 0 if
- * unknown. Returns a set of push_also flags. */
+bool push_core_is_access(const void *ticket); /* true if the task requests an FCM access token */
+/* Completes a task with its response. If the response contains an access token, `lifetime` is its lifetime in
+ * milliseconds, or 0 if unknown. Returns a set of push_response_flag values. */
 unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
                             mesh_out *out);
-/* Completes an order for which the caller could not build an HTTP request. `why` is the reason. */
+/* Completes a task for which the caller could not build an HTTP request. `why` is the reason. */
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 
-/* Hands stale notifications, and those for paused services, back to their stores. Returns the next deadline. */
+/* Returns notifications to their stores if they have been queued for PUSH_STALE_MS or their service is paused. Call
+ * it in each event loop iteration. Returns the deadline for the next call. */
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out);
 /* Starts shutdown: all notifications that are not in flight are returned to their stores. */
 void push_core_stop(push_core *core);

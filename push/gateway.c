@@ -1,4 +1,4 @@
-/* Sends the push core's orders to APNs, FCM and Web Push services. */
+/* Sends the requests that the push core schedules to APNs, FCM and Web Push services. */
 #include "push/gateway.h"
 
 #include <stdlib.h>
@@ -94,7 +94,8 @@ void push_gateway_destroy(push_gateway **gateway_p)
 {
     push_gateway *gateway = *gateway_p;
     if (gateway) {
-        push_http_destroy(&gateway->http); /* destroy the HTTP client first, because it holds the core's tickets */
+        /* destroy the HTTP client first, because its pending requests point into the core */
+        push_http_destroy(&gateway->http);
         push_core_destroy(&gateway->core);
         push_apns_destroy(&gateway->apns);
         push_fcm_destroy(&gateway->fcm);
@@ -110,8 +111,8 @@ push_core *push_gateway_core(push_gateway *gateway)
     return gateway->core;
 }
 
-/* Builds the HTTP request for an order. The core issues orders only for configured platforms, so the gateway's `apns`,
- * `fcm` or `web` that is used here is never NULL. */
+/* Builds the HTTP request for a task. The core issues tasks only for configured platforms, so the gateway's `apns`,
+ * `fcm` or `web` is never NULL here. */
 static const char *make_request(push_gateway *gateway, const push_order *order, mesh_time now)
 {
     push_request_clear(&gateway->request);

@@ -1,5 +1,5 @@
-/* Connects the push core to the network: sends an HTTP request for each order and passes the response back. The gateway
- * holds all credentials; the core has none. */
+/* Connects the push core to the network: sends an HTTP request for each push_task and passes the response back. The
+ * gateway holds all credentials; the core has none. */
 #ifndef PUSH_GATEWAY_H
 #define PUSH_GATEWAY_H
 

@@ -7,14 +7,16 @@
 #include "push/response.h"
 
 typedef struct push_notification {  /* the notification for one device, and its result */
-    struct push_job *job;           /* NULL for a lane's access token request */
-    struct push_lane *lane;         /* the queue of the device's push service (push/lane.h) */
+    struct push_job *job;           /* NULL if this struct stands for an FCM access token request */
+    struct push_lane *lane;         /* the device's push service, with its queue */
     struct push_notification *next; /* next in the lane's queue */
     mesh_ms queued_at;              /* arrival time (monotonic) */
     mesh_ms decided_at;             /* when the policy was applied (wall clock); the payload uses this time */
     mesh_ms expires_at;             /* when the notification expires (wall clock) */
-    push_response_context context;  /* context for classifying the response; completed when it arrives */
-    Mesh__PushFate result;          /* delivery result; its strings are set when it is sent */
+    /* input for classifying the response; some fields are set only when the response arrives */
+    push_response_context context;
+    /* delivery result; its string fields are set only when it is sent to the store */
+    Mesh__PushFate result;
     char reason[PUSH_REASON_MAX + 1];
 } push_notification;
 

@@ -180,8 +180,8 @@ static json_t *message_with(const push_payload *note, const char *ttl, const cha
                      badge, "android", android, "apns", apple);
 }
 
-/* Builds a message without `notification`, which wakes an Android app so that it can display the text itself. iOS
- * throttles such messages, so Apple devices still get an alert. */
+/* Builds an FCM message without the `notification` field. Such a message wakes an Android app, which then displays
+ * the text itself. iOS throttles such messages, so the message also includes a regular alert for Apple devices. */
 static json_t *data_message(const push_payload *note, const char *ttl, const char *badge)
 {
     json_t *data = alert(note);

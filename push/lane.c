@@ -11,8 +11,8 @@ static bool is_idle(const push_lane *lane)
     return !lane->first && lane->sender.in_flight == 0 && !lane->fetching;
 }
 
-/* Returns the index for a new lane: the next free one, or that of the least recently used idle lane. Returns
- * PUSH_SENDERS_MAX if there is none. */
+/* Returns the table index for a new push service: the next free one, or that of the least recently used idle
+ * service. Returns PUSH_SENDERS_MAX if there is none. */
 static size_t find_place(const push_lanes *lanes)
 {
     size_t place = lanes->n;

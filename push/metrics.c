@@ -47,7 +47,8 @@ void push_metrics_count_response(push_metrics *stat, Mesh__PushPlatform platform
         found = a->platform == platform && strcmp(a->text, text) == 0 ? a : NULL;
     }
     if (!found && stat->n_answers == PUSH_ANSWERS_MAX) {
-        found = &stat->answers[PUSH_ANSWERS_MAX - 1]; /* the last entry now counts all other reasons */
+        /* The table is full, so its last entry counts all further reasons as "other". */
+        found = &stat->answers[PUSH_ANSWERS_MAX - 1];
         memcpy(found->text, "other", sizeof "other");
     } else if (!found) {
         found = &stat->answers[stat->n_answers++];

@@ -37,9 +37,8 @@ static void put_text(char *out, size_t max, const char *text, size_t n)
     out[used + fits] = '\0';
 }
 
-/* Returns true if the newest message can be previewed: it must be plain text, not encrypted or structured content. A
- * muted chat gets no preview: only a mention triggers its notification, and the newest message may be a different
- * one. */
+/* Returns true if the newest message can be previewed. It must be plain text, not encrypted or structured content. A
+ * muted chat gets no preview, because its notification is caused by a mention, which may not be the newest message. */
 static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
 {
     const Mesh__Entry *entry = chat->last;

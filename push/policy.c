@@ -66,7 +66,7 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
     mesh_ms at = wall;
     uint32_t minutes;
     /* One quiet window may begin where another ends, so advance until `at` is outside all windows. The number of
-     * iterations is limited because the windows may cover the whole week. */
+     * iterations is limited, because the windows may cover the whole week and the loop would then never end. */
     for (size_t i = 0; i <= wishes->n_quiet && (minutes = quiet_minutes(wishes, minute_of_week(zone, at))) > 0; i++) {
         mesh_ms next = at - at % MINUTE + (mesh_ms)minutes * MINUTE;
         int32_t before = push_zone_offset(zone, at / 1000);
@@ -86,8 +86,8 @@ static mesh_ms next_allowed_at(const Mesh__PushDevice *device)
 push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                                 const push_zone *zone, mesh_ms ttl, mesh_ms wall)
 {
-    /* Never defer these jobs. An operator is waiting for a test job. A clear job only sends a silent notification that
-     * the messages were read. */
+    /* Never defer a test job, because an operator is waiting for it. Never defer a `clear` job either, because it
+     * only sends a silent notification that the messages were read. */
     if (job->test || job->clear) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_SENT, "", 0 };
     }

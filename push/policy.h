@@ -1,11 +1,10 @@
 /* Notification policy: decides for each device of a PushJob whether to send now, defer or drop, and gives a reason.
  * Does no I/O.
- *
  * - Muting: a muted chat triggers notifications only for messages that mention the user.
  * - Expiry: the job is dropped if its newest message is older than push.ttl_s.
  * - Quiet hours: the job is deferred until they end. The store then submits one job for all new messages.
- * - Rate limit: a device gets one notification per PUSH_INTERVAL_MS, or one per PUSH_IGNORED_MS if the user has ignored
- * the last PUSH_IGNORED. Further ones are deferred. */
+ * - Rate limit: a device gets one notification per PUSH_INTERVAL_MS, and further ones are deferred.
+ * - Backoff: after the user has ignored PUSH_IGNORED notifications in a row, the interval is PUSH_IGNORED_MS. */
 #ifndef PUSH_POLICY_H
 #define PUSH_POLICY_H
 
@@ -24,7 +23,8 @@ typedef struct push_count {
     uint32_t chats;
     uint32_t mentions;          /* number of those messages that mention the user */
     const Mesh__PushChat *last; /* the chat with the newest message, or NULL; borrowed from the job */
-    mesh_ms newest;             /* send time of the newest message (wall clock); now for test and clear jobs */
+    /* send time of the newest message (wall clock); the current time for `test` and `clear` jobs */
+    mesh_ms newest;
 } push_count;
 
 typedef struct push_verdict {

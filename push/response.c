@@ -17,12 +17,15 @@
 typedef enum kind {
     ACCEPTED,
     OVER,
-    OURS,          /* permanent failure caused by our request */
-    GONE,          /* the registration is no longer valid */
-    MAYBE_GONE,    /* invalid registration or our misconfiguration; GONE only if other devices succeed */
-    REFUSED,       /* a rejection of this device if the service accepts other devices; otherwise CONFIG */
+    OURS, /* permanent failure caused by our request */
+    GONE, /* the registration is no longer valid */
+    /* the registration is invalid, or our config is wrong; treated as GONE if the service recently accepted other
+     * notifications */
+    MAYBE_GONE,
+    /* this device was rejected; treated as CONFIG unless the service recently accepted other notifications */
+    REFUSED,
     CONFIG,        /* configuration error that affects all devices */
-    DEVICE_CONFIG, /* configuration error that affects devices of this kind */
+    DEVICE_CONFIG, /* configuration error that affects only some devices, such as iOS devices reached through FCM */
     EXPIRED,       /* our auth token has expired */
     RETRY
 } kind;
@@ -164,7 +167,7 @@ static mesh_ms read_retry_after(const char *text, mesh_ms wall)
     return mesh_later(read_date(text) - wall, 0);
 }
 
-/* Notes in the reason if a Web Push service granted less than half of the requested TTL. */
+/* If a Web Push service granted less than half of the requested TTL, adds that fact to the result's reason text. */
 static void report_short_ttl(const push_reply *reply, const push_response_context *facts, push_response *meaning)
 {
     unsigned long seconds = reply->ttl ? strtoul(reply->ttl, NULL, 10) : ULONG_MAX;
@@ -237,8 +240,8 @@ static void classify_retry(const rule *r, const push_reply *reply, const push_re
     }
 }
 
-/* Returns true if the reply indicates a failure of the whole push service. Status 507 does not, because it concerns one
- * device. Neither does a request that the server declined to process, which is simply retried. */
+/* Returns true if the reply indicates a failure of the whole push service. Two failures are excluded: status 507,
+ * which concerns only one device, and a request that the server did not process, which is simply retried. */
 static bool is_trouble(const push_reply *reply)
 {
     if (reply->transport_error == PUSH_ANSWERED) {

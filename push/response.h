@@ -1,9 +1,9 @@
-/* Classifies the response of a push service. The result determines whether to retry the notification, remove the device
- * registration or throttle the service. Does no I/O.
+/* Classifies the response of a push service. The result determines whether to retry the notification, remove the
+ * device registration or throttle the service. Does no I/O.
  *
- * A registration is removed only if the response clearly refers to it. Some errors could also come from our own
- * configuration, such as an incorrect key, environment or project. Such an error removes the registration only while
- * the service accepts other notifications.
+ * A device registration is removed only if the response clearly shows that it is invalid. Some errors are ambiguous,
+ * because an incorrect key, environment or project in our config causes them too. Such an error removes the
+ * registration only if the service has recently accepted other notifications.
  *
  * References: each service's documentation; RFC 8030 (Web Push), RFC 8292 (VAPID), RFC 9110, 10.2.3 (Retry-After).
  * tests/data/push_answers.json lists the known responses and their sources. */
@@ -15,9 +15,10 @@
 #include "mesh.pb-c.h"
 #include "push/http/reply.h"
 
-#define PUSH_REASON_MAX 64                          /* maximum length of a result reason */
-#define PUSH_REFUSALS_MAX 10                        /* consecutive rejections before a registration is removed */
-#define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000) /* minimum period that those rejections must span */
+#define PUSH_REASON_MAX 64   /* maximum length of a result reason */
+#define PUSH_REFUSALS_MAX 10 /* consecutive rejections before a registration is removed */
+/* those rejections must also extend over at least this period */
+#define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000)
 /* If APNs reports an auth token younger than this as expired, our clock is assumed to be wrong. */
 #define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)
 #define PUSH_ACCESS_YOUNG_MS (60 * 1000) /* the same threshold for Google's access tokens */

@@ -37,7 +37,8 @@ static void pause_for(push_sender *sender, mesh_ms now, mesh_ms length)
 static void learn_trouble(push_sender *sender, mesh_ms now)
 {
     if (push_sender_paused(sender, now)) {
-        return; /* ignore requests that were already in flight when the pause began */
+        /* Count no failures during a pause. They come from requests that were sent before the pause began. */
+        return;
     }
     sender->window = (sender->window + 1) / 2;
     sender->failures++;

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* The notification texts by language. {m} stands for the message count and {c} for the chat count. In languages with
- * several plural forms, the number follows a colon, so that one wording fits every count. */
+/* The notification texts by language. {m} stands for the message count and {c} for the chat count. Languages with
+ * several plural forms use the pattern "New messages: {m}", which is correct for every count. */
 static const struct {
     const char *language;
     const char *texts[PUSH_TEXTS];

@@ -170,7 +170,8 @@ struct push_zones {
     char *dir;
     size_t n;
     entry entries[PUSH_ZONES_MAX];
-    /* A ring of the names that could not be loaded. It is separate, so that such names cannot displace valid ones. */
+    /* Ring buffer of the zone names that could not be loaded. It is separate from `entries`, so that such names
+     * cannot use up the cache for valid zones. */
     size_t n_unknown;
     char unknown[PUSH_ZONES_MAX][PUSH_ZONE_NAME_MAX + 1];
 };
@@ -209,7 +210,8 @@ static mesh_err read_file(const char *dir, const char *name, size_t max, mesh_bu
     return mesh_file_read(path, max, file);
 }
 
-/* If `name` is a link, replaces it with its target and returns true. A link is a line "L TARGET NAME" in tzdata.zi. */
+/* If `name` is an alias of another zone, replaces it with that zone's name and returns true. tzdata.zi lists each
+ * alias in a line "L TARGET NAME". */
 static bool follow_link(const char *dir, char name[PUSH_ZONE_NAME_MAX + 1])
 {
     mesh_buf text = { 0 };
@@ -233,8 +235,8 @@ static bool follow_link(const char *dir, char name[PUSH_ZONE_NAME_MAX + 1])
     return found;
 }
 
-/* Browsers report old names such as Asia/Calcutta. Recent distributions install the files for these links only with the
- * package tzdata-legacy, but tzdata.zi always lists them. */
+/* Loads a zone, following aliases. Browsers report old names such as Asia/Calcutta. Recent distributions install
+ * files for these aliases only with the package tzdata-legacy, but tzdata.zi always lists them. */
 static mesh_err load(const char *dir, const char *name, push_zone **zone_p)
 {
     mesh_buf file = { 0 };
@@ -271,7 +273,8 @@ const push_zone *push_zones_get(push_zones *zones, const char *name)
     }
     push_zone *zone = NULL;
     mesh_err err = load(zones->dir, name, &zone);
-    if (err != MESH_OK && err != MESH_IO) { /* an I/O error, such as too many open files, may be temporary */
+    /* Remember the name as unknown, except after an I/O error, which may be temporary. */
+    if (err != MESH_OK && err != MESH_IO) {
         memcpy(zones->unknown[zones->n_unknown++ % PUSH_ZONES_MAX], name, strlen(name) + 1);
     }
     if (zone == NULL || zones->n == PUSH_ZONES_MAX) {

@@ -73,7 +73,8 @@ static int parse_option(const cmd_args *args, int argc, char **argv, int *i)
         return name[size] == '=' ? cmd_args_fail("--%s does not take a value", option->name) : 0;
     }
     const char *value = name[size] == '=' ? name + size + 1 : *i + 1 < argc ? argv[++*i] : "";
-    /* An empty value usually comes from an unset shell variable, and --data "" would mean the root directory. */
+    /* Reject an empty value. It usually comes from an unset shell variable, and --data "" would mean the root
+     * directory. */
     if (value[0] == '\0') {
         return cmd_args_fail("--%s requires a value: %s", option->name, option->value_name);
     }

@@ -66,9 +66,9 @@ static bool save_conf(const char *path, const store_backup *backup)
     return err == MESH_OK;
 }
 
-/* Copies the backup's hash key and tenants into the config, provided that the cluster has no data yet. The cluster
- * needs the backup's hash key, because rows can only be found with the key that they were written with. Returns false
- * after printing an error. An unreadable backup is not reported here, but later by store_restore_run. */
+/* Copies the backup's hash key and tenants into the config, provided that the cluster has no data yet. The hash key
+ * determines under which database keys the rows are stored, so the restored cluster must use the same one. Returns
+ * false after printing an error. If the backup is unreadable, store_restore_run reports that later. */
 static bool adopt(mesh_conf *conf, const char *path, const store_backup *backup)
 {
     char why[5000];

@@ -23,8 +23,8 @@
 #include "mesh/loop.h"
 
 #define START_MS 30000
-/* Time over which the edge spreads client disconnects at shutdown. Spreading them protects other edges from a wave of
- * reconnects. There are no other edges here, so the time is short. */
+/* Period in milliseconds over which the edge disconnects its clients at shutdown. In a cluster, a long period
+ * protects the other edges from a wave of reconnects. `parley serve` has only one edge, so a short period is enough. */
 #define DRAIN_MS "1000"
 
 typedef struct role_thread {
@@ -41,7 +41,7 @@ static void *run(void *arg)
     const mesh_node_conf *node = mesh_conf_node(t->conf, t->self);
     mesh_log_setup(node->name, mesh_log_level_of(mesh_conf_str(t->conf, "log.level")));
     t->code = cmd_roles_run(node->role, t->conf, t->self, t->admin);
-    mesh_loop_stop_all(); /* The other roles cannot work without this one. */
+    mesh_loop_stop_all(); /* Stop all other roles too, because they cannot work without this one. */
     return NULL;
 }
 
@@ -133,7 +133,8 @@ static void await_stop(void)
 
 static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, const char *program)
 {
-    size_t n = mesh_conf_nodes(conf) - 1; /* The last node is the operator. */
+    /* Run every node except the last, which is the operator and has no role to run. */
+    size_t n = mesh_conf_nodes(conf) - 1;
     role_thread threads[MESH_NODES_MAX];
     size_t started = 0;
     for (size_t i = 0; i < n; i++) {
@@ -150,7 +151,7 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, co
         print_banner(dir, &edge, program);
         await_stop();
     }
-    /* A stop signal during the startup self-check is not a failure, so it also yields exit status 0. */
+    /* Exit with status 0 if the cluster came up. A stop signal during the startup self-check also counts as success. */
     int code = up || (started == n && mesh_loop_stopping()) ? 0 : 1;
     mesh_loop_stop_all();
     for (size_t i = 0; i < started; i++) {
@@ -183,8 +184,8 @@ static bool default_media_dir(mesh_conf *conf, const char *dir)
     return ok;
 }
 
-/* Creates the data directory, but only if the client port is free. The port is checked first because it is saved in the
- * new config, where other commands look it up to find the edge. */
+/* Creates the data directory, but only if the client port is free. The new config records that port, and other
+ * commands use it to find the edge. A port that belongs to another program must therefore not be recorded. */
 static bool make_data(const char *dir, int port)
 {
     char why[512] = "", number[24];

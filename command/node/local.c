@@ -18,9 +18,9 @@
 #define LOCK_TRIES 10
 #define LOCK_PAUSE_US 20000
 
-/* Opens the socket directory and returns its descriptor, which stays open until the process exits. Sockets are
- * addressed through the descriptor, because a Unix socket path is limited to 107 bytes and the data directory's path
- * may be longer. */
+/* Opens the socket directory and returns its descriptor, which stays open until the process exits. A Unix socket
+ * path is limited to 107 bytes, and the data directory's path may be longer. Sockets are therefore addressed by a
+ * short path that goes through this descriptor. */
 static int open_dir(const char *path, bool serves)
 {
     if (serves && mkdir(path, 0700) != 0 && errno != EEXIST) {
@@ -29,8 +29,8 @@ static int open_dir(const char *path, bool serves)
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-/* Takes the lock that allows only one server per directory. Retries, because cmd_local_port also holds the lock
- * briefly. */
+/* Takes the lock that allows only one server per directory. Retries on failure, because another process may hold the
+ * lock for a moment in cmd_local_port. */
 static bool lock(int fd)
 {
     int rc = -1;

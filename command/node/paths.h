@@ -7,14 +7,15 @@
 /* Finds the directory of the bundled web app. Returns false if it is in neither the install nor the build location. */
 bool cmd_paths_web_dir(char *out, size_t size);
 
-/* Resolves the paths in conf, which was loaded from conf_path. Returns false after printing an error.
+/* Resolves the file paths in `conf`, which was loaded from conf_path. Returns false after printing an error.
  *
- * Relative paths are resolved against the config's directory, so that the directory can be moved or copied. A path
- * stays relative to the working directory if it comes from an environment variable. For backward compatibility, it also
- * does if the file exists relative to the working directory but not relative to the config.
+ * A relative path is resolved against the config's directory, so that the directory can be moved or copied. There
+ * are two exceptions, in which the path stays relative to the working directory:
+ * - The path comes from an environment variable.
+ * - The file exists only relative to the working directory. Older installations rely on this.
  *
- * If the web app is missing, it is looked up next to the executable. If the token key is missing, it is looked up next
- * to the config. */
+ * If the web app is missing, it is looked up next to the executable. If the token key is missing, it is looked up
+ * next to the config. */
 bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path);
 
 /* Returns word, quoted for the shell if necessary. The caller frees it. */

@@ -10,11 +10,10 @@
 /* Sets store.path to dir unless the config already sets it. Each store uses a subdirectory named after itself. Returns
  * false after printing an error. */
 bool cmd_roles_set_store_path(mesh_conf *conf, const char *dir);
-/* Opens the admin port at address `at` for a process that runs `nodes` nodes. Returns false and logs the reason if the
- * port cannot be opened.
- *
- * If `at` is empty and the process runs an edge, an ephemeral loopback port is used, and the edge redirects metrics
- * requests to it. If `at` is empty and there is no edge, no port is opened and *admin_p is NULL. */
+/* Opens the admin port at address `at` for a process that runs `nodes` nodes. Returns false and logs the reason if
+ * the port cannot be opened. If `at` is empty, the behavior depends on `edge`:
+ * - A process with an edge uses a free loopback port. The edge redirects metrics requests to that port.
+ * - A process without an edge opens no port, and *admin_p is set to NULL. */
 bool cmd_roles_admin(const char *at, size_t nodes, bool edge, mesh_admin **admin_p);
 /* Runs node `self` in the calling thread until it stops. Returns an exit status. */
 int cmd_roles_run(mesh_role role, const mesh_conf *conf, mesh_peer self, mesh_admin *admin);

@@ -7,12 +7,13 @@
 #include "command/operator/view.h"
 
 /* Timeouts */
-#define CMD_CLUSTER_DRAIN_MS 40000   /* for a drained node to exit */
-#define CMD_CLUSTER_TRANSFER_MS 5000 /* for a new leader; the old leader cancels a transfer after 2 s */
-#define CMD_CLUSTER_CHANGE_MS 20000  /* for a store to be removed from its Raft group */
-#define CMD_CLUSTER_JOIN_MS 600000   /* for an added store to catch up and become a voter */
-#define CMD_CLUSTER_SLOT_MS 120000   /* for a slot to arrive in its new shard */
-#define CMD_CLUSTER_GREEN_S 120      /* for the cluster to become healthy after a node restarts */
+#define CMD_CLUSTER_DRAIN_MS 40000 /* how long to wait for a drained node to exit */
+/* how long to wait for a new leader; the old leader cancels a transfer after 2 s */
+#define CMD_CLUSTER_TRANSFER_MS 5000
+#define CMD_CLUSTER_CHANGE_MS 20000 /* how long to wait for a store to leave its Raft group */
+#define CMD_CLUSTER_JOIN_MS 600000  /* how long to wait for an added store to catch up and become a voter */
+#define CMD_CLUSTER_SLOT_MS 120000  /* how long to wait for a slot to arrive in its new shard */
+#define CMD_CLUSTER_GREEN_S 120     /* how long to wait for a healthy cluster after a node restarts */
 
 typedef struct cmd_cluster {
     cmd_operator *op;
@@ -36,8 +37,8 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */
 
-/* Selects the slots to move to a shard. If `count` is 0, selects the range from `first` to `last`. Otherwise selects
- * `count` slots, each from the shard that has the most slots at that moment. */
+/* Selects the slots to move to a shard. If `count` is 0, the slots from `first` to `last` are moved. Otherwise
+ * `count` slots are moved one by one, and each is taken from the shard that currently has the most slots. */
 typedef struct cmd_slots {
     mesh_slot first, last;
     unsigned count;

@@ -1,10 +1,10 @@
 /* `parley cluster roll`: rolling restart. Restarts one node at a time and waits for the cluster to become healthy
- * before it continues.
- *
- * Push nodes restart first, because another push node takes over their work. Routers are next; clients only see slower
- * responses. Stores follow, with each shard's leader last so that leadership moves only once. Edges restart last,
- * because that disconnects clients. A roll that aborts earlier has therefore disturbed no client, and reconnecting
- * clients find all other nodes already restarted. */
+ * before it continues. The order is:
+ * 1. Push nodes. Another push node takes over their work.
+ * 2. Routers. Clients only see slower responses.
+ * 3. Stores. Each shard's leader restarts last, so that leadership moves only once.
+ * 4. Edges. They come last because their restart disconnects clients. If the roll aborts earlier, no client has been
+ * disconnected. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -97,7 +97,8 @@ static mesh_peer next_of(const cmd_cluster *c, mesh_role role, const bool *done)
     for (size_t i = 0; i < mesh_conf_nodes(c->conf); i++) {
         if (done[i] || mesh_conf_node(c->conf, (mesh_peer)i)->role != role ||
             cmd_view_node(c->view, (mesh_peer)i)->newly_added) {
-            continue; /* A newly added node is already running with the new config. */
+            /* Skip nodes that are done or have another role. A newly added node already runs with the new config. */
+            continue;
         }
         if (!cmd_view_node(c->view, (mesh_peer)i)->leader) {
             return (mesh_peer)i;

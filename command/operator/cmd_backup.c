@@ -1,8 +1,10 @@
-/* `parley backup`: online backup. Copies the rows of one shard at a time over node links (see store/replica/fetch.c).
+/* `parley backup`: online backup. Copies the rows of one shard at a time over node links (see
+ * store/replica/fetch.c).
  *
- * The command first polls the metrics of every store. It then copies each shard from the leader, or from a follower
- * that has applied at least as much as the leader had at that poll. The backup therefore contains everything that was
- * acknowledged before the command started. The manifest is written last, after every row has been read back. */
+ * The command first polls each shard's leader for the index of its last applied log entry. It then copies the shard
+ * from a store that has reached that index: a follower if possible, or else the leader. The backup therefore
+ * contains everything that was acknowledged before the command started. The manifest is written last, after every
+ * row has been read back. */
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -34,7 +36,7 @@ typedef struct backup_job {
     const mesh_conf *conf; /* borrowed from op */
     const char *dir;
     mesh_peer only;       /* the only store to copy from (--from); MESH_NO_PEER for any */
-    store_backup *backup; /* The backup's manifest. Only shards whose `there` flag is set are copied. */
+    store_backup *backup; /* the backup's manifest; it also marks which shards to copy */
     const char *const *texts;
     cmd_view *view; /* built from the last metrics poll */
     backup_state state;

@@ -38,8 +38,8 @@ __asm__(".section .rodata\n"
 typedef struct console {
     cmd_operator *op;
     const char *const *texts; /* metrics of each node from the last poll; borrowed from op */
-    /* Secret that is part of the dashboard URL printed at startup. It keeps other users on this host from opening the
-     * dashboard. */
+    /* A random secret that every request must include. It is part of the dashboard URL printed at startup, and keeps
+     * other users on this host from opening the dashboard. */
     char key[2 * KEY_BYTES + 1];
 } console;
 
@@ -77,7 +77,7 @@ static void put_push(console *c, const char *user, mesh_buf *out)
     char *text = NULL;
     size_t size = 0;
     FILE *to = open_memstream(&text, &size);
-    c->texts = NULL; /* cmd_push_why polls again, which invalidates texts. */
+    c->texts = NULL; /* cmd_push_why polls the nodes again, which frees the metrics that c->texts points to. */
     const char *problem = to != NULL ? cmd_push_why(c->op, user, to) : "out of memory";
     if (to != NULL) {
         fclose(to);

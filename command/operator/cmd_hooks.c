@@ -19,8 +19,8 @@
 
 typedef struct hook_line { /* status of one webhook, aggregated over all shards or all edges */
     uint64_t ok_ms, chats, failing_ms, next_ms, error_ms, answer_ms;
-    /* `refused` is the number of chats whose events the backend rejects. `refused_ms` is the time since which the
-     * oldest of those chats has been waiting. */
+    /* `refused` is the number of chats whose events the backend rejects. `refused_ms` is the time at which the
+     * longest-waiting of those chats began to wait. */
     uint64_t refused, refused_ms;
     bool known, more;
     char error[WHY_MAX + 1], refused_chat[MESH_QID_MAX + 1];

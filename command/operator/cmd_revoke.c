@@ -1,5 +1,5 @@
-/* `parley revoke`: revokes a user's tokens. The request goes to all routers. The router that owns the user carries it
- * out, and the others respond with FAULT_NOT_OWNER. */
+/* `parley revoke`: revokes a user's tokens. The request is sent to all routers. Only the router that is responsible
+ * for the user executes it; the others respond with FAULT_NOT_OWNER. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +12,8 @@
 #include "mesh/utf8.h"
 #include "mesh/wire.h"
 
-/* Interval between retries. They are needed because no router owns the user while the ring is changing. */
+/* Interval between retries. While a router joins or leaves the hash ring, no router may be responsible for the user,
+ * so the request must be retried. */
 #define RETRY_MS 500
 #define TIMEOUT_MS 10000
 

@@ -1,8 +1,9 @@
 /* `parley status`: prints one line per node with its key metrics, or dumps all metrics.
  *
- * Metrics are fetched over node links (operator.c). Routers relay the metrics of edges. If no router reports an edge,
- * the command queries it over HTTP. All edges share one port, so a random edge responds. The HTTP request is therefore
- * repeated until every edge has responded, up to TRIES_PER_EDGE times per edge. */
+ * Metrics are fetched over node links (operator.c), and routers relay the metrics of edges. If no router reports an
+ * edge, the command queries that edge over HTTP. All edges share one port, so each HTTP request reaches a random
+ * edge. The command therefore repeats the request until every edge has responded, with at most TRIES_PER_EDGE
+ * attempts per edge. */
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <netinet/in.h>
@@ -102,7 +103,7 @@ static bool http_metrics(int port, mesh_buf *out)
     const char *to = ok && strncmp((const char *)out->data, "HTTP/1.1 307", 12) == 0
                          ? strstr((const char *)out->data, location)
                          : NULL;
-    /* An edge that runs as another OS user than this command redirects the request to its admin port. */
+    /* Follow the redirect. An edge redirects to its admin port if it runs as a different OS user than this command. */
     if (to != NULL) {
         int admin_port = atoi(to + strlen(location));
         out->size = 0;

@@ -1,8 +1,10 @@
 /* Operator client for the node links: polls metrics and sends commands.
  *
  * A poll queries every connected node, including nodes that connect during the poll. The operator has no links to
- * edges, so it requests each edge's metrics from every connected router and uses the first response. The correlation ID
- * includes the round number of the poll or command, so late responses to an earlier round are dropped. */
+ * edges. It therefore requests each edge's metrics from every connected router and uses the first response.
+ *
+ * Each poll or command has a sequence number (`round`) that is part of its correlation IDs. Late responses to an
+ * earlier poll or command are recognized by that number and dropped. */
 #include "command/operator/operator.h"
 
 #include <poll.h>
@@ -22,7 +24,7 @@
 #include "mesh/version.h"
 
 #define POLL_MS 2
-/* How long a poll waits for nodes that are not connected, if all connected nodes have responded. */
+/* Once all connected nodes have responded, a poll waits this long for the remaining nodes to connect. */
 #define REST_MS 400
 
 struct cmd_operator {

@@ -37,8 +37,8 @@ cmd_operator_response cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh
 void cmd_operator_sleep(cmd_operator *op, mesh_ms ms); /* keeps the links alive while sleeping */
 
 /* Callbacks for a command that exchanges its own messages with the nodes. `message` receives every message from the
- * nodes. `turn` is called after messages arrive, and at least every few milliseconds. cmd_operator_run returns when
- * `turn` returns false. */
+ * nodes. `turn` is called once per event loop iteration: after messages arrive, and at least every few milliseconds.
+ * cmd_operator_run returns when `turn` returns false. */
 typedef struct cmd_operator_task {
     void (*message)(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out);
     bool (*turn)(void *arg, mesh_time now, mesh_out *out);

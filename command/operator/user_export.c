@@ -129,7 +129,8 @@ static mesh_fault ask_history(export *e, char *chat)
     history.user = e->user;
     history.after = e->seq;
     history.from_start = true;
-    /* The store recognizes an export by the special limit UINT32_MAX (see store/apply/read/read_history.c). */
+    /* The special limit UINT32_MAX tells the store that this read is an export (see
+     * store/apply/read/read_history.c). */
     history.limit = UINT32_MAX;
     return ask(e, &msg, take_history);
 }
@@ -148,8 +149,8 @@ static mesh_fault write_all(export *e)
         do {
             fault = ask_history(e, e->chats[i]);
         } while (fault == FAULT_NONE && e->more);
-        /* A chat in the user's chat list may not exist if the chat's shard was restored from a backup. Skip such a
-         * chat. */
+        /* Skip a chat that is in the user's chat list but does not exist. That can happen after the chat's shard was
+         * restored from a backup. */
         fault = fault == FAULT_NOT_FOUND ? FAULT_NONE : fault;
     }
     return fault;

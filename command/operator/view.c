@@ -12,7 +12,7 @@
 #include "mesh/alloc.h"
 
 #define PROBLEM_SIZE 160
-#define PROBLEMS_MAX 1024 /* size of the problem list; each node adds at most four */
+#define PROBLEMS_MAX 1024 /* capacity of the problem list; each node adds at most four problems */
 
 struct cmd_view {
     const mesh_conf *conf;
@@ -20,7 +20,7 @@ struct cmd_view {
     bool others; /* at least one node's config differs from the operator's */
     cmd_node_view *nodes;
     cmd_shard_view *shards;
-    uint64_t epoch; /* ring epoch reported by the store that ring_source selects */
+    uint64_t epoch; /* version (epoch) of the hash ring, as reported by the store that ring_source selects */
     uint32_t map[MESH_SLOTS];
     char (*problems)[PROBLEM_SIZE];
 };
@@ -54,15 +54,15 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
     }
 }
 
-/* Parses a Raft role name. The only name besides "voter" and "standby" is "spare", which a Raft group uses for a
- * removed store (see store/replica/group.h). */
+/* Parses a Raft role name: "voter", "standby" or "spare". A spare is a store that was removed from its Raft group
+ * (see store/replica/group.h). */
 static cmd_member_role role_named(const char *name)
 {
     return strcmp(name, "voter") == 0 ? CMD_VOTER : strcmp(name, "standby") == 0 ? CMD_STANDBY : CMD_REMOVED_MEMBER;
 }
 
-/* Returns true if `role` ranks above `than`. A store that rejoins with fresh data is briefly listed twice, as its old
- * and its new replica. The view shows the higher-ranked role. */
+/* Returns true if `role` ranks above `than`. A store that rejoins after losing its data is briefly listed twice, as
+ * its old and its new replica. The view then shows the higher-ranked of the two roles. */
 static bool is_better(cmd_member_role role, cmd_member_role than)
 {
     static const int rank[] = { [CMD_NO_MEMBER] = 0, [CMD_STANDBY] = 1, [CMD_REMOVED_MEMBER] = 2, [CMD_VOTER] = 3 };
@@ -273,8 +273,8 @@ static void check_cluster(cmd_view *view)
 
 /* ---- lifecycle ---- */
 
-/* Returns the store whose metrics describe the ring: the leader of shard 0, which maintains the ring, or else the store
- * with the highest epoch. */
+/* Selects the store whose metrics are used to describe the hash ring. That is the leader of shard 0, which maintains
+ * the ring. If shard 0 has no leader, it is the store with the newest ring (highest epoch). */
 static mesh_peer ring_source(const cmd_view *view)
 {
     mesh_peer best = MESH_NO_PEER;

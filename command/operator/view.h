@@ -9,7 +9,7 @@
 #define CMD_VIEW_LAG_MAX 2000 /* A replica that lags by more log entries than this is reported as a problem. */
 
 typedef enum cmd_member_role {
-    CMD_NO_MEMBER,      /* not listed by the leader, or the shard has no leader */
+    CMD_NO_MEMBER,      /* the shard's leader does not list this store as a member, or the shard has no leader */
     CMD_REMOVED_MEMBER, /* removed by an operator */
     CMD_STANDBY,
     CMD_VOTER
@@ -21,8 +21,8 @@ typedef struct cmd_node_view {
     char version[32];
     uint64_t uptime_s, started_ms;
     uint64_t epoch;      /* epoch of the node's ring */
-    bool in_ring;        /* routers only: the leader of shard 0 has this router in the ring */
-    bool listed;         /* routers only: the leader of shard 0 has this router in its config */
+    bool in_ring;        /* routers only: the router is in the hash ring that the leader of shard 0 maintains */
+    bool listed;         /* routers only: the leader of shard 0 knows this router from its own config */
     bool config_differs; /* runs with a config that differs from the operator's */
     bool newly_added;    /* newly added to the config, while other nodes still run with an older one */
     /* stores only */
@@ -48,16 +48,16 @@ void cmd_view_destroy(cmd_view **view_p);
 
 size_t cmd_view_nodes(const cmd_view *view); /* number of nodes in the config */
 const cmd_node_view *cmd_view_node(const cmd_view *view, mesh_peer peer);
-uint64_t cmd_view_epoch(const cmd_view *view); /* current ring epoch, as far as the stores know */
+uint64_t cmd_view_epoch(const cmd_view *view); /* version (epoch) of the hash ring, as reported by the stores */
 size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);
 /* Returns the shard that owns a slot according to the slot map of shard 0's leader, or CMD_VIEW_NO_SHARD if unknown. */
 uint32_t cmd_view_shard_of(const cmd_view *view, mesh_slot slot);
-/* Return the number of health problems (deviations from the config) and the text of problem i. Each text is one line,
- * and the problems are in config order. */
+/* These two functions return the number of health problems and the one-line text of problem i. A problem is a
+ * deviation from the config. Problems are listed in config order. */
 size_t cmd_view_problems(const cmd_view *view);
 const char *cmd_view_problem(const cmd_view *view, size_t i);
-/* Returns the number of problems that are not caused by nodes with an older config. */
+/* Returns the number of serious problems. Problems caused by nodes that still run with an older config do not count. */
 size_t cmd_view_serious(const cmd_view *view);
 
 /* ---- view_print.c ---- */

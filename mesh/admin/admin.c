@@ -1,7 +1,9 @@
-/* Admin HTTP server for metrics and health checks. command/node/ starts it, and each role's serve.c registers with it.
+/* Admin HTTP server for metrics and health checks. command/node/ starts it, and each role's serve.c registers its
+ * node as a `member`.
  *
- * For each request, libmicrohttpd's thread marks every member as `asked` and wakes its loop. Each loop stores its
- * node's metrics and readiness in the member. The HTTP thread then builds the response from all members. */
+ * For each request, libmicrohttpd's thread sets the `asked` flag of every member and wakes that node's event loop.
+ * Each loop then writes its node's metrics and readiness into its member struct. The HTTP thread builds the response
+ * from all members. */
 #include "mesh/admin/admin.h"
 
 #include <arpa/inet.h>

@@ -41,11 +41,12 @@
 #define MESH_NODE_URL_MAX 200
 #define MESH_HINTS_ENDPOINT_MAX 160
 #define MESH_NO_PEER UINT16_MAX
-#define MESH_REPLICAS_MAX 5    /* maximum stores per shard */
-#define MESH_OPERATOR_LINKS 32 /* maximum concurrent commands from one operator to one node */
+#define MESH_REPLICAS_MAX 5 /* maximum stores per shard */
+/* maximum number of `parley` commands that one operator can run against a node at once */
+#define MESH_OPERATOR_LINKS 32
 
-/* Identifies a node by its index in the config's node list; see also mesh_conf_peers. Valid only within this process:
- * messages identify nodes by name. */
+/* Identifies a node by its index in the config's node list; see also mesh_conf_peers. The index is valid only within
+ * this process. Messages between nodes identify a node by its name. */
 typedef uint16_t mesh_peer;
 typedef enum mesh_role { MESH_EDGE, MESH_ROUTER, MESH_STORE, MESH_OPERATOR, MESH_PUSH, MESH_ROLES } mesh_role;
 
@@ -81,8 +82,8 @@ typedef enum mesh_setting_type {
 
 #define MESH_SETTING_MAX 512
 
-/* Maximum number of webhooks. Danger: stores use this limit when they apply Raft log entries, so replicas must agree on
- * it. To raise it, see proto/README.md, rule 6. */
+/* Maximum number of webhooks. Danger: stores use this limit when they apply Raft log entries, so replicas with
+ * different values would diverge. To raise it, see proto/README.md, rule 6. */
 #define MESH_HOOKS_MAX 8
 #define MESH_HOOK_KINDS 9 /* bits in mesh_hook_conf.events, including the unused bit 0 */
 #define MESH_HOOK_UNDELIVERED (1u << 8)
@@ -103,11 +104,13 @@ typedef struct mesh_hook_conf {
     char name[MESH_NODE_NAME_MAX + 1]; /* same syntax as a node name */
     char url[MESH_SETTING_MAX + 1];    /* http or https */
     char secret_file[MESH_SETTING_MAX + 1];
-    uint32_t events; /* bit 1 << K for each HookKind K in proto/mesh.proto; 0 for the moderation webhook */
+    /* subscribed events: bit 1 << K for each HookKind K in proto/mesh.proto; 0 for the moderation webhook */
+    uint32_t events;
     mesh_moderation_default before_default;
     uint32_t before_ms;
-    uint32_t before_chats;            /* if 1, the moderation webhook also checks group names and avatars */
-    uint32_t undelivered_s;           /* seconds until an `undelivered` event is sent; 0 disables them */
+    uint32_t before_chats; /* if 1, the moderation webhook also checks group names and avatars */
+    /* seconds without delivery after which a message triggers an `undelivered` event; 0 disables the event */
+    uint32_t undelivered_s;
     char tenant[MESH_TENANT_MAX + 1]; /* tenant whose events the webhook receives; empty for all tenants */
 } mesh_hook_conf;
 
@@ -116,7 +119,7 @@ typedef struct mesh_hook_conf {
 
 typedef enum mesh_tenant_limit {
     MESH_TENANT_SOCKETS, /* connections per edge */
-    MESH_TENANT_RATE,    /* messages per second, for all its users on one edge */
+    MESH_TENANT_RATE,    /* messages per second from all of the tenant's users on one edge */
     MESH_TENANT_CHATS,   /* new chats per user and day; the next three are also daily per-user quotas */
     MESH_TENANT_INVITATIONS,
     MESH_TENANT_LOOKUPS,
@@ -172,9 +175,9 @@ bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
 const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf);
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant);
 size_t mesh_conf_nodes(const mesh_conf *conf);
-/* Returns the number of valid mesh_peer values. The configured nodes come first. They are followed by
- * MESH_OPERATOR_LINKS - 1 extra peers per operator node, so that an operator can run several commands at once. For an
- * extra peer, mesh_conf_node returns the operator node. */
+/* Returns the number of valid mesh_peer values. The configured nodes come first. Each operator node then has
+ * MESH_OPERATOR_LINKS - 1 extra mesh_peer values, so that several `parley` commands can be connected at once with
+ * the same operator key. For an extra value, mesh_conf_node returns the operator node. */
 size_t mesh_conf_peers(const mesh_conf *conf);
 const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* peer < mesh_conf_peers(conf) */
 mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name);           /* MESH_NO_PEER if not found */
@@ -184,16 +187,17 @@ size_t mesh_conf_stores(const mesh_conf *conf, uint32_t shard, mesh_peer stores[
 /* Appends a copy of node to the node list. Errors: MESH_FULL if there are already MESH_NODES_MAX nodes; MESH_MALFORMED
  * if a field is invalid; MESH_CONFLICT if another node has the same name, key or endpoint. */
 MESH_MUST mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node);
-/* Computes the endpoint on which a router publishes hints (mesh/link/hint_socket.h). Its port is the router's port plus
- * router.hints_offset, or minus the offset if the sum exceeds 65535. Returns false if the node publishes no hints. */
+/* Computes the endpoint on which a router publishes hints: best-effort updates such as typing indicators
+ * (mesh/link/hint_socket.h). Its port is the router's port plus router.hints_offset, or minus the offset if the sum
+ * exceeds 65535. Returns false if the node publishes no hints. */
 bool mesh_conf_hints(const mesh_conf *conf, const mesh_node_conf *node, char endpoint[MESH_HINTS_ENDPOINT_MAX]);
 /* Returns true if all links are inproc, as under `parley serve`. Other processes can reach such nodes only through
  * mesh_conf_open_local. */
 bool mesh_conf_one_process(const mesh_conf *conf);
-/* Makes a single-process cluster reachable for operator commands. Adds the node "operator", and "push1" if there is no
- * push node, and gives each listening node the additional Unix socket <dir>/<name>. The server and the command both
- * call it with the same directory.
- * Errors: MESH_TOO_BIG if dir is longer than 24 bytes; those of mesh_conf_add_node. */
+/* Makes a single-process cluster reachable for operator commands. Each listening node gets an additional Unix
+ * socket, <dir>/<name>. Also adds the node "operator", and the node "push1" if there is no push node. `parley serve`
+ * and the operator command must both call it with the same directory. Errors: MESH_TOO_BIG if dir is longer than 24
+ * bytes, and the errors of mesh_conf_add_node. */
 MESH_MUST mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
 const char *mesh_role_name(mesh_role role);
 
@@ -201,16 +205,16 @@ const char *mesh_role_name(mesh_role role);
 /* Sets one limit of a tenant. Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid tenant name or
  * value; MESH_FULL if there are already MESH_TENANTS_MAX tenants. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
-/* Returns the tenant's own limit, or else the global setting. MESH_TENANT_SOCKETS has no global setting and returns
- * MESH_TENANT_UNSET if unset. */
+/* Returns the tenant's own limit if it has one, and otherwise the global setting. MESH_TENANT_SOCKETS has no global
+ * setting, so its fallback is MESH_TENANT_UNSET. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
 /* Returns the name of tenant i among those with their own limits, or NULL past the end. */
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
 
 /* ---- webhooks (conf_webhooks.c) ---- */
 /* Appends a copy of hook to the webhook list. Errors: MESH_FULL if there are already MESH_HOOKS_MAX webhooks;
- * MESH_MALFORMED if a field is invalid; MESH_CONFLICT if another webhook has the same name, or if both set
- * before_default or both set undelivered. */
+ * MESH_MALFORMED if a field is invalid; MESH_CONFLICT if the name is taken. Only one webhook may set before_default,
+ * and only one may set undelivered; a second one is a MESH_CONFLICT too. */
 MESH_MUST mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook);
 size_t mesh_conf_webhooks(const mesh_conf *conf);
 const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i); /* NULL past the end */

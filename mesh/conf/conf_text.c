@@ -8,8 +8,9 @@
 
 #include "mesh/conf/conf_priv.h"
 
-#define INDENT 4u            /* spaces per level */
-#define LINE_MAX_BYTES 1000u /* a line over 1,024 bytes makes zconfig read past the end of the text */
+#define INDENT 4u /* spaces per level */
+/* kept below 1,024, because a longer line makes zconfig read past the end of the text */
+#define LINE_MAX_BYTES 1000u
 
 static const char blank[] = " \t";
 

@@ -1,7 +1,8 @@
-/* Publishes hints on a router and receives them on an edge. The role's loop calls it every turn.
+/* Publishes hints (best-effort updates such as typing indicators) on a router and receives them on an edge. The
+ * node's event loop calls it in every iteration.
  *
- * A router has one XPUB socket. A subscribing edge is assigned the topic that belongs to its key, and frames for it are
- * published or dropped. An edge has one SUB socket per router that is up, and reconnects with exponential backoff. */
+ * A router has one XPUB socket. It identifies each subscribing edge by its key and subscribes it to that edge's own
+ * topic. An edge has one SUB socket per router that is up, and reconnects with exponential backoff. */
 #include "mesh/link/hint_socket.h"
 
 #include <assert.h>
@@ -35,12 +36,12 @@ typedef struct source { /* an edge's SUB socket to one router, or a router's own
     bool connected;
     void *socket, *monitor; /* monitor is NULL for the XPUB */
     int fd, monitor_fd;
-    uint64_t tries; /* attempts to open the socket since it last connected or `wanted` was set */
+    uint64_t tries; /* attempts to open the socket; reset when it connects and when `wanted` is set */
     mesh_ms retry_at;
 } source;
 
 struct mesh_hint_socket {
-    mesh_loop *loop; /* NULL if the owner drives it manually */
+    mesh_loop *loop; /* NULL if the caller runs the receive and tick functions itself */
     const mesh_conf *conf;
     mesh_peer self;
     const mesh_node_conf *node;
@@ -135,7 +136,7 @@ mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, m
         hints->secure = hints->secure || strncmp(hints->sources[i].node->endpoint, "tcp://", 6) == 0;
     }
     if (hints->secure && mesh_link_auth_own(hints->node, &hints->keys) != MESH_OK) {
-        hints->n = 0; /* disable hints; mesh_link_new will report the same error */
+        hints->n = 0; /* The key cannot be read, so open no sockets. mesh_link_new will report the error. */
     }
     if (loop != NULL) {
         mesh_loop_watch_ready(loop, ready, hints);
@@ -192,7 +193,7 @@ static void handle_subscription(mesh_hint_socket *hints, void *socket, zmq_msg_t
     const char *data = zmq_msg_data(ask);
     size_t size = zmq_msg_size(ask);
     if (size == 0 || data[0] != 1) {
-        return; /* unsubscribe: libzmq drops the topic when the connection closes */
+        return; /* Ignore an unsubscribe request. libzmq removes the subscription when the connection closes. */
     }
     const char *name = hints->secure ? zmq_msg_gets(ask, "User-Id") : data[size - 1] == '\0' ? data + 1 : NULL;
     mesh_peer edge = name != NULL ? mesh_conf_find(hints->conf, name) : MESH_NO_PEER;
@@ -227,8 +228,8 @@ static void publish(mesh_hint_socket *hints, void *socket, const char *edge, mes
     mesh_stats_add(hints->stats, STAT_BYTES, bytes->size);
     int rc = zmq_msg_init_data(&frame, bytes->data, bytes->size, free_frame, NULL);
     assert(rc == 0);
-    /* The queue limit counts whole messages. libzmq accepted this message's first part (the topic), so it also accepts
-     * the second. */
+    /* Send the second part. The queue cannot be full now: its limit counts whole messages, and libzmq has already
+     * accepted the first part (the topic). */
     do {
         n = zmq_msg_send(&frame, socket, ZMQ_DONTWAIT);
     } while (n < 0 && zmq_errno() == EINTR);

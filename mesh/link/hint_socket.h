@@ -23,7 +23,7 @@
 
 #define MESH_HINT_SOCKET_MEMBERS_MAX 200 /* larger groups get no typing indicators or read counts */
 #define MESH_HINT_SOCKET_HWM 8           /* frames queued per edge; further frames are dropped */
-#define MESH_HINT_SOCKET_DRAIN 32        /* frames read per turn and socket */
+#define MESH_HINT_SOCKET_DRAIN 32        /* maximum frames read per socket in one event loop iteration */
 #define MESH_HINT_SOCKET_RETRY_MS 1000   /* initial reconnect delay; doubles after each failure */
 #define MESH_HINT_SOCKET_RETRY_MAX 32000 /* maximum reconnect delay in milliseconds */
 
@@ -33,9 +33,10 @@ typedef struct mesh_hint_socket mesh_hint_socket;
 typedef void mesh_hint_socket_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed,
                                       mesh_time now);
 
-/* Creates the hint sockets of node `self`, a router or an edge. A router whose port is in use runs without hints and
- * keeps retrying. message is the edge's callback, or NULL for a router. If loop is NULL, the caller drives the sockets
- * manually. Call before mesh_link_new, so that the router's socket exists when an edge's link comes up. */
+/* Creates the hint sockets of node `self`, a router or an edge. If a router's port is in use, the router runs
+ * without hints and keeps retrying. `message` is the edge's callback, or NULL for a router. If `loop` is NULL, the
+ * caller must run the receive and tick functions itself. Call this before mesh_link_new, so that the router's socket
+ * exists when an edge's link comes up. */
 mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self,
                                        mesh_hint_socket_message *message, void *arg);
 void mesh_hint_socket_destroy(mesh_hint_socket **hints_p);

@@ -1,8 +1,7 @@
-/* Creates and destroys a node's links, sends its core's frames and keeps connections alive. The owner's loop calls send
- * and tick once per turn.
- *
- *   tick: takes broken peers down, sends due pings and hellos, and retries queued frames
- *   send: passes frames directly to ZeroMQ, and queues those it does not accept (link_queue.c) */
+/* Creates and destroys a node's links, sends its outgoing frames and keeps connections alive. The node's event loop
+ * calls two functions once per iteration:
+ * - mesh_link_tick takes peers with broken connections down, sends due pings and hellos, and retries queued frames.
+ * - mesh_link_send passes frames to ZeroMQ, and queues those that ZeroMQ does not accept (link_queue.c). */
 #include "mesh/link/link.h"
 
 #include <assert.h>
@@ -117,7 +116,8 @@ static mesh_ms tick_up(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     mesh_link_queue_flush(link, peer);
     if (peer->broken) {
         mesh_link_peer_down(link, peer, now, "connection lost");
-        return now.mono; /* tick again at once: the `down` handler may have queued messages to other peers */
+        /* Request another tick at once, because the `down` handler may have queued messages to other peers. */
+        return now.mono;
     }
     if (now.mono - peer->received_at >= LINK_DEAD_MS) {
         mesh_link_peer_down(link, peer, now, "silent");
@@ -149,8 +149,9 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now)
     return link->urgent ? now.mono : next;
 }
 
-/* Returns true if there is pending work that no file descriptor will signal. Sending on a ZeroMQ socket can consume the
- * wake-up for a received frame, so the loop calls this before it sleeps. */
+/* Returns true if there is pending work that no file descriptor will signal. The event loop calls this before it
+ * sleeps. It is needed because sending on a ZeroMQ socket can reset the descriptor's signal for a frame that was
+ * already received. */
 static bool ready(void *arg)
 {
     mesh_link *link = arg;
@@ -204,7 +205,7 @@ static mesh_err start(mesh_link *link)
     }
     if (link->node->local[0] != '\0' && zmq_bind(link->listener, link->node->local) != 0) {
         mesh_log(MESH_WARN, "no_operator_socket", "endpoint=%s reason=%s", link->node->local,
-                 zmq_strerror(zmq_errno())); /* not fatal: the file system may not support sockets */
+                 zmq_strerror(zmq_errno())); /* not fatal: some file systems do not support Unix sockets */
     }
     link->listener_fd = mesh_link_sock_fd(link->listener);
     if (link->loop != NULL) {

@@ -30,8 +30,10 @@
 #define LINK_PING_MS 500
 #define LINK_DEAD_MS 2000
 #define LINK_QUEUE_MAX (64u * 1024 * 1024) /* send queue limit per peer; exceeding it takes the peer down */
-#define LINK_DRAIN_FRAMES 1024             /* frames read per turn and socket; more than ZeroMQ buffers per peer */
-#define LINK_TURN_MS 100                   /* time budget per turn for non-control frames; at least one is handled */
+/* maximum frames read per socket in one event loop iteration; more than ZeroMQ buffers per peer */
+#define LINK_DRAIN_FRAMES 1024
+/* time per event loop iteration for handling non-control frames; at least one is always handled */
+#define LINK_TURN_MS 100
 
 /* Limit on bytes received from all peers but not yet handled. Reading pauses at this limit. */
 #define LINK_BACKLOG_MAX (64u * 1024 * 1024)
@@ -42,7 +44,8 @@ typedef struct mesh_link_handler {
     /* Called for each received message, except hello, ping, pong and stats messages, which the link handles itself.
      * `msg` and `packed` (its raw bytes) are valid only during the call. */
     void (*message)(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now);
-    void (*up)(void *arg, mesh_peer peer, uint64_t boot, mesh_time now); /* boot changes on every restart */
+    /* called when a peer comes up; `boot` is a random ID that changes whenever the peer restarts */
+    void (*up)(void *arg, mesh_peer peer, uint64_t boot, mesh_time now);
     void (*down)(void *arg, mesh_peer peer, mesh_time now);
     void (*stats)(void *arg, mesh_buf *out); /* prints all metrics of the node for a Stats request */
 } mesh_link_handler;
@@ -53,16 +56,17 @@ typedef struct mesh_link_handler {
 MESH_MUST mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir);
 void mesh_link_teardown(void);
 
-/* Creates the link of node `self` and binds its endpoint, if it has one. boot is a random ID that differs on every
- * start. If loop is NULL, the caller drives the link manually. Errors: MESH_IO if the endpoint cannot be bound or the
- * node's key cannot be read. */
+/* Creates the link of node `self` and binds its endpoint, if it has one. `boot` is a random ID that differs on every
+ * start. If `loop` is NULL, the caller must run mesh_link_receive and mesh_link_tick itself. Errors: MESH_IO if the
+ * endpoint cannot be bound or the node's key cannot be read. */
 MESH_MUST mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, uint64_t boot,
                                  const mesh_link_handler *handler, void *arg, mesh_link **link_p);
 void mesh_link_destroy(mesh_link **link_p);
 void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and redials after each `down` */
 /* Returns the feature level (mesh/version.h) that a peer stated in its last hello. */
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer);
-/* Disconnects and from now on rejects nodes below this feature level. Operators are exempt. Pass the cluster level. */
+/* Disconnects all nodes whose feature level is below `level`, and rejects them from now on. Operators are exempt.
+ * Callers pass the level that the whole cluster has reached (mesh_ring_level). */
 void mesh_link_require_level(mesh_link *link, uint32_t level);
 
 /* Calls the handler for received messages, control messages first. Returns true if more may be pending. */

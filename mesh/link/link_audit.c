@@ -1,7 +1,6 @@
-/* Audit log: writes an `event=audit` line for each operator action on this node.
- *
- * An action is logged when it is requested (result=asked) and again when it is answered, so unanswered requests are
- * recorded too. A command that paginates or retries adds a line only when the result changes. */
+/* Audit log: writes an `event=audit` line for each operator action on this node. An action is logged when it is
+ * requested (result=asked) and again when it is answered, so unanswered requests are recorded too. If a command
+ * repeats a request, to paginate or to retry, a new line is written only when the result changes. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-/* Validates the NodeHello handshake before a peer comes up. A node's name is trusted only if the key, the socket
- * identity and the hello all agree on it. */
+/* Validates the NodeHello handshake before a peer comes up. A node's name is trusted only if its CURVE key, its
+ * ZeroMQ routing ID and its hello all identify the same node. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,7 +21,8 @@ bool mesh_link_hello_is(const mesh_link *link, const char *user, const char *nam
     return user != NULL ? strcmp(user, name) == 0 : !link->secure;
 }
 
-/* Returns true if rid is exactly name.boot.number, and stores the number in *number_p. */
+/* Returns true if the routing ID `rid` has the form name.boot.number with this name and boot ID. Stores the number
+ * in *number_p. */
 static bool rid_number(const char *rid, const char *name, uint64_t boot, uint64_t *number_p)
 {
     const char *last = strrchr(rid, '.');
@@ -93,9 +94,9 @@ static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHell
     return true;
 }
 
-/* Returns the peer entry for an operator's connection. Each running `parley` command has its own boot ID and gets its
- * own entry: the one that already has this boot ID, or else a free one. Returns NULL if all of the operator's entries
- * are in use. */
+/* Returns the peer entry for an operator's connection. Each running `parley` command has a random boot ID and gets
+ * its own entry. The function returns the entry that already has this boot ID, or else a free one. Returns NULL if
+ * all of the operator's entries are in use. */
 static mesh_link_peer *operator_peer(mesh_link *link, mesh_link_peer *first, uint64_t boot)
 {
     mesh_link_peer *spare = first->state != LINK_UP ? first : NULL;

@@ -44,7 +44,8 @@ void mesh_link_peer_send(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     assert(rc == 0);
     memcpy(zmq_msg_data(&frame), bytes.data, bytes.size);
     mesh_buf_fini(&bytes);
-    if (peer->state == LINK_HELLO) { /* a hello is never queued, because the next tick sends another */
+    /* Do not queue a hello that cannot be sent now, because the next tick sends another one. */
+    if (peer->state == LINK_HELLO) {
         if (peer->socket != NULL) {
             (void)mesh_link_sock_send(peer->socket, NULL, &frame);
         }
@@ -77,7 +78,8 @@ void mesh_link_peer_send_hello(mesh_link *link, mesh_link_peer *peer)
     mesh_link_peer_send(link, peer, &msg);
 }
 
-/* Sends our hello to a dialer that was rejected because of its version, so that the dialer can log the reason too. */
+/* Sends our hello to a connecting node that we rejected because of its protocol version. That node can then log both
+ * versions too. */
 static void show_versions(mesh_link *link, const char *rid)
 {
     Mesh__NodeHello hello = own_hello(link);
@@ -217,8 +219,8 @@ mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dia
                                             const Mesh__NodeHello *hello, mesh_time now)
 {
     if (dialed != NULL) {
-        /* Ignore the hello if the peer is marked broken: it arrived on a connection that has since been lost, and the
-         * next connection will have a new identity. */
+        /* Ignore the hello if the peer is marked broken, because the connection on which it arrived has since been
+         * lost. The next connection starts a new handshake. */
         if (dialed->broken || !mesh_link_hello_answer(link, dialed, hello)) {
             return NULL;
         }

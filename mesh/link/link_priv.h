@@ -10,8 +10,9 @@
 #include "mesh/table.h"
 
 #define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20) /* maximum length of a routing ID, name.boot.number */
-#define LINK_OLD_BOOTS 4                                    /* earlier boot IDs remembered per peer */
-#define LINK_AUDIT_TARGET_MAX 200                           /* longer targets are truncated in the audit log */
+/* number of a peer's previous boot IDs that are remembered, to reject delayed hellos */
+#define LINK_OLD_BOOTS 4
+#define LINK_AUDIT_TARGET_MAX 200 /* longer targets are truncated in the audit log */
 
 typedef enum mesh_link_state {
     LINK_AWAY,  /* down; waiting for the peer's hello */
@@ -45,13 +46,16 @@ typedef struct mesh_link_peer {
     const mesh_node_conf *node;
     mesh_link_state state;
     bool dialed;
-    bool connected;                     /* dialed peers: the handshake is done, so a hello can be sent */
-    bool broken;                        /* the connection is lost; the next tick takes the peer down */
-    uint64_t boot;                      /* boot ID from the peer's last hello */
-    uint32_t level;                     /* feature level from the peer's last hello */
-    uint64_t socket_n;                  /* `number` part of rid; increases with each socket the dialer opens */
-    char rid[LINK_RID_MAX + 1];         /* the dialer's identity (ZeroMQ routing ID) */
-    uint64_t old_boots[LINK_OLD_BOOTS]; /* superseded boot IDs, whose hellos are rejected as late */
+    /* only for peers that we dial: the transport handshake is done, so a hello can be sent */
+    bool connected;
+    bool broken;    /* the connection is lost; the next tick takes the peer down */
+    uint64_t boot;  /* boot ID from the peer's last hello */
+    uint32_t level; /* feature level from the peer's last hello */
+    /* last part of the routing ID `rid`; increases with each socket that the dialer opens */
+    uint64_t socket_n;
+    char rid[LINK_RID_MAX + 1]; /* the dialer's identity (ZeroMQ routing ID) */
+    /* boot IDs from before the peer's restarts; a delayed hello with one of them is rejected */
+    uint64_t old_boots[LINK_OLD_BOOTS];
     unsigned n_old_boots;
     void *socket; /* DEALER; NULL if the peer is not dialed or socket creation failed */
     void *monitor;
@@ -62,7 +66,7 @@ typedef struct mesh_link_peer {
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
     mesh_link_list in;  /* received frames waiting to be handled */
-    unsigned mixed;     /* frames in `in` that mix control messages with other messages */
+    unsigned mixed;     /* number of frames in `in` that contain both control and other messages */
     mesh_link_audit_entry audit;
 } mesh_link_peer;
 
@@ -93,7 +97,7 @@ enum {
 };
 
 struct mesh_link {
-    mesh_loop *loop; /* NULL if the owner drives the link manually */
+    mesh_loop *loop; /* NULL if the caller runs the receive and tick functions itself */
     const mesh_conf *conf;
     mesh_peer self;
     const mesh_node_conf *node;
@@ -106,7 +110,8 @@ struct mesh_link {
     bool secure; /* the listener uses CURVE */
     void *listener;
     int listener_fd;
-    mesh_link_peer *peers; /* indexed by mesh_peer; the extra operator peers are never dialed */
+    /* indexed by mesh_peer, including the extra entries for operators (see mesh_conf_peers) */
+    mesh_link_peer *peers;
     size_t n_nodes, n_peers;
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
@@ -127,9 +132,10 @@ struct mesh_link {
 void mesh_link_rid(char *rid, const char *name, uint64_t boot, uint64_t number);
 /* Returns true if a connection authenticated as `user` (NULL for inproc) may act as the node `name`. */
 bool mesh_link_hello_is(const mesh_link *link, const char *user, const char *name);
-/* Validates a hello received by the listener. rid is the sender's identity. user is the node that owns the connection's
- * key, or NULL for inproc. Returns the peer and stores the identity's number in *number_p. A rejected hello is counted
- * and logged, and returns NULL. Each operator command, identified by its boot ID, gets its own peer. */
+/* Validates a hello that arrived on the listening socket. `rid` is the sender's routing ID (name.boot.number).
+ * `user` is the node that owns the connection's key, or NULL for inproc. Returns the peer and stores the last part
+ * of `rid` in *number_p. If the hello is rejected, counts and logs it and returns NULL. Each running operator
+ * command gets its own peer. */
 mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const char *user,
                                         const Mesh__NodeHello *hello, uint64_t *number_p);
 /* Returns true if this node and the sender of hello support a common node protocol version. */
@@ -139,8 +145,8 @@ bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const M
 
 /* ---- link_list.c: frame lists ---- */
 
-/* Takes ownership of frame and appends it. If `before` is set, inserts it right after the leading control frames
- * instead. */
+/* Takes ownership of `frame` and appends it to the list. If `before` is set, the frame is instead inserted ahead of
+ * the ordinary frames, but behind the control frames at the head of the list. */
 void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control control, bool before);
 /* Removes the first frame, which the caller must close. The list must not be empty. */
 mesh_control mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame);
@@ -176,8 +182,9 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 void mesh_link_peer_hang_up(mesh_link *link, mesh_link_peer *peer, int linger_ms);
 
 void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, const char *reason);
-/* Handles a hello. `dialed` is the dialed peer that responded, or NULL if the listener received the hello; rid and user
- * are then as in mesh_link_hello_inbound. Returns the peer if it is now up, otherwise NULL. */
+/* Handles a hello, and returns the peer if it is now up, or else NULL. If the hello is the response of a peer that
+ * we dialed, `dialed` is that peer. If it arrived on the listening socket, `dialed` is NULL, and `rid` and `user`
+ * are as in mesh_link_hello_inbound. */
 mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
                                             const Mesh__NodeHello *hello, mesh_time now);
 

@@ -1,12 +1,12 @@
-/* Receives frames from all peers, once per turn. Link-level messages are handled here, and all others go to the owner's
+/* Receives frames from all peers. Link-level messages are handled here, and all others go to the node's message
  * handler.
  *
- * Each turn processes connection events and reads up to LINK_DRAIN_FRAMES frames per socket. Control frames
- * (mesh/msg/control.h) are handled immediately. Other frames go into the backlog (link_backlog.c), which is processed
- * for up to LINK_TURN_MS per turn.
+ * Each event loop iteration processes connection events and reads up to LINK_DRAIN_FRAMES frames per socket. Control
+ * frames (mesh/msg/control.h) are handled immediately. Other frames go into the backlog (link_backlog.c), which is
+ * processed for up to LINK_TURN_MS per iteration.
  *
- * A frame is delivered only if all of it can be parsed and its sender is up. With CURVE, the connection's key must also
- * belong to the name that the sender uses. */
+ * A frame is delivered only if all of it can be parsed and its sender is up. With CURVE, the connection's key must
+ * also belong to the name that the sender uses. */
 #include <string.h>
 
 #include "mesh/array.h"
@@ -81,7 +81,8 @@ static void answer_stats(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     mesh_buf_fini(&text);
 }
 
-/* Handles a link-level message. Returns false if the message is for the owner. */
+/* Handles a link-level message, such as a ping. Returns false for any other message, which belongs to the node's
+ * message handler. */
 static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
@@ -274,8 +275,9 @@ static void handle_next(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     zmq_msg_close(&frame);
 }
 
-/* Handles queued received frames for up to LINK_TURN_MS. Frames from a peer whose connection broke are all handled
- * first, because the next tick takes that peer down and would discard them. Returns true if frames remain. */
+/* Handles received frames from the backlog for up to LINK_TURN_MS. Returns true if frames remain. If a peer's
+ * connection broke, all of its frames are handled first, because the next tick takes that peer down and discards its
+ * backlog. */
 static bool process_backlog(mesh_link *link, mesh_time now)
 {
     for (size_t i = 0; link->backlog > 0 && i < link->n_peers; i++) {

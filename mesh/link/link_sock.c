@@ -161,11 +161,11 @@ static bool by_ipv6(const char *endpoint, uint64_t tries)
 static void *open_dialer(void *socket, const char *endpoint, const char *server_key, uint64_t tries,
                          const mesh_link_keys *keys, void **monitor_p)
 {
-    /* Each socket is used for one connection. When it fails or ends, link_peer.c creates a new socket long before
-     * libzmq would reconnect.
+    /* Disable libzmq's automatic reconnect. Each socket is used for one connection, and link_peer.c creates a new
+     * socket when that connection fails or ends.
      *
      * ZMQ_IMMEDIATE stays off, because with it libzmq 4.3.4 discards received but unread frames when the connection
-     * ends. It is not needed, since nothing is sent before the handshake completes. */
+     * ends. The option is not needed, since nothing is sent before the handshake completes. */
     set_int(socket, ZMQ_RECONNECT_IVL, NEVER_MS);
     set_int(socket, ZMQ_IPV6, by_ipv6(endpoint, tries));
     bool ok = true;
@@ -313,8 +313,9 @@ mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *fra
         return MESH_LINK_SENT;
     }
     if (zmq_errno() == EAGAIN) {
-        /* The queue may no longer be full: ZeroMQ reports free space through the socket's internal mailbox, which a
-         * failed send does not process. mesh_link_sock_readable processes the mailbox, so call it and retry once. */
+        /* The queue may have free space that this socket does not know about yet. ZeroMQ reports free space through
+         * an internal mailbox, and a failed send does not read that mailbox. mesh_link_sock_readable does, so call
+         * it and retry once. */
         (void)mesh_link_sock_readable(socket);
         if (try_send(socket, rid, frame) >= 0) {
             return MESH_LINK_SENT;

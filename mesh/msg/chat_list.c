@@ -8,9 +8,10 @@
 
 #define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
-#define PREVIEW_BYTES 256u   /* bytes kept of each last message once the list exceeds a limit above */
-#define SUMMARY_BYTES 3584u  /* maximum size of a truncated summary; stores send less */
-#define SUMMARY_ELEMENTS 14u /* maximum elements of a truncated summary, excluding pins */
+/* bytes kept of each chat's last message once the list exceeds LIST_BYTES or LIST_ELEMENTS */
+#define PREVIEW_BYTES 256u
+#define SUMMARY_BYTES 3584u  /* maximum size of a chat summary after truncation; those from stores are smaller */
+#define SUMMARY_ELEMENTS 14u /* maximum submessages and repeated values in a truncated summary, excluding pins */
 #define LIST_PINS 5000u      /* pinned messages in one list: a store lists up to 100 chats with 50 each */
 static_assert(LIST_ELEMENTS <= LIST_PINS &&
                   LIST_PINS + MESH_CHAT_LIST_MAX * (SUMMARY_ELEMENTS + 1) + 1 <= MESH_WIRE_ELEMENTS,

@@ -5,12 +5,15 @@
 
 #include "mesh/wire.h"
 
-#define MESH_CHAT_LIST_MAX 200u /* chats in one list, including those in `elsewhere` */
+/* maximum chats in one list, including those still to be fetched from other shards */
+#define MESH_CHAT_LIST_MAX 200u
 
-/* Shortens the list in place so that mesh_wire_unpack accepts it. Once the list exceeds its byte or element budget, the
- * last entry of each remaining chat is reduced to a preview: the start of its body, without users, attachments,
- * mentions or reactions. A summary that is still too large is marked unavailable. Returns the number of summaries
- * marked unavailable. */
+/* Shortens the list in place so that it is within the limits of mesh_wire_unpack. Returns the number of chat
+ * summaries that it marked unavailable.
+ *
+ * Once the list exceeds its size budget, the last message of each remaining chat is reduced to a preview. A preview
+ * has only the start of the body, and no users, attachments, mentions or reactions. A summary that is still too
+ * large is marked unavailable. */
 size_t mesh_chat_list_fit(Mesh__ChatList *list);
 
 /* Initializes s as the summary of a chat whose details are not available. Borrows chat. */

@@ -1,11 +1,13 @@
 /* Limits and validation for user content: message text, names, attachments and group size.
  *
- * The edge validates client requests, and the store validates them again before committing. A committed entry is
- * permanent, so text that clients cannot parse would keep reaching every member. Entries committed without these checks
- * are repaired on every read, identically on all replicas. Their rows are not changed.
+ * The edge validates client requests, and the store validates them again before committing. The second check matters
+ * because a committed entry is permanent: text that clients cannot parse would keep reaching every member. Invalid
+ * entries that were committed without these checks stay unchanged on disk. They are repaired on every read,
+ * identically on all replicas.
  *
- * Limits marked "Danger" affect how log entries are applied. To change one, see proto/README.md, rule 6.
- * Some limits are lower until the cluster level is 6; see mesh/msg/wide_values.h. */
+ * Limits marked "Danger" affect how Raft log entries are applied, so replicas with different values would diverge.
+ * To change one, see proto/README.md, rule 6. Some limits are lower until all nodes support feature level 6; see
+ * mesh/msg/wide_values.h. */
 #ifndef MESH_CONTENT_CHECK_H
 #define MESH_CONTENT_CHECK_H
 
@@ -17,19 +19,20 @@
 
 #define MESH_TEXT_MAX 100000      /* code points of a message body */
 #define MESH_DRAFT_MAX 4000       /* code points of a draft */
-#define MESH_GROUP_MAX 1000       /* members of a group. Danger: see store/apply/model/chat.h */
+#define MESH_GROUP_MAX 1000       /* maximum members of a group. Danger: see store/apply/model/chat.h */
 #define MESH_USER_NAME_MAX 64     /* code points */
 #define MESH_CHAT_NAME_MAX 128    /* code points */
 #define MESH_CONTENT_TYPE_MAX 255 /* bytes, including parameters */
 #define MESH_ATTACHMENTS_MAX 10   /* per message */
-#define MESH_MENTIONS_MAX 50      /* per message. Danger: see store/apply/validate.c */
-#define MESH_REACTION_MAX 64      /* code points. Danger: see store/apply/validate.c */
+#define MESH_MENTIONS_MAX 50      /* maximum mentions per message. Danger: see store/apply/validate.c */
+#define MESH_REACTION_MAX 64      /* code points of a reaction. Danger: see store/apply/validate.c */
 #define MESH_STATUS_MAX 100       /* code points of a status text */
-#define MESH_EXCEPT_MAX 100       /* presence visibility exceptions. Danger: see store/apply/validate.c */
-#define MESH_JTI_MAX 255          /* bytes of a token's jti claim */
-#define MESH_PERMIT_WATCHERS 200  /* maximum watchers in one presence visibility query (Permit) */
-#define MESH_ATTACHMENT_REF 1024  /* bytes */
-#define MESH_ATTACHMENT_NAME 255  /* code points */
+/* users excepted from a presence visibility setting. Danger: see store/apply/validate.c */
+#define MESH_EXCEPT_MAX 100
+#define MESH_JTI_MAX 255         /* bytes of a token's jti claim */
+#define MESH_PERMIT_WATCHERS 200 /* maximum users in one query (Permit) that asks who may see a user's presence */
+#define MESH_ATTACHMENT_REF 1024 /* bytes */
+#define MESH_ATTACHMENT_NAME 255 /* code points */
 
 typedef enum mesh_text_state {
     MESH_TEXT_VALID,

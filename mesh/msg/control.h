@@ -1,16 +1,14 @@
-/* Control messages are those that the cluster needs to stay available: hellos, pings, leases, rings, and Raft and
- * replica status messages. They take priority over all other messages on a link, so that a busy node is not mistaken
- * for a dead one.
+/* Control messages are those that the cluster needs to stay available: hellos, pings, leases, hash ring updates,
+ * Raft messages and replica status. They take priority over all other messages on a link, so that a busy node is not
+ * mistaken for a dead one. The sender (mesh/msg/out.c) packs them into separate frames, which are sent first. The
+ * receiver (mesh/link/link_receive.c) handles such frames immediately and queues all others.
  *
- * The sender (mesh/msg/out.c) packs them into separate frames, which are sent first. The receiver
- * (mesh/link/link_receive.c) handles such frames immediately and queues all others. Order is preserved among control
- * messages, and among the other messages.
- *
- * A message must not overtake one that it depends on. A message type may therefore count as control traffic only if the
- * receiver can safely handle it before ordinary messages that were sent earlier. That is true of all Raft messages,
- * with or without entries. Replica status is a control message because Raft messages must not overtake it. Responses
- * (including the rejection of a lease) and the `leading` message must stay in order with each other, so they are all
- * ordinary messages. */
+ * Control messages keep their order among themselves, and so do ordinary messages. A control message can overtake
+ * ordinary messages that were sent earlier, so it must not depend on any of them. This has three consequences:
+ * - All Raft messages can be control messages, with or without log entries.
+ * - Replica status must be a control message, because Raft messages must not overtake it.
+ * - Responses, including the rejection of a lease, must stay in order with the `leading` message, so both are
+ * ordinary. */
 #ifndef MESH_CONTROL_H
 #define MESH_CONTROL_H
 
@@ -20,7 +18,8 @@
 
 typedef enum mesh_control {
     MESH_CONTROL_NONE,
-    MESH_CONTROL_SOME, /* control and other messages, sent only by earlier releases; never overtaken */
+    /* the frame mixes control and other messages; only earlier releases send it, and no frame may overtake it */
+    MESH_CONTROL_SOME,
     MESH_CONTROL_ONLY
 } mesh_control;
 

@@ -10,8 +10,11 @@
 #include "mesh/id.h"
 #include "mesh/wire.h"
 
-/* Hashes a send or change request. Ignores fields that may differ in a retry: the user's display name, `peer` (the
- * client may specify the chat instead), the content of a forwarded message, and edge settings. */
+/* Hashes a send or change request. Ignores the fields that may differ in a retry:
+ * - the user's display name
+ * - `peer`, because a retry may identify the same direct chat by its chat ID
+ * - the content of a forwarded message
+ * - values that the edge adds from its settings */
 uint64_t mesh_dedupe_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_buf *scratch);
 /* Hashes all fields of a request. */
 uint64_t mesh_dedupe_hash_all(const mesh_hash_key *key, Mesh__Msg__BodyCase kind, const void *request,

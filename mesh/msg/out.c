@@ -1,5 +1,5 @@
-/* Batches a core's outgoing messages into frames: one open frame per peer, and a second one for control messages. The
- * link sends the frames at the end of the turn. */
+/* Batches a node's outgoing messages into frames. Each peer has one frame being filled, and a second one for control
+ * messages. The link sends the frames at the end of the event loop iteration. */
 #include "mesh/msg/out.h"
 
 #include <assert.h>

@@ -129,7 +129,8 @@ static bool map_valid(const Mesh__Ring *from)
     return true;
 }
 
-/* Encodes the slot map into message as one range per run of slots on the same shard. Slots of shard 0 need no range. */
+/* Encodes the slot map into `message`. Consecutive slots of the same shard become one range. Slots of shard 0 are
+ * omitted, because shard 0 is the default. */
 static void put_map(const uint32_t *shards, mesh_arena *arena, Mesh__Ring *message)
 {
     size_t runs = 0;

@@ -26,11 +26,12 @@ uint64_t mesh_ring_epoch(const mesh_ring *ring);
 /* Returns the cluster level: a feature level (mesh/version.h) that every node supports. It never decreases, and is 0
  * until all nodes have reached level 6. store/leases.h describes how it is determined. */
 uint32_t mesh_ring_level(const mesh_ring *ring);
-/* Returns true if epoch is so far ahead of the ring's epoch that it must come from a faulty node. A node that adopted
- * such an epoch would reject all genuine rings afterwards. A ring at epoch 0 has nothing to compare with, so it accepts
- * any epoch. */
+/* Returns true if `epoch`, the version of a received ring, is so far ahead of this ring's epoch that it must come
+ * from a faulty node. A node that adopted such an epoch would reject all genuine rings as outdated. While this
+ * ring's epoch is 0, any epoch is accepted. */
 bool mesh_ring_is_epoch_jump(const mesh_ring *ring, uint64_t epoch);
-#define MESH_RING_EPOCH_JUMP_MAX 100000000 /* largest plausible increase; a shard 0 salvage adds 1,000,000 */
+/* largest plausible epoch increase; `parley store salvage` on shard 0 adds 1,000,000 */
+#define MESH_RING_EPOCH_JUMP_MAX 100000000
 /* Fills set with the slot map of a new cluster: one range of equal length per shard, allocated from arena. The map
  * changes only when a slot is moved, so a shard added later starts without slots. */
 void mesh_ring_even_map(uint32_t shards, mesh_arena *arena, Mesh__RingSet *set);

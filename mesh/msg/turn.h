@@ -1,5 +1,6 @@
-/* Context for one step of a core: the current time, the outgoing messages, and an arena that lasts until the step ends.
- * A core's public functions create a turn, and its internal functions take it as their first argument. */
+/* Context for handling one event: the current time, the outgoing messages, and an arena that is valid until the
+ * event has been handled. The public functions of a role's core create a mesh_turn, and its internal functions take
+ * it as their first argument. */
 #ifndef MESH_TURN_H
 #define MESH_TURN_H
 

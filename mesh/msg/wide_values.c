@@ -24,7 +24,8 @@ static bool holds_user(const char *type, const char *field)
             return true;
         }
     }
-    return strcmp(field, "after") == 0 && strcmp(type, "UserExport") != 0; /* an export has an opaque cursor */
+    /* The pagination cursor `after` is an ID too, except in a UserExport, where it is opaque. */
+    return strcmp(field, "after") == 0 && strcmp(type, "UserExport") != 0;
 }
 
 static bool is_wide(void *arg, const char *type, const char *field, const char *value)

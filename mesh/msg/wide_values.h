@@ -1,12 +1,11 @@
 /* Finds the values that nodes below feature level 6 (mesh/version.h) would reject or drop:
- *
- * - a user ID that does not follow the rule of other IDs
+ * - a user ID that is longer than 64 bytes or has a character outside [A-Za-z0-9_.:-]
  * - a content type of more than 64 bytes
  * - an attachment name of more than 255 bytes
  * - a reaction of more than 32 bytes
  *
- * Until the cluster level (mesh_ring_level) is 6, the edge rejects a request with such a value, and the store does not
- * write one to the log. */
+ * Until all nodes support level 6 (mesh_ring_level), the edge rejects a request with such a value, and the store
+ * does not write one to the Raft log. */
 #ifndef MESH_WIDE_VALUES_H
 #define MESH_WIDE_VALUES_H
 
@@ -18,8 +17,9 @@ typedef struct mesh_wide_value {
     size_t max;        /* the limit below level 6, in bytes */
 } mesh_wide_value;
 
-/* Searches a message and its submessages. `qualified` says whether its IDs include the tenant. Returns true and fills
- * *found if there is such a value. Values that are invalid at every level are left to the usual validation. */
+/* Searches a message and its submessages for a value from the list above. Returns true and fills *found if there is
+ * one. `qualified` says whether the message's IDs include the tenant. Values that are invalid at every feature level
+ * are not reported here, but by the usual validation. */
 bool mesh_wide_values_find(const void *message, bool qualified, mesh_wide_value *found);
 
 #endif

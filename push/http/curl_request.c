@@ -12,7 +12,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
     push_curl_request *request = arg;
     size_t fits = mesh_min(n * size, request->body_max - request->body->size);
     mesh_buf_put(request->body, data, fits);
-    return fits; /* a short count makes libcurl abort the request */
+    return fits; /* returning less than the full size makes libcurl abort the request */
 }
 
 /* Opens a socket for libcurl if the address filter permits the address. Checking the exact address of the connection,

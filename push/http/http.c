@@ -134,8 +134,8 @@ static push_transport_error trouble_of(const transfer *t, CURLcode code)
     }
 }
 
-/* Returns true if the whole body arrived. An empty body that is delimited only by the connection closing counts as
- * incomplete, because it may have been truncated. */
+/* Returns true if the whole body arrived. If the response has no length and ends when the connection closes, an
+ * empty body counts as incomplete, because it may have been truncated. */
 static bool came_whole(const transfer *t, CURLcode code, long status)
 {
     curl_off_t length = -1;

@@ -45,7 +45,8 @@ typedef struct push_http_conf {
     mesh_ms answer_ms;    /* request timeout; 0 selects PUSH_HTTP_ANSWER_MS */
     size_t body_max;      /* response size limit; 0 selects PUSH_HTTP_BODY_MAX */
 } push_http_conf;
-/* Called once per request with its ticket and result, possibly before push_http_post returns. */
+/* Called once per request with its result, possibly before push_http_post returns. `ticket` is the opaque pointer
+ * that was passed to push_http_post. */
 typedef void push_http_done(void *arg, void *ticket, const push_reply *reply);
 
 push_http *push_http_new(mesh_loop *loop, const push_http_conf *conf, push_http_done *done, void *arg);

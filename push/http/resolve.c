@@ -15,8 +15,9 @@
 
 typedef struct name {
     char pins[PUSH_RESOLVE_PINS_MAX]; /* the addresses, as "+HOST:PORT:ADDRESS,..." */
-    size_t head;                      /* length of "+HOST:PORT:" in `pins`; 0 if unused */
-    mesh_ms found_at;                 /* time of the lookup (monotonic) */
+    /* length of the prefix "+HOST:PORT:" in `pins`; 0 if this cache entry is unused */
+    size_t head;
+    mesh_ms found_at; /* time of the lookup (monotonic) */
 } name;
 
 typedef struct lookup {
@@ -123,7 +124,7 @@ static void conclude(lookup *l, int status, const struct addrinfo *list)
     push_transport_error trouble = PUSH_ANSWERED;
     const char *pins = NULL;
     if (status != 0) {
-        trouble = PUSH_UNREACHABLE; /* a cached result stays valid until it expires */
+        trouble = PUSH_UNREACHABLE; /* The lookup failed. Keep any cached addresses until they expire. */
     } else if (mesh_ip_filter_permits_all(resolver->allow, list)) {
         pins = remember(resolver, l->head, list);
     } else {

@@ -376,11 +376,11 @@ static size_t skip_string(mesh_slice text, size_t at)
     return at + 1;
 }
 
-/* Returns the reason from a non-empty top-level `refuse` string, or NULL if there is none.
+/* Returns the rejection reason from a non-empty top-level `refuse` string, or NULL if there is none.
  *
- * This scans the text instead of parsing it, because jansson rejects a whole document for one duplicate key, huge
- * number, NaN, NUL or unpaired surrogate. If the backend echoes part of the message, a sender could otherwise make the
- * response unparsable and so bypass the rejection. */
+ * This function scans the text instead of parsing it, so that a sender cannot bypass moderation. jansson rejects a
+ * whole document for one duplicate key, huge number, NaN, NUL or unpaired surrogate. If the backend echoes part of
+ * the message, the sender could use one of these to make the rejection unparsable. */
 static char *find_rejection(mesh_slice text)
 {
     static const char key[] = "\"refuse\"";

@@ -50,7 +50,7 @@ static int talk(char **words)
     char chat[65];
     snprintf(chat, sizeof chat, "%s", e.chat);
     assert(await_response(p, parley_reply(p, chat, 1, "second")).seq == 2);
-    assert(await_response(p, parley_edit(p, chat, 1, "mended")).type == PARLEY_DONE);
+    assert(await_response(p, parley_edit(p, chat, 1, "edited")).type == PARLEY_DONE);
     assert(await_response(p, parley_react(p, chat, 2, "👍", false)).type == PARLEY_DONE);
     assert(await_response(p, parley_delete(p, chat, 2)).type == PARLEY_DONE);
     assert(await_response(p, parley_read(p, chat, 2)).type == PARLEY_DONE);

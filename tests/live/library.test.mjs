@@ -178,7 +178,7 @@ test('a bot that is repeatedly killed replies to every message exactly once', as
 });
 
 test('every request function gets its response', async () => {
-  const [history, messages] = ['10#1:mended 10#2: 11#3:mended 13#4:👍 12#5:', '10#1:mended 10#2:'];
+  const [history, messages] = ['10#1:edited 10#2: 11#3:edited 13#4:👍 12#5:', '10#1:edited 10#2:'];
   assert.equal(await use('talk', url, token('carl')), `${history} ${messages} done`);
 });
 

@@ -1,12 +1,12 @@
-/* Core of `parley chat`: tracks the known chats, the open chat and pending requests, and prints events from the session
- * (client/session.h). chat_commands.c handles input lines, chat_show.c formats messages and chat_list.c formats chat
- * lists.
+/* Core of `parley chat`: tracks the known chats, the open chat and pending requests, and prints events from the
+ * session (client/session.h). chat_commands.c handles input lines, chat_show.c formats messages and chat_list.c
+ * formats chat lists.
  *
  * Every message is displayed exactly once:
  * - The session reports each inbox entry once.
- * - A message sent by this client is displayed on its ack, so its inbox entry is skipped (see talk_chat.own).
- * - The history page loaded by /open omits messages that were already displayed, and a later inbox entry for a message
- *   on that page is skipped (chat_unread.c). */
+ * - A message sent by this client is displayed when the server acknowledges it, and its inbox entry is skipped.
+ * - /open shows a page of history, but omits the messages that were already displayed.
+ * - If a message on that page arrives later as an inbox entry, the entry is skipped (chat_unread.c). */
 #include "command/talk/chat/chat.h"
 
 #include <stdarg.h>
@@ -173,7 +173,9 @@ static void disown(talk_chat *chat, const char *msg_id)
 
 talk_room *talk_chat_room(talk_chat *chat, const char *id)
 {
-    char key[MESH_ID_MAX + 1]; /* The server may send a longer ID, so look up the truncated form that is stored. */
+    /* Chat IDs are stored truncated to MESH_ID_MAX bytes. Truncate this ID too before the lookup, in case the server
+     * sent a longer one. */
+    char key[MESH_ID_MAX + 1];
     snprintf(key, sizeof key, "%s", id);
     talk_room *room = mesh_table_get(chat->rooms, mesh_table_str(key));
     if (!room) {
@@ -212,7 +214,8 @@ static void on_message(void *arg, const Client__Message *m)
         snprintf(name, sizeof name, "@%s", m->sender);
         talk_chat_name_room(room, name);
         if (chat->conf.tty && !chat->open[0] && strcmp(chat->open_peer, m->sender) == 0) {
-            talk_chat_set_open(chat, room->id); /* This message creates the direct chat that the user opened. */
+            /* The user opened a direct chat that did not exist yet, and this message has now created it. */
+            talk_chat_set_open(chat, room->id);
         }
     }
     bool own = mesh_table_get(chat->own, mesh_table_str(m->client_msg_id)) && strcmp(m->sender, chat->user) == 0;
@@ -364,7 +367,9 @@ static void on_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent
         talk_chat_print(chat, "(%s)", ask->text);
     }
     if (ask->kind != TALK_PENDING_SEND) {
-        return; /* Only a sent message is displayed now. Other changes are displayed when their inbox entry arrives. */
+        /* Only a new message is displayed on its ack. Edits and other changes are displayed when their inbox entry
+         * arrives. */
+        return;
     }
     if (ask->peer[0] && strcmp(room->name, room->id) == 0) {
         char name[MESH_USER_ID_MAX + 2];
@@ -403,8 +408,8 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         if (ask->kind == TALK_PENDING_OPEN) {
             talk_chat_open_failed(chat);
         }
-        /* The error repeats the user's input, except for TALK_PENDING_CONFIRM, where `ask->text` is a success
-         * message. */
+        /* Append the user's input line to the error message. A TALK_PENDING_CONFIRM request has no input line,
+         * because its `text` holds a success message. */
         bool repeats = ask->text[0] && ask->kind != TALK_PENDING_CONFIRM;
         talk_chat_fail(chat, "%s (%s)%s%s", event->error->message, event->error->name, repeats ? ": " : "",
                        repeats ? ask->text : "");
@@ -472,9 +477,9 @@ const client_handler *talk_chat_handler(void)
     return &handler;
 }
 
-/* Returns true if the pending request `ask` must complete before the next input line is processed. `command` is true if
- * the next line is a /command, which may depend on the response. On a terminal, a plain text line waits only for
- * requests that determine which chat is open. */
+/* Returns true if the pending request `ask` must complete before the next input line is processed. `command` is true
+ * if that line is a /command, which may depend on the response. On a terminal, a line of plain text waits only for
+ * requests that change which chat is open. */
 static bool blocks_input(const talk_chat *chat, const talk_pending *ask, bool command)
 {
     if (ask->kind == TALK_PENDING_REFRESH) {

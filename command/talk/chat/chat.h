@@ -28,8 +28,8 @@ void talk_chat_set_session(talk_chat *chat, client_session *session);
 
 /* Processes one input line, without its newline. Returns false after /quit. */
 bool talk_chat_line(talk_chat *chat, const char *line);
-/* Returns true if the next input line must wait for a response that it may depend on, such as a new chat or name.
- * `line` includes its newline. */
+/* Returns true if `line`, the next input line with its newline, must not be processed yet. A line waits for pending
+ * requests that it may depend on, such as one that creates a chat or changes a name. */
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);
 /* Marks the user as active; call it after each key press. After TALK_CHAT_AWAY_MS without a key press, the user counts
  * as away and incoming messages are not marked as read. */
@@ -47,11 +47,11 @@ unsigned talk_chat_failed(const talk_chat *chat);
 /* Tab completion: appends the rest of the command, user or chat name at the end of `typed`. If the prefix is ambiguous,
  * appends a line of candidates to `choices` instead. */
 void talk_chat_complete(const talk_chat *chat, const char *typed, mesh_buf *out, mesh_buf *choices);
-/* Sends a read receipt for the open chat if needed. Call it after each turn. */
+/* Sends a read receipt for the open chat if needed. Call it at the end of each event loop iteration. */
 void talk_chat_flush(talk_chat *chat);
-/* Runs the timers that are due; call it in each turn of the event loop. If the server reported some chats as
- * unavailable, a timer requests the chat list again with exponential backoff. Returns the deadline for the next
- * call. */
+/* Runs the timers that are due, and returns the deadline for the next call. Call it in each event loop iteration.
+ * One timer requests the chat list again, with exponential backoff, while the server reports some chats as
+ * unavailable. */
 mesh_ms talk_chat_turn(talk_chat *chat, mesh_ms now);
 
 #endif

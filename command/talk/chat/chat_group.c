@@ -3,8 +3,8 @@
 
 #include "command/talk/chat/chat_priv.h"
 
-/* Maximum number of @user arguments. It is one more than the group size limit, so that an oversized list reaches the
- * server, which reports the error. */
+/* Maximum number of @user arguments. It is one more than the group size limit, so that a list that is too long is
+ * sent to the server and rejected there, instead of being truncated here. */
 #define PEOPLE_MAX 1001
 
 size_t talk_chat_parse_users(char *text, char **people, size_t max)

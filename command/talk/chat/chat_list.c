@@ -9,7 +9,7 @@
 #include "mesh/num.h"
 
 #define PREVIEW 60 /* length of the last-message preview, in bytes */
-/* Presence is watched for at most this many users of the chat list, because a longer list scrolls off the screen. */
+/* Presence is requested only for this many users of the chat list, because the rest have scrolled off the screen. */
 #define IN_VIEW 30
 /* Maximum number of chats listed in interactive mode. A longer list would scroll the newest chats off the screen. */
 #define AT_ONCE 15
@@ -50,7 +50,8 @@ static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
     talk_room *room = talk_chat_room(chat, summary->chat);
     bool news = room->unavailable && !summary->unavailable;
     room->unavailable = summary->unavailable;
-    if (summary->unavailable) { /* The summary has no details, so keep the name already known. */
+    /* The summary of an unavailable chat has no details, so keep the name that is already known. */
+    if (summary->unavailable) {
         chat->n_unavailable++;
         return false;
     }
@@ -223,7 +224,8 @@ mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now)
         return MESH_NEVER;
     }
     if (chat->refreshing || client_session_state(chat->session) != CLIENT_READY) {
-        return MESH_NEVER; /* No timer is needed: the response or the reconnect triggers a turn. */
+        /* No timer is needed, because this function runs again when the response arrives or the session reconnects. */
+        return MESH_NEVER;
     }
     if (chat->refresh_at == 0) {
         chat->refresh_backoff_ms =

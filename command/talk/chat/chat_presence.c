@@ -1,6 +1,6 @@
-/* Presence and contacts in `parley chat`. The client watches only the users on display: the other user of the open
- * direct chat and the users in the last list. It keeps no presence for anyone else, and watches no one when used
- * through a pipe. */
+/* Presence and contacts in `parley chat`. The client subscribes only to the presence of users on display: the other
+ * user of the open direct chat, and the users in the last printed list. When its input or output is a pipe, it
+ * subscribes to no presence at all. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,8 +59,8 @@ bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out)
         return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE && person->last_seen_ms == 0) {
-        /* Users who hide their presence are also reported as offline without a last seen time. They may be online, so
-         * show nothing. */
+        /* Show nothing for a user who is offline without a last seen time. Users who hide their presence are
+         * reported in the same way, and they may be online. */
         return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE) {

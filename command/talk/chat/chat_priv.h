@@ -1,5 +1,5 @@
-/* Internal state and functions of `parley chat`. Private to command/talk/chat/chat*.c. In identifiers, a "room" is a
- * chat, because `chat` names the client's state. */
+/* Internal state and functions of `parley chat`. Private to command/talk/chat/chat*.c. In identifiers, `room` is one
+ * chat (a group or a direct chat), and `chat` is the state of the whole client. */
 #ifndef COMMAND_CHAT_PRIV_H
 #define COMMAND_CHAT_PRIV_H
 
@@ -21,13 +21,15 @@ typedef struct talk_room { /* local state of one chat */
     char peer[MESH_USER_ID_MAX + 1]; /* the other user of a direct chat */
     char *name;                      /* display name; the chat ID until the name is known */
     bool direct;
-    bool unavailable;              /* the last chat list reported this chat as unavailable */
-    uint64_t low, high;            /* range of seqs displayed so far; high is 0 if none */
-    uint64_t gap_low, gap_high;    /* range within low..high that was not displayed; gap_high is 0 if none */
-    uint64_t count, seen;          /* number of messages, and how many of them are not unread (talk_unread_count) */
-    uint64_t assumed_seen;         /* until the chat is listed: the messages before the first one received */
-    uint64_t last_inbox_seq;       /* inbox_seq of the chat's last entry; orders chats by recent activity */
-    uint64_t to_read;              /* highest seq displayed while the chat was open */
+    bool unavailable;           /* the last chat list reported this chat as unavailable */
+    uint64_t low, high;         /* lowest and highest message seq displayed so far; high is 0 if none */
+    uint64_t gap_low, gap_high; /* seqs between low and high that were not displayed; gap_high is 0 if none */
+    uint64_t count, seen;       /* total number of messages, and how many of them count as read */
+    /* estimate of `seen` until a chat list reports it: all messages older than the first one received count as read */
+    uint64_t assumed_seen;
+    uint64_t last_inbox_seq; /* inbox_seq of the chat's last entry; orders chats by recent activity */
+    /* seq for the next read receipt: the highest displayed while the chat was open */
+    uint64_t to_read;
     uint64_t read;                 /* seq of the last read receipt sent */
     uint64_t last_own, last_other; /* seqs of this user's last message and of the last one from others */
     Client__ChatState own;         /* the user's own state in the chat, without its strings */
@@ -56,7 +58,7 @@ typedef enum talk_pending_kind {
     TALK_PENDING_NEW,
     TALK_PENDING_EDIT,
     TALK_PENDING_LIST,
-    TALK_PENDING_REFRESH, /* background refresh of the chat list; shows only chats that became available */
+    TALK_PENDING_REFRESH, /* background refresh of the chat list; prints only the chats that are available again */
     TALK_PENDING_OPEN,
     TALK_PENDING_HISTORY,
     TALK_PENDING_WHO,
@@ -92,8 +94,8 @@ struct talk_chat {
     mesh_ms typing_sent_at;                 /* when the typing indicator was last sent */
     char day[TALK_TERM_DAY];                /* date of the last line displayed */
     uint64_t history_cursor;                /* pagination cursor for /more: the oldest seq displayed in the open chat */
-    /* wall_ms is the last timestamp received from the server. wall_at is the local time at which it arrived; it is 0
-     * until the next turn records that time. */
+    /* Used to estimate the server's time. wall_ms is the last timestamp received from the server, and wall_at is the
+     * local monotonic time at which it arrived. wall_at is 0 until the next talk_chat_turn sets it. */
     uint64_t wall_ms;
     mesh_ms wall_at;
     mesh_ms now;             /* time of the last turn */
@@ -103,15 +105,17 @@ struct talk_chat {
     Client__StatusShow show; /* the user's own status */
     char *status;
     uint64_t status_until_ms;
-    Client__Circle online, last_seen;                  /* who may see the online status and the last seen time */
-    size_t n_except;                                   /* number of users excepted from `online` and `last_seen` */
+    Client__Circle online, last_seen; /* who may see the online status and the last seen time */
+    /* number of users who are exceptions to these two visibility settings */
+    size_t n_except;
     mesh_table *presence;                              /* user -> talk_presence */
     char shown[TALK_CHAT_SHOWN][MESH_USER_ID_MAX + 1]; /* IDs of the users in the last printed list */
     size_t n_shown;
     bool watches; /* the presence of at least one user is watched */
     talk_row rows[TALK_CHAT_SHOWN];
     size_t n_rows;
-    mesh_ms rows_at;                      /* deadline for printing rows; 0 if not scheduled */
+    /* when to print `rows` even if presence has not arrived; 0 if not scheduled */
+    mesh_ms rows_at;
     char open[MESH_ID_MAX + 1];           /* ID of the open chat; empty if none is open or it does not exist yet */
     char open_peer[MESH_USER_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
     mesh_table *rooms;                    /* chat ID -> talk_room */
@@ -146,8 +150,8 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m);
 void talk_chat_show_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent *sent);
 /* Updates `room->last_own` or `room->last_other` with the message's seq, depending on its sender. */
 void talk_chat_note(const talk_chat *chat, talk_room *room, const Client__Message *m);
-/* Returns true if the entry only modifies another message. History pages omit such entries, because they show messages
- * in their current state. */
+/* Returns true if the entry only modifies another message, as an edit or a reaction does. History pages omit such
+ * entries, because a page shows each message in its current state. */
 bool talk_chat_is_change(const Client__Message *m);
 
 /* chat_message.c. In all command handlers, `rest` is the input after the command name. */
@@ -163,14 +167,17 @@ void talk_chat_show_seen(talk_chat *chat, const Client__WhoList *list);
 void talk_chat_mentions(const char *text, talk_mentions *out);
 
 /* chat_unread.c */
-uint64_t talk_unread_count(const talk_room *room); /* follows docs/reference/derived-state.md */
-void talk_unread_reset(talk_chat *chat);           /* call on resync, after which counts may be lower */
+/* unread messages, as defined in docs/reference/derived-state.md */
+uint64_t talk_unread_count(const talk_room *room);
+/* clears all counts; call after a resync, when the server's counts may be lower */
+void talk_unread_reset(talk_chat *chat);
 void talk_unread_summary(const talk_chat *chat, talk_room *room, const Client__Summary *summary);
 /* Records an entry from the inbox and returns true if it should be displayed now. `own` is true if this client sent
  * it. */
 bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own);
-/* When a chat is opened, a page of its history is shown. talk_unread_is_on_screen returns true if a message was already
- * displayed and can be omitted. talk_unread_opened records the page as displayed. */
+/* These two functions are used when a chat is opened and a page of its history is shown. talk_unread_is_on_screen
+ * returns true if a message was already displayed and can be omitted. talk_unread_opened records the page as
+ * displayed. */
 bool talk_unread_is_on_screen(const talk_chat *chat, const talk_room *room, uint64_t seq);
 void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *page);
 /* Returns the most recently active chat that has unread messages, or NULL if there is none. Considers only chats whose
@@ -192,7 +199,8 @@ void talk_presence_add(talk_chat *chat, const char *user);
  * for each row, then talk_presence_end. user may be "". */
 void talk_presence_row(talk_chat *chat, const char *user, const char *text);
 void talk_presence_end(talk_chat *chat);
-mesh_ms talk_presence_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
+/* runs due timers; returns the deadline for the next call */
+mesh_ms talk_presence_turn(talk_chat *chat, mesh_ms now);
 bool talk_chat_do_contact(talk_chat *chat, char *rest);
 bool talk_chat_do_contacts(talk_chat *chat, char *rest);
 void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list);
@@ -210,8 +218,8 @@ bool talk_chat_do_push(talk_chat *chat, char *rest);
 void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list);
 
 /* chat_group.c */
-/* Splits the @user arguments off the end of `text`, stores them in `people` and returns their count. The stored names
- * point into `text`, which is cut to the part before the arguments, without trailing spaces. */
+/* Splits the trailing @user arguments off `text`, stores them in `people` and returns their count. `text` is
+ * modified in place: it then ends before the first argument, and the stored names point into its buffer. */
 size_t talk_chat_parse_users(char *text, char **people, size_t max);
 bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n); /* prints an error if an ID is invalid */
 bool talk_chat_do_new(talk_chat *chat, char *rest);
@@ -257,6 +265,7 @@ void talk_chat_request_list(talk_chat *chat, uint64_t before);
 void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool has_more, bool first);
 /* Handles the response to a background refresh of the chat list. `list` is NULL if the request failed. */
 void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, bool first);
-mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
+/* runs due timers; returns the deadline for the next call */
+mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now);
 
 #endif

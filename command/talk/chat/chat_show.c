@@ -48,7 +48,7 @@ static void put_role(mesh_buf *line, const Client__Message *m)
     mesh_buf_puts(line, owner ? " the owner" : m->role == CLIENT__ROLE__ROLE_ADMIN ? " an admin" : " a regular member");
 }
 
-/* Appends a description of the chat's retention period. It is the only rule that a direct chat has. */
+/* Appends a description of the chat's retention period. Retention is the only chat rule that direct chats support. */
 static void put_keep(mesh_buf *line, uint32_t days)
 {
     if (days > 0) {
@@ -211,7 +211,9 @@ static void show_day(talk_chat *chat, uint64_t ts_ms)
 void talk_chat_show(talk_chat *chat, const talk_room *room, const Client__Message *m, const char *mark)
 {
     if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
-        return; /* An entry of unknown kind is a placeholder that keeps the seqs contiguous. It has nothing to show. */
+        /* Show nothing for an entry of unknown kind. It is only a placeholder that fills a gap in the chat's
+         * sequence numbers. */
+        return;
     }
     show_day(chat, m->ts_ms);
     mesh_buf *line = talk_chat_begin(chat);

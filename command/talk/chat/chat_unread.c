@@ -16,7 +16,8 @@ static bool is_open(const talk_chat *chat, const talk_room *room)
     return strcmp(room->id, chat->open) == 0;
 }
 
-/* Returns true if the entry has not been printed to the pipe yet. `low` to `high` is the range printed so far. */
+/* Used when the output is a pipe. Returns true if the entry still has to be printed, and extends the range of
+ * printed seqs (`room->low` to `room->high`). */
 static bool take_for_pipe(talk_room *room, const Client__Message *m, bool own)
 {
     bool shown = own || (m->seq >= room->low && m->seq <= room->high);
@@ -115,7 +116,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     }
     room->seen = mesh_max(room->seen, page->messages[page->n_messages - 1]->count);
     uint64_t first = page->messages[0]->seq, last = page->messages[page->n_messages - 1]->seq;
-    last = mesh_max(last, page->last_seq); /* the page omits the changes after its last message */
+    /* also count edits and reactions after the page's last message, which the page does not list */
+    last = mesh_max(last, page->last_seq);
     room->to_read = mesh_max(room->to_read, last);
     uint64_t next = room->gap_high ? room->gap_low : room->high + 1; /* the first seq not yet displayed */
     bool joins = room->high > 0 && (!chat->conf.tty || first <= next);
@@ -123,8 +125,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     if (!joins || chat->conf.tty) {
         room->high = mesh_max(room->high, last);
     }
-    /* The entries between gap_low and gap_high were received but not displayed. The history page includes them, because
-     * the server stores an entry in the history before it delivers the entry. So no gap remains. */
+    /* Clear the range of entries that were received but not displayed. The history page has just shown them, because
+     * the server adds an entry to the history before it delivers the entry. */
     room->gap_low = room->gap_high = 0;
 }
 

@@ -20,14 +20,15 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 
-/* Size in bytes of the state file, which holds the era, inbox_seq and the last hello's attempt number. The file is
- * updated in a single write. */
+/* Size in bytes of the state file. It holds the inbox cursor (`era` and `inbox_seq`) and the attempt number of the
+ * last `hello` frame. The file is updated in a single write. */
 #define STATE_SIZE 59
 #define ATTEMPT_MAX ((1ull << 53) - 1)
 #define WAITING_MAX 1000 /* Input is paused while this many requests are pending. */
 #define LINE_MAX_BYTES (400u * 1024)
-#define JSON_MAX_BYTES (1280u * 1024) /* fits a line of LINE_MAX_BYTES after JSON escaping */
-#define END_WAIT_MS 30000             /* how long to wait for pending responses after the end of input */
+/* maximum input line with --json; fits LINE_MAX_BYTES of text after JSON escaping */
+#define JSON_MAX_BYTES (1280u * 1024)
+#define END_WAIT_MS 30000 /* how long to wait for pending responses after the end of input */
 
 typedef struct shell {
     mesh_loop *loop;
@@ -48,7 +49,7 @@ typedef struct shell {
     int state_fd;         /* -1 if there is no state file */
     client_cursor cursor; /* `cursor` and `attempt` are the values saved in the state file */
     uint64_t attempt;
-    int attempt_fd; /* keeps `attempt` if there is no state file; otherwise -1 */
+    int attempt_fd; /* file that stores `attempt` if there is no state file; otherwise -1 */
     uv_poll_t poll;
     uv_signal_t resumed, resized;
 } shell;
@@ -122,7 +123,7 @@ static void hello(void *arg, uint64_t attempt)
     sh->attempt = attempt;
     save_state(sh);
     if (sh->attempt_fd >= 0 && pwrite(sh->attempt_fd, &attempt, sizeof attempt, 0) < 0) {
-        close(sh->attempt_fd); /* The next start relies on the clock alone. */
+        close(sh->attempt_fd); /* Stop saving the attempt number. The next start will derive it from the clock. */
         sh->attempt_fd = -1;
     }
 }
@@ -137,8 +138,8 @@ static void open_attempt(shell *sh, const char *who, const char *device)
     }
 }
 
-/* Opens and reads the state file. Older files lack the attempt number. An era of 0 means that there is no cursor
- * yet. */
+/* Opens and reads the state file. Files from older versions lack the attempt number. If the file's `era` field is 0,
+ * no inbox cursor has been saved yet. */
 static bool open_state(shell *sh, const char *path)
 {
     char line[STATE_SIZE + 1] = "";
@@ -186,7 +187,9 @@ static bool is_busy(const shell *sh, size_t line)
 static void take_line(shell *sh, char *line, size_t n)
 {
     for (char *nul; (nul = memchr(line, '\0', n));) {
-        *nul = '\xff'; /* A NUL would truncate the line, so turn it into invalid UTF-8, which is rejected. */
+        /* A NUL would silently truncate the line. Replace it with an invalid UTF-8 byte, so that the line is
+         * rejected. */
+        *nul = '\xff';
     }
     for (char *at = line; sh->edit && (at = strchr(at, TALK_DRAW_BREAK));) {
         *at = '\n';
@@ -380,8 +383,8 @@ static client_conn *begin(shell *sh, client_socket *cs, const client_url *url, c
     return conn;
 }
 
-/* Returns true if all input was carried out, and otherwise summarizes the failures on stderr. In interactive mode,
- * rejected lines do not count, because the user has already seen the errors. */
+/* Returns true if every input line succeeded. Otherwise prints a summary of the failures on stderr. In interactive
+ * mode, rejected lines do not count as failures, because the user has already seen the errors. */
 static bool report_outcome(const shell *sh, bool interactive)
 {
     size_t waiting = client_session_waiting(sh->session), unsent = 0;
@@ -436,8 +439,8 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     return code;
 }
 
-/* Builds a session config that resumes at the saved cursor. The attempt number must be higher than that of the previous
- * `hello` frame, which is saved in the state file or the lock file. */
+/* Builds a session config that resumes at the saved inbox cursor. Each `hello` frame must have a higher attempt
+ * number than the previous one, so the config also gets the last number from the state file or the lock file. */
 static client_session_conf session_conf(const shell *sh, const char *token, const char *device)
 {
     static const char *const features[] = { "edits", "state", "requests", NULL };

@@ -49,7 +49,8 @@ int talk_identity_open(const char *who, const char *device)
              hex);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     struct stat st;
-    if (fd >= 0 && (fstat(fd, &st) != 0 || st.st_uid != geteuid())) { /* Any user can create a file in /tmp. */
+    /* Use the file only if we own it, because any user could have created it in /tmp. */
+    if (fd >= 0 && (fstat(fd, &st) != 0 || st.st_uid != geteuid())) {
         close(fd);
         return -1;
     }

@@ -25,8 +25,9 @@ char *talk_identity_token(const char *given);
  * user already uses it. */
 void talk_identity_device(talk_device *device, const char *who, const char *base);
 
-/* Returns a descriptor of the device's lock file without locking it, or -1. The caller closes it. A client without a
- * state file keeps its attempt number there, so that the number still increases after the clock is set back. */
+/* Opens the device's lock file without locking it. Returns a descriptor that the caller closes, or -1. A client
+ * without a state file saves the attempt number of its last `hello` frame in this file. The number then keeps
+ * increasing even if the clock is set back. */
 int talk_identity_open(const char *who, const char *device);
 
 #endif

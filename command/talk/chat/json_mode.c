@@ -1,8 +1,10 @@
-/* Core of `parley chat --json`. Input lines become session requests (client/session.h), and session events are printed
- * as the server sent them. JSON is read and written with the edge's codec, so both sides support the same fields.
+/* Core of `parley chat --json`. Input lines become session requests (client/session.h), and session events are
+ * printed as the server sent them. JSON is read and written with the edge's codec, so this client supports the same
+ * fields as the server.
  *
- * The session assigns its own request IDs; `asks` maps them to the IDs in the input. `focus`, `typing`, `state` and
- * `watch` requests are acknowledged locally, because the session stores them and resends them after each reconnect. */
+ * The session assigns its own request IDs, and the `asks` table maps them back to the IDs in the input. `focus`,
+ * `typing`, `state` and `watch` requests are acknowledged locally, because the session stores them and resends them
+ * after each reconnect. */
 #include "command/talk/chat/json_mode.h"
 
 #include <stdio.h>
@@ -64,7 +66,7 @@ void talk_json_mode_destroy(talk_json_mode **bot_p)
 void talk_json_mode_set_session(talk_json_mode *bot, client_session *session)
 {
     bot->session = session;
-    /* The client stays inactive until an input line sends a `state` request. */
+    /* Report the device as inactive until an input line sends a `state` request. */
     client_session_activity(session, CLIENT__ACTIVITY__ACTIVITY_INACTIVE);
 }
 

@@ -90,7 +90,7 @@ typedef struct reader {
     talk_irc_log log;
     size_t users_cap;
     size_t entries_cap;
-    mesh_table *first; /* the nick that each user first appeared with -> nick_user */
+    mesh_table *first; /* maps the first nick of each user to its nick_user */
     mesh_table *live;  /* nick in use -> nick_user */
 } reader;
 

@@ -85,8 +85,8 @@ static uint32_t windows_char(uint8_t c)
     }
 }
 
-/* Returns true if c is a Latin-1 letter that suggests a Western European language. Thorn, eth and o with tilde do not
- * count, because Turkish and Hungarian encodings use the same bytes for common letters. */
+/* Returns true if c is a Latin-1 letter that suggests a Western European language. The letters thorn, eth and "o
+ * with tilde" do not count, because Turkish and Hungarian encodings use the same bytes for common letters. */
 static bool is_letter(uint8_t c)
 {
     return c >= 0xc0 && strchr("\xd0\xd5\xd7\xdd\xde\xf0\xf5\xf7\xfd\xfe", c) == NULL;
@@ -99,9 +99,9 @@ static bool is_sign(uint8_t c)
 
 typedef enum verdict { WESTERN_NO, WESTERN_MAYBE, WESTERN_YES } verdict;
 
-/* Guesses whether a word is Western European text in Latin-1. A word in a non-Latin script consists entirely of
- * non-ASCII bytes. A Western word has at most two non-ASCII bytes in a row, and none of them is an uppercase letter
- * that follows a lowercase letter. */
+/* Guesses whether a word is Western European text in Latin-1. Such a word has at most two non-ASCII bytes in a row,
+ * whereas a word in a non-Latin script consists entirely of them. It also has no non-ASCII uppercase letter directly
+ * after a lowercase letter. */
 static verdict classify_word(mesh_slice word)
 {
     unsigned row = 0;

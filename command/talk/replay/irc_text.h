@@ -5,13 +5,12 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-/* Appends the text to out. Removes byte order marks and the \r of line endings, and converts UTF-16 and Latin-1.
+/* Appends the text to `out` as UTF-8, without byte order marks and without the \r of line endings. Returns the
+ * source encoding, "UTF-16" or "Latin-1", or NULL if nothing was converted.
  *
- * Latin-1 has no byte order mark, and its bytes are different letters in other encodings. A line that is not UTF-8 is
- * therefore treated as Latin-1 only if all such lines in the file look like Western European text. Otherwise it is left
- * unchanged for the caller to reject.
- *
- * Returns the source encoding, "UTF-16" or "Latin-1", or NULL if nothing was converted. */
+ * Latin-1 cannot be detected reliably, because other 8-bit encodings use the same bytes for different letters. Lines
+ * that are not valid UTF-8 are therefore converted only if all of them look like Western European text. Otherwise
+ * they are left unchanged, and the caller rejects them. */
 const char *talk_irc_text(mesh_slice bytes, mesh_buf *out);
 
 #endif

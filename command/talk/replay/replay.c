@@ -1,11 +1,11 @@
 /* Replays IRC logs with one client per user. replay_check.c verifies every delivery.
  *
- * The phases are CONNECT (every user's device connects), CREATE (the groups are created), PLAY (the lines are sent) and
- * DONE (everything has arrived, or the replay timed out). Each turn sends whatever is ready in each group; the session
- * callbacks only record what arrives.
+ * The phases are CONNECT (every user's device connects), CREATE (the groups are created), PLAY (the lines are sent)
+ * and DONE (everything has arrived, or the replay timed out). All requests are sent from talk_replay_turn. The
+ * session callbacks only record what arrives.
  *
  * A user has one display name across all groups. Before a line is sent under a different nick, a profile request
- * changes the name. That request waits until the user has no line in flight in any group. */
+ * changes the name. That request waits until the server has acknowledged all of the user's lines in all groups. */
 #include "command/talk/replay/replay.h"
 
 #include <math.h>
@@ -320,7 +320,8 @@ mesh_ms talk_replay_turn(talk_replay *r, mesh_ms now)
     if (r->phase == PHASE_PLAY && r->conf.speed > 0) {
         double next = (double)r->started * 1000 / r->conf.speed;
         mesh_ms at = r->play_at + (mesh_ms)ceil(next);
-        return at > now ? at : now + 5; /* A line is due but is waiting for a response, so check again soon. */
+        /* If the next line is already due, it is waiting for a response, so check again in 5 ms. */
+        return at > now ? at : now + 5;
     }
     return now + 100;
 }

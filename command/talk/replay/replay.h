@@ -35,11 +35,10 @@ typedef struct talk_replay_result {
 /* Creates a replay. Its clients start connecting as logs are added. */
 talk_replay *talk_replay_new(const talk_replay_conf *conf, mesh_ms now);
 void talk_replay_destroy(talk_replay **replay_p);
-/* Adds a log to be replayed in a group with this name, and takes ownership of it. Call it before the first turn.
- *
- * expect is the path of a list of expected deliveries written by scripts/irc-list.mjs, or NULL to derive them from the
- * log. Returns MESH_IO if the list cannot be read, or MESH_MALFORMED if it is invalid or does not match the log; why
- * identifies the line. */
+/* Adds a log to be replayed in a group called `name`, and takes ownership of the log. Call it before the first
+ * talk_replay_turn. `expect` is the path of a list of expected deliveries written by scripts/irc-list.mjs, or NULL
+ * to derive them from the log. Returns MESH_IO if the list cannot be read, or MESH_MALFORMED if it is invalid or
+ * does not match the log. `why` then names the line. */
 MESH_MUST mesh_err talk_replay_add(talk_replay *replay, talk_irc_log *log, const char *name, const char *expect,
                                    char *why, size_t why_size);
 /* Advances the replay and returns the deadline for the next call. */

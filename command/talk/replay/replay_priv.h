@@ -66,7 +66,7 @@ struct talk_replay {
     mesh_ms play_at;
     uint64_t started; /* number of lines sent; used for pacing */
     uint64_t acks;
-    bool progressed; /* there was progress since the last turn */
+    bool progressed; /* there was progress since the last talk_replay_turn */
     talk_replay_result result;
     char error[200];
 };
@@ -74,8 +74,8 @@ struct talk_replay {
 /* Records an error message. Only the first one is kept. */
 void talk_replay_set_error(talk_replay *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* Build the list of messages that every member of the group must receive, either from the log itself or from the file
- * at `path`. On MESH_IO or MESH_MALFORMED, `why` describes the error and its line. */
+/* These two functions build the list of messages that every member of the group must receive, from the log itself or
+ * from the file at `path`. On MESH_IO or MESH_MALFORMED, `why` describes the error and its line. */
 void talk_replay_expect_log(talk_replay_group *g);
 MESH_MUST mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const char *path, char *why,
                                            size_t why_size);

@@ -1,7 +1,7 @@
 /* Renders the input line of `parley chat` as terminal output. line_editor.c calls it after each change.
  *
- * Terminals disagree on the width of combined characters. If a width is uncertain, this module positions the cursor by
- * rewriting the text before the cursor. */
+ * Terminals disagree on the width of combined characters, so the cursor cannot always be moved by a column count. In
+ * that case, this module prints the text before the cursor again, which leaves the cursor in the right place. */
 #define _XOPEN_SOURCE 700 /* wcwidth */
 #include "command/talk/term/draw.h"
 
@@ -33,8 +33,8 @@ bool talk_draw_is_glyph_start(const char *text, size_t size, size_t at)
 }
 
 /* Returns the width in columns of character c when it follows the character `before`. Emoji linked by a zero-width
- * joiner count as one glyph. If the terminal draws them separately, the result is too small. That is the safer error: a
- * redraw may leave an old row on the screen, but never erases other output. */
+ * joiner count as one glyph. If the terminal draws them separately, the result is too small. An underestimate is
+ * safer than an overestimate: a redraw may then leave an old row on the screen, but it never erases other output. */
 static int width_after(wchar_t before, wchar_t c)
 {
     return before == JOINER || wcwidth(c) < 0 ? 0 : wcwidth(c);

@@ -35,7 +35,8 @@ void talk_line_editor_print(talk_line_editor *edit, const char *text);
  * is "". Both strings are copied and must already be sanitized. */
 void talk_line_editor_set_prompt(talk_line_editor *edit, const char *prompt, const char *above);
 void talk_line_editor_resized(talk_line_editor *edit); /* call after SIGWINCH */
-void talk_line_editor_resumed(talk_line_editor *edit); /* call after SIGCONT, since other programs used the terminal */
-void talk_line_editor_finish(talk_line_editor *edit);  /* call when input has ended; Ctrl+C then exits immediately */
+/* restores the terminal mode after SIGCONT; call it when the process resumes */
+void talk_line_editor_resumed(talk_line_editor *edit);
+void talk_line_editor_finish(talk_line_editor *edit); /* call when input has ended; Ctrl+C then exits immediately */
 
 #endif
