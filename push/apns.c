@@ -107,9 +107,9 @@ static const char *find_app(const push_apns *apns, const char *name, size_t *siz
     return NULL;
 }
 
-const char *push_apns_request(push_apns *apns, const push_order *order, mesh_time now, push_request *request)
+const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time now, push_request *request)
 {
-    const Mesh__PushTarget *target = order->device->target;
+    const Mesh__PushTarget *target = task->device->target;
     size_t n = strspn(target->token, "0123456789abcdefABCDEF");
     size_t size;
     const char *app = find_app(apns, target->app, &size);
@@ -127,12 +127,12 @@ const char *push_apns_request(push_apns *apns, const push_order *order, mesh_tim
     mesh_buf_printf(&request->url, "%s/3/device/%s", host, target->token);
     push_request_header(request, "authorization: bearer %s", apns->token);
     push_request_header(request, "apns-topic: %.*s", (int)size, app);
-    push_request_header(request, "apns-push-type: %s", order->payload.silent ? "background" : "alert");
+    push_request_header(request, "apns-push-type: %s", task->payload.silent ? "background" : "alert");
     /* APNs requires priority 5 for background pushes */
-    push_request_header(request, "apns-priority: %d", order->payload.silent ? 5 : 10);
-    push_request_header(request, "apns-expiration: %lld", (long long)(now.wall + order->payload.ttl) / 1000);
-    push_request_header(request, "apns-collapse-id: %s", order->payload.tag);
+    push_request_header(request, "apns-priority: %d", task->payload.silent ? 5 : 10);
+    push_request_header(request, "apns-expiration: %lld", (long long)(now.wall + task->payload.ttl) / 1000);
+    push_request_header(request, "apns-collapse-id: %s", task->payload.tag);
     push_request_header(request, "content-type: application/json");
-    push_json_apns(&order->payload, &request->body);
+    push_json_apns(&task->payload, &request->body);
     return request->body.size > PUSH_APNS_PAYLOAD_MAX ? "the notification is too long" : NULL;
 }

@@ -23,7 +23,7 @@ push_apns *push_apns_new(const mesh_conf *conf, const char **why);
 void push_apns_destroy(push_apns **apns_p);
 /* Fills in `request` with the APNs HTTP request for `task`. Returns NULL on success, or the reason why the task's
  * device cannot be notified. */
-const char *push_apns_request(push_apns *apns, const push_order *order, mesh_time now, push_request *request);
+const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time now, push_request *request);
 /* Discards the provider token, so that the next request signs a new one. Does nothing unless the current token is
  * the one created at the monotonic time made_at. */
 void push_apns_renew(push_apns *apns, mesh_ms made_at);

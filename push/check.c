@@ -43,25 +43,25 @@ static void report(check *c, const char *what, const char *wrong)
 static void try_message(check *c, trial *t, const char *app);
 
 /* Returns why the credentials were rejected, or NULL if they work. A rejection of the fake device counts as success. */
-static const char *credential_error(const trial *t, const push_reply *reply, push_response *meaning)
+static const char *credential_error(const trial *t, const push_reply *reply, push_response *response)
 {
     /* Pretend that the service has recently accepted a notification. Otherwise its rejection of the fake device
      * would be classified as a configuration error. */
-    const push_response_context facts = { .platform = t->platform,
-                                          .credentials = t->access,
-                                          .accepted_lately = true,
-                                          .ttl = 1,
-                                          .wall = mesh_clock_now().wall };
-    push_response_read(reply, &facts, meaning);
-    return meaning->outcome == PUSH_ACCEPTED || meaning->remove_registration ? NULL : meaning->reason;
+    const push_response_context context = { .platform = t->platform,
+                                            .credentials = t->access,
+                                            .accepted_lately = true,
+                                            .ttl = 1,
+                                            .wall = mesh_clock_now().wall };
+    push_response_read(reply, &context, response);
+    return response->outcome == PUSH_ACCEPTED || response->remove_registration ? NULL : response->reason;
 }
 
 static void on_done(void *arg, void *ticket, const push_reply *reply)
 {
     check *c = arg;
     trial *t = ticket;
-    push_response meaning;
-    const char *wrong = credential_error(t, reply, &meaning);
+    push_response response;
+    const char *wrong = credential_error(t, reply, &response);
     c->open--;
     if (t->access && !wrong) {
         (void)push_fcm_take_access(c->fcm, reply, mesh_clock_now());
@@ -79,18 +79,18 @@ static void try_message(check *c, trial *t, const char *app)
     static char device[65];
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
     Mesh__PushDevice to = MESH__PUSH_DEVICE__INIT;
-    push_order order = { .platform = t->platform, .device = t->access ? NULL : &to, .payload = { .body = "test" } };
+    push_task task = { .platform = t->platform, .device = t->access ? NULL : &to, .payload = { .body = "test" } };
     uint8_t random[32];
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(device, sizeof device, random, sizeof random);
-    memcpy(order.payload.tag, device, PUSH_PAYLOAD_HASH);
+    memcpy(task.payload.tag, device, PUSH_PAYLOAD_HASH);
     to.target = &target;
     target.token = t->platform == APNS ? device : fake_token;
     target.app = (char *)(uintptr_t)app;
     mesh_time now = mesh_clock_now();
     push_request_clear(&c->request);
-    const char *why = t->platform == APNS ? push_apns_request(c->apns, &order, now, &c->request)
-                                          : push_fcm_request(c->fcm, &order, true, now, &c->request);
+    const char *why = t->platform == APNS ? push_apns_request(c->apns, &task, now, &c->request)
+                                          : push_fcm_request(c->fcm, &task, true, now, &c->request);
     if (why) {
         report(c, t->what, why);
         return;

@@ -12,8 +12,8 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 #include "mesh/utf8.h"
-#include "push/lane.h"
 #include "push/metrics.h"
+#include "push/service.h"
 #include "push/target.h"
 
 #define FCM MESH__PUSH_PLATFORM__PUSH_FCM
@@ -31,7 +31,7 @@ struct push_core {
     bool stopping;
     push_job *jobs;
     size_t n_jobs;
-    push_lanes lanes;
+    push_services services;
     size_t turn; /* round-robin index of the push service that sends next */
 };
 
@@ -56,7 +56,7 @@ void push_core_destroy(push_core **core_p)
         push_job *job = core->jobs;
         push_job_destroy(&job);
     }
-    push_lane_fini(&core->lanes);
+    push_service_fini(&core->services);
     push_zones_destroy(&core->zones);
     mesh_arena_destroy(&core->arena);
     push_metrics_destroy(&core->stat);
@@ -96,11 +96,11 @@ static mesh_ms jitter(push_core *core, mesh_ms most)
 /* Returns the retry time for a notification whose push service is paused: the end of the pause plus random jitter.
  * The jitter grows with the length of the outage. Otherwise the retries for all devices would recur every few
  * minutes and keep the stores busy. */
-static mesh_ms after_pause(push_core *core, const push_lane *lane, mesh_time now)
+static mesh_ms after_pause(push_core *core, const push_service *service, mesh_time now)
 {
-    mesh_ms down = lane->sender.down_at > 0 ? now.mono - lane->sender.down_at : 0;
+    mesh_ms down = service->sender.down_at > 0 ? now.mono - service->sender.down_at : 0;
     mesh_ms spread = mesh_earlier(mesh_later(down / 4, PUSH_JITTER_MS), PUSH_JITTER_MAX_MS);
-    return now.wall + mesh_later(lane->sender.paused_until - now.mono, 0) + jitter(core, spread);
+    return now.wall + mesh_later(service->sender.paused_until - now.mono, 0) + jitter(core, spread);
 }
 
 /* ---- jobs ---- */
@@ -120,12 +120,12 @@ static const char *queue(push_core *core, push_notification *notification, const
         *until = now.wall + PUSH_PAUSE_MS + jitter(core, PUSH_JITTER_MAX_MS);
         return "no key for this platform";
     }
-    push_lane *lane = push_lane_get(&core->lanes, name, device->target->platform, now);
-    if (!lane) {
+    push_service *service = push_service_get(&core->services, name, device->target->platform, now);
+    if (!service) {
         *until = now.wall + PUSH_BUSY_MS;
         return "busy";
     }
-    push_lane_put(lane, notification);
+    push_service_put(service, notification);
     return NULL;
 }
 
@@ -187,41 +187,43 @@ void push_core_down(push_core *core, mesh_peer store)
 
 /* Returns true if the push service needs a new FCM access token now, and fills in `task` with the request for it.
  * All notifications queued for the service share the token. */
-static bool order_access(push_lane *lane, mesh_time now, push_order *order)
+static bool next_access_task(push_service *service, mesh_time now, push_task *task)
 {
-    if (lane->sender.platform != FCM || lane->fetching || !lane->first || now.mono < lane->fetch_at) {
+    if (service->sender.platform != FCM || service->fetching || !service->first || now.mono < service->fetch_at) {
         return false;
     }
-    lane->fetching = true;
-    *order = (push_order){ &lane->access, FCM, lane->sender.name, lane->sender.renewed_at, NULL, { .badge = 0 } };
+    service->fetching = true;
+    *task =
+        (push_task){ &service->access, FCM, service->sender.name, service->sender.renewed_at, NULL, { .badge = 0 } };
     return true;
 }
 
-static bool order_notification(push_core *core, push_lane *lane, mesh_time now, push_order *order)
+static bool next_notification_task(push_core *core, push_service *service, mesh_time now, push_task *task)
 {
-    bool access = lane->sender.platform != FCM || now.mono < lane->access_ends_at;
-    if (!lane->first || !access || !push_sender_may_send(&lane->sender, now.mono)) {
+    bool access = service->sender.platform != FCM || now.mono < service->access_ends_at;
+    if (!service->first || !access || !push_sender_may_send(&service->sender, now.mono)) {
         return false;
     }
-    push_notification *notification = push_lane_take(lane);
+    push_notification *notification = push_service_take(service);
     mesh_arena_reset(core->arena);
     const Mesh__PushJob *message = push_job_read(notification->job, core->arena)->push_job;
     const Mesh__PushDevice *device = message->devices[notification - notification->job->notifications];
     push_count count = push_policy_count(message, notification->decided_at);
-    *order = (push_order){ notification, lane->sender.platform, lane->sender.name, lane->sender.renewed_at,
-                           device,       { .badge = 0 } };
+    *task =
+        (push_task){ notification,  service->sender.platform, service->sender.name, service->sender.renewed_at, device,
+                     { .badge = 0 } };
     push_payload_build(message, &count, device, core->conf.previews, core->conf.ttl, notification->decided_at,
-                       &order->payload);
-    lane->sender.in_flight++;
-    lane->sender.used_at = now.mono;
+                       &task->payload);
+    service->sender.in_flight++;
+    service->sender.used_at = now.mono;
     return true;
 }
 
-bool push_core_next(push_core *core, mesh_time now, push_order *order)
+bool push_core_next(push_core *core, mesh_time now, push_task *task)
 {
-    for (size_t tried = 0; tried < core->lanes.n; tried++) {
-        push_lane *lane = core->lanes.all[core->turn % core->lanes.n];
-        if (order_access(lane, now, order) || order_notification(core, lane, now, order)) {
+    for (size_t tried = 0; tried < core->services.n; tried++) {
+        push_service *service = core->services.all[core->turn % core->services.n];
+        if (next_access_task(service, now, task) || next_notification_task(core, service, now, task)) {
             return true;
         }
         core->turn++;
@@ -231,59 +233,61 @@ bool push_core_next(push_core *core, mesh_time now, push_order *order)
 
 /* ---- responses ---- */
 
-static void log_service_error(const push_lane *lane, const push_response *meaning)
+static void log_service_error(const push_service *service, const push_response *response)
 {
-    if (meaning->rate_action == PUSH_PAUSE) {
-        mesh_log(MESH_ERROR, "push_paused", "sender=%s reason=%s", lane->sender.name, meaning->reason);
-    } else if (meaning->flags & (PUSH_OUR_FAULT | PUSH_CONFIG_FAULT)) {
-        mesh_log(MESH_WARN, "push_refused", "sender=%s reason=%s", lane->sender.name, meaning->reason);
+    if (response->rate_action == PUSH_PAUSE) {
+        mesh_log(MESH_ERROR, "push_paused", "sender=%s reason=%s", service->sender.name, response->reason);
+    } else if (response->flags & (PUSH_OUR_FAULT | PUSH_CONFIG_FAULT)) {
+        mesh_log(MESH_WARN, "push_refused", "sender=%s reason=%s", service->sender.name, response->reason);
     }
 }
 
 /* Returns the retry delay: exponential backoff on the service's consecutive failures, with jitter. */
-static mesh_ms retry_delay(push_core *core, const push_lane *lane, const push_response *meaning)
+static mesh_ms retry_delay(push_core *core, const push_service *service, const push_response *response)
 {
-    mesh_ms middle = meaning->wait_min + (meaning->wait_max - meaning->wait_min) / 2;
-    mesh_ms least = mesh_backoff(meaning->wait_min, middle, mesh_min(lane->sender.failures, 4));
-    return least + jitter(core, mesh_earlier(meaning->wait_max - least, mesh_later(least / 2, 1000)));
+    mesh_ms middle = response->wait_min + (response->wait_max - response->wait_min) / 2;
+    mesh_ms least = mesh_backoff(response->wait_min, middle, mesh_min(service->sender.failures, 4));
+    return least + jitter(core, mesh_earlier(response->wait_max - least, mesh_later(least / 2, 1000)));
 }
 
-static void settle_answered(push_core *core, push_notification *notification, const push_response *meaning,
+static void settle_answered(push_core *core, push_notification *notification, const push_response *response,
                             mesh_time now, mesh_out *out)
 {
     Mesh__PushVerdict verdict = HELD;
     mesh_ms until = 0;
-    if (meaning->outcome == PUSH_ACCEPTED) {
+    if (response->outcome == PUSH_ACCEPTED) {
         verdict = SENT;
-    } else if (meaning->outcome == PUSH_RETRY) {
-        until = now.wall + retry_delay(core, notification->lane, meaning);
-    } else if (meaning->outcome == PUSH_KEEP) {
-        until = after_pause(core, notification->lane, now);
+    } else if (response->outcome == PUSH_RETRY) {
+        until = now.wall + retry_delay(core, notification->service, response);
+    } else if (response->outcome == PUSH_AFTER_PAUSE) {
+        until = after_pause(core, notification->service, now);
     } else {
-        verdict = meaning->remove_registration ? REMOVED : DROPPED;
+        verdict = response->remove_registration ? REMOVED : DROPPED;
     }
-    notification->result.refused = meaning->refused;
-    settle(core, notification, verdict, meaning->reason, until, now, out);
+    notification->result.refused = response->refused;
+    settle(core, notification, verdict, response->reason, until, now, out);
 }
 
-/* Handles the response to an FCM access token request. `lives` is the token's lifetime in milliseconds. If it is 0, the
- * lifetime is unknown and the token is used until FCM rejects it. */
-static void handle_access_response(push_core *core, push_lane *lane, const push_response *meaning, mesh_ms lives,
-                                   mesh_time now)
+/* Handles the response to an FCM access token request. `lifetime` is the token's lifetime in milliseconds. If it is 0,
+ * the lifetime is unknown and the token is used until FCM rejects it. */
+static void handle_access_response(push_core *core, push_service *service, const push_response *response,
+                                   mesh_ms lifetime, mesh_time now)
 {
-    lane->fetching = false;
-    if (meaning->outcome == PUSH_ACCEPTED) {
-        lane->access_ends_at = lives > 0 ? now.mono + lives : MESH_NEVER;
-        lane->fetch_at = lives > 0 ? now.mono + mesh_later(lives - PUSH_ACCESS_EARLY_MS, lives / 2) : MESH_NEVER;
-        lane->access_came_at = now.mono;
-        lane->sender.failures = 0;
+    service->fetching = false;
+    if (response->outcome == PUSH_ACCEPTED) {
+        service->access_ends_at = lifetime > 0 ? now.mono + lifetime : MESH_NEVER;
+        service->fetch_at =
+            lifetime > 0 ? now.mono + mesh_later(lifetime - PUSH_ACCESS_EARLY_MS, lifetime / 2) : MESH_NEVER;
+        service->access_received_at = now.mono;
+        service->sender.failures = 0;
         return;
     }
-    lane->fetch_at = now.mono + (meaning->outcome == PUSH_RETRY ? retry_delay(core, lane, meaning) : PUSH_PAUSE_MS);
-    lane->sender.failures++;
+    service->fetch_at =
+        now.mono + (response->outcome == PUSH_RETRY ? retry_delay(core, service, response) : PUSH_PAUSE_MS);
+    service->sender.failures++;
     /* Pause the service only if the previous access token has expired too. */
-    if (now.mono >= lane->access_ends_at) {
-        lane->sender.paused_until = lane->fetch_at;
+    if (now.mono >= service->access_ends_at) {
+        service->sender.paused_until = service->fetch_at;
     }
 }
 
@@ -293,55 +297,55 @@ bool push_core_is_access(const void *ticket)
 }
 
 static void classify_response(push_core *core, push_notification *notification, const push_reply *reply, mesh_time now,
-                              push_response *meaning)
+                              push_response *response)
 {
-    push_lane *lane = notification->lane;
-    push_response_context *facts = &notification->context;
-    facts->platform = lane->sender.platform;
-    facts->credentials = notification->job == NULL;
-    facts->accepted_lately = push_sender_accepted_lately(&lane->sender, now.mono);
-    facts->token_age = now.mono - reply->token_at;
-    facts->ttl = notification->expires_at - now.wall;
-    facts->wall = now.wall;
-    push_response_read(reply, facts, meaning);
-    push_metrics_count_response(core->stat, lane->sender.platform, meaning->reason);
-    log_service_error(lane, meaning);
-    if (meaning->outcome != PUSH_ACCEPTED) {
-        memcpy(lane->why, meaning->reason, sizeof lane->why);
+    push_service *service = notification->service;
+    push_response_context *context = &notification->context;
+    context->platform = service->sender.platform;
+    context->credentials = notification->job == NULL;
+    context->accepted_lately = push_sender_accepted_lately(&service->sender, now.mono);
+    context->token_age = now.mono - reply->token_at;
+    context->ttl = notification->expires_at - now.wall;
+    context->wall = now.wall;
+    push_response_read(reply, context, response);
+    push_metrics_count_response(core->stat, service->sender.platform, response->reason);
+    log_service_error(service, response);
+    if (response->outcome != PUSH_ACCEPTED) {
+        memcpy(service->why, response->reason, sizeof service->why);
     }
 }
 
-unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
+unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lifetime, mesh_time now,
                             mesh_out *out)
 {
     push_notification *notification = ticket;
-    push_lane *lane = notification->lane;
-    push_response meaning;
-    classify_response(core, notification, reply, now, &meaning);
+    push_service *service = notification->service;
+    push_response response;
+    classify_response(core, notification, reply, now, &response);
     if (!notification->job) {
-        handle_access_response(core, lane, &meaning, lives, now);
+        handle_access_response(core, service, &response, lifetime, now);
         return 0;
     }
-    push_sender_record(&lane->sender, &meaning, now.mono);
-    if ((meaning.flags & PUSH_NEW_TOKEN) && reply->token_at >= lane->access_came_at) {
-        lane->access_ends_at = 0; /* the rejected token is still the current one, so discard it */
-        lane->fetch_at = 0;
+    push_sender_record(&service->sender, &response, now.mono);
+    if ((response.flags & PUSH_NEW_TOKEN) && reply->token_at >= service->access_received_at) {
+        service->access_ends_at = 0; /* the rejected token is still the current one, so discard it */
+        service->fetch_at = 0;
     }
-    settle_answered(core, notification, &meaning, now, out);
-    return meaning.flags;
+    settle_answered(core, notification, &response, now, out);
+    return response.flags;
 }
 
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out)
 {
     push_notification *notification = ticket;
-    push_lane *lane = notification->lane;
+    push_service *service = notification->service;
     if (!notification->job) {
-        const push_response meaning = { .outcome = PUSH_KEEP };
-        mesh_utf8_format(lane->why, sizeof lane->why, "%s", why);
-        handle_access_response(core, lane, &meaning, 0, now);
+        const push_response response = { .outcome = PUSH_AFTER_PAUSE };
+        mesh_utf8_format(service->why, sizeof service->why, "%s", why);
+        handle_access_response(core, service, &response, 0, now);
         return;
     }
-    lane->sender.in_flight--;
+    service->sender.in_flight--;
     settle(core, notification, DROPPED, why, 0, now, out);
 }
 
@@ -356,14 +360,14 @@ static bool is_stale(const push_core *core, const push_notification *notificatio
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out)
 {
     mesh_ms next = MESH_NEVER;
-    for (size_t i = 0; i < core->lanes.n; i++) {
-        push_lane *lane = core->lanes.all[i];
-        bool paused = push_sender_paused(&lane->sender, now.mono);
-        while (lane->first && (paused || is_stale(core, lane->first, now))) {
-            mesh_ms until = paused ? after_pause(core, lane, now) : now.wall;
-            settle(core, push_lane_take(lane), HELD, paused ? lane->why : "waited", until, now, out);
+    for (size_t i = 0; i < core->services.n; i++) {
+        push_service *service = core->services.all[i];
+        bool paused = push_sender_paused(&service->sender, now.mono);
+        while (service->first && (paused || is_stale(core, service->first, now))) {
+            mesh_ms until = paused ? after_pause(core, service, now) : now.wall;
+            settle(core, push_service_take(service), HELD, paused ? service->why : "waited", until, now, out);
         }
-        next = lane->first ? mesh_earlier(next, lane->first->queued_at + PUSH_STALE_MS) : next;
+        next = service->first ? mesh_earlier(next, service->first->queued_at + PUSH_STALE_MS) : next;
     }
     return next;
 }
@@ -380,11 +384,11 @@ bool push_core_is_idle(const push_core *core)
 
 void push_core_print_stats(const push_core *core, const char *node, mesh_buf *out)
 {
-    size_t flying[PUSH_PLATFORMS] = { 0 }, paused[PUSH_PLATFORMS] = { 0 };
-    for (size_t i = 0; i < core->lanes.n; i++) {
-        const push_sender *sender = &core->lanes.all[i]->sender;
-        flying[sender->platform] += sender->in_flight;
+    size_t in_flight[PUSH_PLATFORMS] = { 0 }, paused[PUSH_PLATFORMS] = { 0 };
+    for (size_t i = 0; i < core->services.n; i++) {
+        const push_sender *sender = &core->services.all[i]->sender;
+        in_flight[sender->platform] += sender->in_flight;
         paused[sender->platform] += sender->paused_until > 0;
     }
-    push_metrics_print(core->stat, node, core->n_jobs, flying, paused, out);
+    push_metrics_print(core->stat, node, core->n_jobs, in_flight, paused, out);
 }

@@ -40,14 +40,14 @@ typedef struct push_core_conf {
     uint64_t seed;
 } push_core_conf;
 
-typedef struct push_order { /* one HTTP request to send; valid until the next push_core call */
-    void *ticket;           /* opaque handle of the task; pass it to push_core_answered */
+typedef struct push_task { /* one HTTP request to send; valid until the next push_core call */
+    void *ticket;          /* opaque handle of the task; pass it to push_core_answered */
     Mesh__PushPlatform platform;
     const char *sender;             /* service name; the origin for Web Push */
     mesh_ms renewed_at;             /* use only connections opened after this time (monotonic); 0 for any */
     const Mesh__PushDevice *device; /* the device to notify; NULL if the task requests an FCM access token */
     push_payload payload;
-} push_order;
+} push_task;
 
 push_core *push_core_new(const push_core_conf *conf);
 void push_core_destroy(push_core **core_p);
@@ -59,11 +59,11 @@ void push_core_down(push_core *core, mesh_peer store); /* call when a store disc
 
 /* Fills in `task` with the next request that may be sent now, or returns false. The caller must complete each task
  * exactly once, with push_core_answered or push_core_request_failed. */
-bool push_core_next(push_core *core, mesh_time now, push_order *order);
+bool push_core_next(push_core *core, mesh_time now, push_task *task);
 bool push_core_is_access(const void *ticket); /* true if the task requests an FCM access token */
 /* Completes a task with its response. If the response contains an access token, `lifetime` is its lifetime in
  * milliseconds, or 0 if unknown. Returns a set of push_response_flag values. */
-unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
+unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lifetime, mesh_time now,
                             mesh_out *out);
 /* Completes a task for which the caller could not build an HTTP request. `why` is the reason. */
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);

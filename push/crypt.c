@@ -197,7 +197,7 @@ static void encrypt(const uint8_t *key, const uint8_t *nonce, mesh_slice text, s
 mesh_err push_crypt_seal(const push_seal *seal, mesh_slice text, size_t padded, mesh_buf *out)
 {
     uint8_t own[PUSH_POINT], key[HASH], nonce[HASH];
-    if (text.size > padded || padded + PUSH_SEALED_MORE > PUSH_RECORD) {
+    if (text.size > padded || padded + PUSH_SEAL_OVERHEAD > PUSH_RECORD) {
         return MESH_TOO_BIG;
     }
     push_crypt_pair_point(seal->own, own);

@@ -13,8 +13,8 @@
 #define PUSH_SECRET 32 /* bytes of a private key */
 #define PUSH_SALT 16
 #define PUSH_AUTH 16
-#define PUSH_RECORD 4096                        /* largest payload that services must accept (RFC 8030, 7.2) */
-#define PUSH_SEALED_MORE (21 + PUSH_POINT + 17) /* bytes that encryption adds to the padded text */
+#define PUSH_RECORD 4096                          /* largest payload that services must accept (RFC 8030, 7.2) */
+#define PUSH_SEAL_OVERHEAD (21 + PUSH_POINT + 17) /* bytes that encryption adds to the padded text */
 
 typedef struct evp_pkey_st push_pair; /* a key pair */
 

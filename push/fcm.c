@@ -86,17 +86,17 @@ static const char *access_request(const push_fcm *fcm, mesh_time now, push_reque
     return NULL;
 }
 
-const char *push_fcm_request(push_fcm *fcm, const push_order *order, bool dry, mesh_time now, push_request *request)
+const char *push_fcm_request(push_fcm *fcm, const push_task *task, bool dry, mesh_time now, push_request *request)
 {
-    if (!order->device) {
+    if (!task->device) {
         return access_request(fcm, now, request);
     }
-    const char *token = order->device->target->token;
+    const char *token = task->device->target->token;
     size_t n = strlen(token);
     if (n == 0 || n > PUSH_FCM_TOKEN_MAX) {
         return "its token is none of Firebase's";
     }
-    push_payload note = order->payload;
+    push_payload note = task->payload;
     note.ttl = mesh_earlier(note.ttl, PUSH_FCM_TTL_MAX);
     note.data_only = mesh_conf_int(fcm->conf, "push.fcm_data_only") != 0;
     request->token_at = fcm->access_at;

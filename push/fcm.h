@@ -20,9 +20,9 @@ typedef struct push_fcm push_fcm;
  * configuration is invalid, with *why set to a static error message. */
 push_fcm *push_fcm_new(const mesh_conf *conf, const char **why);
 void push_fcm_destroy(push_fcm **fcm_p);
-/* Fills in a notification request, or an access token request if order->device is NULL. With `dry`, FCM only validates
+/* Fills in a notification request, or an access token request if task->device is NULL. With `dry`, FCM only validates
  * the message. Returns NULL on success, or the reason for failure. */
-const char *push_fcm_request(push_fcm *fcm, const push_order *order, bool dry, mesh_time now, push_request *request);
+const char *push_fcm_request(push_fcm *fcm, const push_task *task, bool dry, mesh_time now, push_request *request);
 /* Stores the access token from a response. Returns its lifetime in milliseconds, or 0 if the token or lifetime is
  * missing. */
 mesh_ms push_fcm_take_access(push_fcm *fcm, const push_reply *reply, mesh_time now);

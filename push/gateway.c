@@ -27,9 +27,9 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
 {
     push_gateway *gateway = arg;
     mesh_time now = mesh_clock_now();
-    mesh_ms lives = push_core_is_access(ticket) ? push_fcm_take_access(gateway->fcm, reply, now) : 0;
-    unsigned also = push_core_answered(gateway->core, ticket, reply, lives, now, gateway->out);
-    if ((also & PUSH_NEW_TOKEN) && gateway->apns) {
+    mesh_ms lifetime = push_core_is_access(ticket) ? push_fcm_take_access(gateway->fcm, reply, now) : 0;
+    unsigned flags = push_core_answered(gateway->core, ticket, reply, lifetime, now, gateway->out);
+    if ((flags & PUSH_NEW_TOKEN) && gateway->apns) {
         push_apns_renew(gateway->apns, reply->token_at);
     }
 }
@@ -113,16 +113,16 @@ push_core *push_gateway_core(push_gateway *gateway)
 
 /* Builds the HTTP request for a task. The core issues tasks only for configured platforms, so the gateway's `apns`,
  * `fcm` or `web` is never NULL here. */
-static const char *make_request(push_gateway *gateway, const push_order *order, mesh_time now)
+static const char *make_request(push_gateway *gateway, const push_task *task, mesh_time now)
 {
     push_request_clear(&gateway->request);
-    switch (order->platform) {
+    switch (task->platform) {
     case MESH__PUSH_PLATFORM__PUSH_APNS:
-        return push_apns_request(gateway->apns, order, now, &gateway->request);
+        return push_apns_request(gateway->apns, task, now, &gateway->request);
     case MESH__PUSH_PLATFORM__PUSH_FCM:
-        return push_fcm_request(gateway->fcm, order, false, now, &gateway->request);
+        return push_fcm_request(gateway->fcm, task, false, now, &gateway->request);
     case MESH__PUSH_PLATFORM__PUSH_WEB:
-        return push_web_request(gateway->web, order, now, &gateway->request);
+        return push_web_request(gateway->web, task, now, &gateway->request);
     default:
         return "platform";
     }
@@ -130,14 +130,14 @@ static const char *make_request(push_gateway *gateway, const push_order *order, 
 
 void push_gateway_send(push_gateway *gateway, mesh_time now)
 {
-    push_order order;
-    while (push_core_next(gateway->core, now, &order)) {
-        const char *why = make_request(gateway, &order, now);
+    push_task task;
+    while (push_core_next(gateway->core, now, &task)) {
+        const char *why = make_request(gateway, &task, now);
         if (why) {
-            push_core_request_failed(gateway->core, order.ticket, why, now, gateway->out);
+            push_core_request_failed(gateway->core, task.ticket, why, now, gateway->out);
         } else {
-            gateway->request.renewed_at = order.renewed_at;
-            push_http_post(gateway->http, &gateway->request, order.ticket);
+            gateway->request.renewed_at = task.renewed_at;
+            push_http_post(gateway->http, &gateway->request, task.ticket);
         }
     }
 }

@@ -8,8 +8,8 @@
 
 typedef struct push_notification {  /* the notification for one device, and its result */
     struct push_job *job;           /* NULL if this struct stands for an FCM access token request */
-    struct push_lane *lane;         /* the device's push service, with its queue */
-    struct push_notification *next; /* next in the lane's queue */
+    struct push_service *service;   /* the device's push service, with its queue */
+    struct push_notification *next; /* next in the service's queue */
     mesh_ms queued_at;              /* arrival time (monotonic) */
     mesh_ms decided_at;             /* when the policy was applied (wall clock); the payload uses this time */
     mesh_ms expires_at;             /* when the notification expires (wall clock) */

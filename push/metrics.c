@@ -80,12 +80,12 @@ static void print_label(const char *text, mesh_buf *out)
     }
 }
 
-void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *flying,
+void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *in_flight,
                         const size_t *paused, mesh_buf *out)
 {
     print_head("parley_push_jobs", "Push jobs in progress.", "gauge", out);
     mesh_buf_printf(out, "parley_push_jobs{node=\"%s\"} %zu\n", node, jobs);
-    print_platforms("parley_push_requests", "Requests in flight to push services.", node, flying, out);
+    print_platforms("parley_push_requests", "Requests in flight to push services.", node, in_flight, out);
     print_platforms("parley_push_paused", "Push services to which sending is paused.", node, paused, out);
     print_head("parley_push_fates_total", "Push notifications by delivery result.", "counter", out);
     for (size_t i = 1; i < sizeof fates / sizeof *fates; i++) {

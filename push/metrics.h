@@ -14,7 +14,7 @@ void push_metrics_count_result(push_metrics *stat, Mesh__PushVerdict verdict);
 void push_metrics_count_response(push_metrics *stat, Mesh__PushPlatform platform, const char *answer);
 /* `jobs` is the number of open jobs. `in_flight` (requests in flight) and `paused` (paused services) are indexed by
  * platform. */
-void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *flying,
+void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *in_flight,
                         const size_t *paused, mesh_buf *out);
 
 #endif

@@ -35,95 +35,95 @@ typedef struct rule {
     const char *code; /* NULL matches any code */
     kind kind;
     int wait_min, wait_max; /* retry delay in seconds, unless the response has Retry-After */
-    push_course course;
-    unsigned also;
+    push_rate_action rate_action;
+    unsigned flags;
 } rule;
 
 /* The first matching rule applies. */
 static const rule apns[] = {
-    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
+    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_SAME_RATE, 0 },
     /* APNs also returns BadDeviceToken if a sandbox token is used in production, or the reverse */
-    { 400, 400, "BadDeviceToken", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "DeviceTokenNotForTopic", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
+    { 400, 400, "BadDeviceToken", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
+    { 400, 400, "DeviceTokenNotForTopic", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 400, 400, "BadTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 400, 400, "MissingTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 400, 400, "TopicDisallowed", CONFIG, 0, 0, PUSH_PAUSE, 0 },
-    { 400, 400, "IdleTimeout", RETRY, 0, 5, PUSH_GO_ON, PUSH_NEW_CONNECTION },
-    { 400, 400, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
-    { 403, 403, "ExpiredProviderToken", EXPIRED, 0, 0, PUSH_GO_ON, 0 },
-    { 403, 403, "UnrelatedKeyIdInToken", RETRY, 0, 5, PUSH_GO_ON, PUSH_NEW_CONNECTION },
+    { 400, 400, "IdleTimeout", RETRY, 0, 5, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
+    { 400, 400, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
+    { 403, 403, "ExpiredProviderToken", EXPIRED, 0, 0, PUSH_SAME_RATE, 0 },
+    { 403, 403, "UnrelatedKeyIdInToken", RETRY, 0, 5, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
     { 403, 403, "BadCertificate", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 403, 403, "BadCertificateEnvironment", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 403, 403, "InvalidProviderToken", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 403, 403, "MissingProviderToken", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 403, 403, "BadEnvironmentKeyIdInToken", CONFIG, 0, 0, PUSH_PAUSE, 0 },
-    { 401, 403, NULL, REFUSED, 0, 0, PUSH_GO_ON, 0 },
-    { 404, 405, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
-    { 410, 410, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 413, 413, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
-    { 429, 429, "TooManyProviderTokenUpdates", RETRY, 60, 1200, PUSH_GO_ON, 0 },
-    { 429, 429, NULL, RETRY, 60, 900, PUSH_GO_ON, 0 }, /* the rate limit applies to this device only */
-    { 503, 503, "Shutdown", RETRY, 900, 1800, PUSH_GO_ON, PUSH_NEW_CONNECTION },
-    { 500, 599, NULL, RETRY, 900, 1800, PUSH_GO_ON, 0 },
-    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
+    { 401, 403, NULL, REFUSED, 0, 0, PUSH_SAME_RATE, 0 },
+    { 404, 405, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
+    { 410, 410, NULL, GONE, 0, 0, PUSH_SAME_RATE, 0 },
+    { 413, 413, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
+    { 429, 429, "TooManyProviderTokenUpdates", RETRY, 60, 1200, PUSH_SAME_RATE, 0 },
+    { 429, 429, NULL, RETRY, 60, 900, PUSH_SAME_RATE, 0 }, /* the rate limit applies to this device only */
+    { 503, 503, "Shutdown", RETRY, 900, 1800, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
+    { 500, 599, NULL, RETRY, 900, 1800, PUSH_SAME_RATE, 0 },
+    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_SAME_RATE, 0 },
 };
 static const rule fcm[] = {
-    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "message.token", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "message.fid", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
+    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_SAME_RATE, 0 },
+    { 400, 400, "message.token", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
+    { 400, 400, "message.fid", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
+    { 400, 400, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
     /* Firebase's APNs credentials are invalid */
-    { 401, 401, "THIRD_PARTY_AUTH_ERROR", DEVICE_CONFIG, 0, 0, PUSH_GO_ON, 0 },
-    { 401, 401, NULL, EXPIRED, 0, 0, PUSH_GO_ON, 0 },
-    { 403, 403, "SENDER_ID_MISMATCH", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
+    { 401, 401, "THIRD_PARTY_AUTH_ERROR", DEVICE_CONFIG, 0, 0, PUSH_SAME_RATE, 0 },
+    { 401, 401, NULL, EXPIRED, 0, 0, PUSH_SAME_RATE, 0 },
+    { 403, 403, "SENDER_ID_MISMATCH", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 403, 403, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 },
-    { 404, 404, "UNREGISTERED", GONE, 0, 0, PUSH_GO_ON, 0 },
+    { 404, 404, "UNREGISTERED", GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 404, 404, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 }, /* unknown project */
     { 429, 429, NULL, RETRY, 60, 120, PUSH_SLOWER, 0 },
     { 503, 503, NULL, RETRY, 10, 60, PUSH_SLOWER, 0 },
-    { 500, 599, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
-    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
+    { 500, 599, NULL, RETRY, 10, 60, PUSH_SAME_RATE, 0 },
+    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_SAME_RATE, 0 },
 };
 static const rule web[] = {
-    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "VapidPkHashMismatch", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 400, 400, "errno 108", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 }, /* Mozilla: the endpoint URL is invalid */
-    { 400, 400, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
-    { 401, 403, NULL, REFUSED, 0, 0, PUSH_GO_ON, 0 },
-    { 404, 404, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
+    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_SAME_RATE, 0 },
+    { 400, 400, "VapidPkHashMismatch", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
+    { 400, 400, "errno 108", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 }, /* Mozilla: the endpoint URL is invalid */
+    { 400, 400, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
+    { 401, 403, NULL, REFUSED, 0, 0, PUSH_SAME_RATE, 0 },
+    { 404, 404, NULL, GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 406, 406, NULL, RETRY, 60, 3600, PUSH_SLOWER, 0 }, /* Microsoft's equivalent of 429 */
-    { 410, 410, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
-    { 413, 413, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
-    { 429, 429, "TooManyRequests", RETRY, 60, 900, PUSH_GO_ON, 0 },
-    { 429, 429, NULL, RETRY, 60, 120, PUSH_GO_ON, 0 },
-    { 503, 503, "errno 202", RETRY, 0, 10, PUSH_GO_ON, 0 },
-    { 507, 507, NULL, RETRY, 60, 3600, PUSH_GO_ON, 0 }, /* UnifiedPush: the device has not been online recently */
-    { 500, 599, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
-    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
+    { 410, 410, NULL, GONE, 0, 0, PUSH_SAME_RATE, 0 },
+    { 413, 413, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
+    { 429, 429, "TooManyRequests", RETRY, 60, 900, PUSH_SAME_RATE, 0 },
+    { 429, 429, NULL, RETRY, 60, 120, PUSH_SAME_RATE, 0 },
+    { 503, 503, "errno 202", RETRY, 0, 10, PUSH_SAME_RATE, 0 },
+    { 507, 507, NULL, RETRY, 60, 3600, PUSH_SAME_RATE, 0 }, /* UnifiedPush: the device has not been online recently */
+    { 500, 599, NULL, RETRY, 10, 60, PUSH_SAME_RATE, 0 },
+    { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_SAME_RATE, 0 },
 };
 static const rule access_token[] = {
     /* responses to an access token request */
-    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
-    { 429, 429, NULL, RETRY, 10, 60, PUSH_GO_ON, 0 },
-    { 500, 599, NULL, RETRY, 1, 60, PUSH_GO_ON, 0 },
+    { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_SAME_RATE, 0 },
+    { 429, 429, NULL, RETRY, 10, 60, PUSH_SAME_RATE, 0 },
+    { 500, 599, NULL, RETRY, 1, 60, PUSH_SAME_RATE, 0 },
     { INT_MIN, INT_MAX, NULL, CONFIG, 0, 0, PUSH_PAUSE, 0 },
 };
 
-static const rule troubles[] = {
+static const rule transport_errors[] = {
     /* transport errors, indexed by push_transport_error */
-    [PUSH_UNREACHABLE] = { 0, 0, "unreachable", RETRY, 10, 60, PUSH_GO_ON, 0 },
-    [PUSH_BAD_ADDRESS] = { 0, 0, "address", OVER, 0, 0, PUSH_GO_ON, 0 },
-    [PUSH_TIMEOUT] = { 0, 0, "no answer in time", RETRY, 10, 60, PUSH_GO_ON, PUSH_NEW_CONNECTION },
-    [PUSH_CUT] = { 0, 0, "connection lost", RETRY, 0, 60, PUSH_GO_ON, PUSH_NEW_CONNECTION },
-    [PUSH_NOT_TAKEN] = { 0, 0, "not taken", RETRY, 0, 5, PUSH_GO_ON, PUSH_NEW_CONNECTION },
+    [PUSH_UNREACHABLE] = { 0, 0, "unreachable", RETRY, 10, 60, PUSH_SAME_RATE, 0 },
+    [PUSH_BAD_ADDRESS] = { 0, 0, "address", OVER, 0, 0, PUSH_SAME_RATE, 0 },
+    [PUSH_TIMEOUT] = { 0, 0, "no answer in time", RETRY, 10, 60, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
+    [PUSH_DISCONNECTED] = { 0, 0, "connection lost", RETRY, 0, 60, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
+    [PUSH_NOT_PROCESSED] = { 0, 0, "not taken", RETRY, 0, 5, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
 };
 
-static const rule *find(const push_response_context *facts, int status, const char *code)
+static const rule *find(const push_response_context *context, int status, const char *code)
 {
-    const rule *r = facts->credentials                                  ? access_token
-                    : facts->platform == MESH__PUSH_PLATFORM__PUSH_APNS ? apns
-                    : facts->platform == MESH__PUSH_PLATFORM__PUSH_FCM  ? fcm
-                                                                        : web;
+    const rule *r = context->credentials                                  ? access_token
+                    : context->platform == MESH__PUSH_PLATFORM__PUSH_APNS ? apns
+                    : context->platform == MESH__PUSH_PLATFORM__PUSH_FCM  ? fcm
+                                                                          : web;
     while (status < r->low || status > r->high || (r->code && strcmp(r->code, code) != 0)) {
         r++; /* the last rule of each table matches everything */
     }
@@ -168,143 +168,143 @@ static mesh_ms read_retry_after(const char *text, mesh_ms wall)
 }
 
 /* If a Web Push service granted less than half of the requested TTL, adds that fact to the result's reason text. */
-static void report_short_ttl(const push_reply *reply, const push_response_context *facts, push_response *meaning)
+static void report_short_ttl(const push_reply *reply, const push_response_context *context, push_response *response)
 {
     unsigned long seconds = reply->ttl ? strtoul(reply->ttl, NULL, 10) : ULONG_MAX;
-    if (seconds < (unsigned long)(mesh_later(facts->ttl, 0) / SECOND) / 2) {
-        snprintf(meaning->reason, sizeof meaning->reason, "%d, kept for %lu s", reply->status, seconds);
+    if (seconds < (unsigned long)(mesh_later(context->ttl, 0) / SECOND) / 2) {
+        snprintf(response->reason, sizeof response->reason, "%d, kept for %lu s", reply->status, seconds);
     }
 }
 
-/* Sets meaning->reason to the clock skew if our clock differs from the response's Date header by more than
+/* Sets response->reason to the clock skew if our clock differs from the response's Date header by more than
  * PUSH_CLOCK_MS. Such a skew would explain why the service rejects our auth tokens. */
-static void report_clock_skew(const push_reply *reply, const push_response_context *facts, push_response *meaning)
+static void report_clock_skew(const push_reply *reply, const push_response_context *context, push_response *response)
 {
     mesh_ms date = read_date(reply->date);
-    mesh_ms ahead = facts->wall - date;
+    mesh_ms ahead = context->wall - date;
     if (date > 0 && (ahead > PUSH_CLOCK_MS || ahead < -PUSH_CLOCK_MS)) {
-        snprintf(meaning->reason, sizeof meaning->reason, "this machine's clock is %lld min %s",
+        snprintf(response->reason, sizeof response->reason, "this machine's clock is %lld min %s",
                  (long long)(ahead > 0 ? ahead : -ahead) / (60 * SECOND), ahead > 0 ? "ahead" : "behind");
     }
 }
 
 /* ---- cases that depend on context ---- */
 
-static void refuse_all(push_response *meaning)
+static void refuse_all(push_response *response)
 {
-    meaning->outcome = PUSH_KEEP;
-    meaning->rate_action = PUSH_PAUSE;
-    meaning->flags |= PUSH_CONFIG_FAULT;
+    response->outcome = PUSH_AFTER_PAUSE;
+    response->rate_action = PUSH_PAUSE;
+    response->flags |= PUSH_CONFIG_FAULT;
 }
 
-static void set_wait(push_response *meaning, mesh_ms from, mesh_ms to)
+static void set_wait(push_response *response, mesh_ms from, mesh_ms to)
 {
-    meaning->outcome = PUSH_RETRY;
-    meaning->wait_min = from;
-    meaning->wait_max = to;
+    response->outcome = PUSH_RETRY;
+    response->wait_min = from;
+    response->wait_max = to;
 }
 
-static void classify_rejection(const push_response_context *facts, push_response *meaning)
+static void classify_rejection(const push_response_context *context, push_response *response)
 {
-    if (!facts->accepted_lately) {
-        refuse_all(meaning);
+    if (!context->accepted_lately) {
+        refuse_all(response);
         return;
     }
-    meaning->refused = true;
-    meaning->remove_registration =
-        facts->refusals + 1 >= PUSH_REFUSALS_MAX && facts->wall - (mesh_ms)facts->refused_since_ms >= PUSH_REFUSED_MS;
+    response->refused = true;
+    response->remove_registration = context->refusals + 1 >= PUSH_REFUSALS_MAX &&
+                                    context->wall - (mesh_ms)context->refused_since_ms >= PUSH_REFUSED_MS;
 }
 
-static void classify_expired(const push_response_context *facts, push_response *meaning)
+static void classify_expired(const push_response_context *context, push_response *response)
 {
-    bool apple = facts->platform == MESH__PUSH_PLATFORM__PUSH_APNS;
-    if (facts->token_age < (apple ? PUSH_TOKEN_YOUNG_MS : PUSH_ACCESS_YOUNG_MS)) {
-        refuse_all(meaning);
+    bool apple = context->platform == MESH__PUSH_PLATFORM__PUSH_APNS;
+    if (context->token_age < (apple ? PUSH_TOKEN_YOUNG_MS : PUSH_ACCESS_YOUNG_MS)) {
+        refuse_all(response);
         return;
     }
-    set_wait(meaning, 0, 5 * SECOND);
-    meaning->flags |= PUSH_NEW_TOKEN;
+    set_wait(response, 0, 5 * SECOND);
+    response->flags |= PUSH_NEW_TOKEN;
 }
 
-static void classify_retry(const rule *r, const push_reply *reply, const push_response_context *facts,
-                           push_response *meaning)
+static void classify_retry(const rule *r, const push_reply *reply, const push_response_context *context,
+                           push_response *response)
 {
-    mesh_ms asked = read_retry_after(reply->retry_after, facts->wall);
+    mesh_ms asked = read_retry_after(reply->retry_after, context->wall);
     if (asked > 0) {
-        set_wait(meaning, asked, asked + asked / 2);
+        set_wait(response, asked, asked + asked / 2);
     } else {
-        set_wait(meaning, r->wait_min * SECOND, r->wait_max * SECOND);
+        set_wait(response, r->wait_min * SECOND, r->wait_max * SECOND);
     }
-    if (meaning->wait_min >= facts->ttl && !facts->credentials) {
-        meaning->outcome = PUSH_OVER; /* the notification would expire before the retry */
+    if (response->wait_min >= context->ttl && !context->credentials) {
+        response->outcome = PUSH_NO_RETRY; /* the notification would expire before the retry */
     }
 }
 
 /* Returns true if the reply indicates a failure of the whole push service. Two failures are excluded: status 507,
  * which concerns only one device, and a request that the server did not process, which is simply retried. */
-static bool is_trouble(const push_reply *reply)
+static bool is_service_failure(const push_reply *reply)
 {
     if (reply->transport_error == PUSH_ANSWERED) {
         return reply->status >= 500 && reply->status != 507;
     }
     return reply->transport_error == PUSH_UNREACHABLE || reply->transport_error == PUSH_TIMEOUT ||
-           reply->transport_error == PUSH_CUT;
+           reply->transport_error == PUSH_DISCONNECTED;
 }
 
-void push_response_read(const push_reply *reply, const push_response_context *facts, push_response *meaning)
+void push_response_read(const push_reply *reply, const push_response_context *context, push_response *response)
 {
     push_json_answer body;
     push_json_read_answer(reply->body, &body);
-    const rule *r = reply->transport_error != PUSH_ANSWERED ? &troubles[reply->transport_error]
-                                                            : find(facts, reply->status, body.code);
-    *meaning = (push_response){ .outcome = PUSH_OVER, .rate_action = r->course, .flags = r->also };
-    meaning->service_failed = is_trouble(reply);
+    const rule *r = reply->transport_error != PUSH_ANSWERED ? &transport_errors[reply->transport_error]
+                                                            : find(context, reply->status, body.code);
+    *response = (push_response){ .outcome = PUSH_NO_RETRY, .rate_action = r->rate_action, .flags = r->flags };
+    response->service_failed = is_service_failure(reply);
     if (reply->transport_error != PUSH_ANSWERED) {
-        snprintf(meaning->reason, sizeof meaning->reason, "%s", r->code);
+        snprintf(response->reason, sizeof response->reason, "%s", r->code);
     } else {
-        snprintf(meaning->reason, sizeof meaning->reason, "%d%s%.58s", reply->status, body.code[0] ? " " : "",
+        snprintf(response->reason, sizeof response->reason, "%d%s%.58s", reply->status, body.code[0] ? " " : "",
                  body.code);
     }
     switch (r->kind) {
     case ACCEPTED:
-        meaning->outcome = PUSH_ACCEPTED;
-        report_short_ttl(reply, facts, meaning);
+        response->outcome = PUSH_ACCEPTED;
+        report_short_ttl(reply, context, response);
         break;
     case OURS:
-        meaning->flags |= PUSH_OUR_FAULT;
+        response->flags |= PUSH_OUR_FAULT;
         break;
     case GONE:
         /* APNs reports when the device token became invalid. If the device has registered again since then, keep the
          * registration. */
-        meaning->remove_registration = body.timestamp == 0 || facts->registered_ms <= body.timestamp;
-        if (!meaning->remove_registration) {
-            set_wait(meaning, 0, 60 * SECOND);
+        response->remove_registration = body.timestamp == 0 || context->registered_ms <= body.timestamp;
+        if (!response->remove_registration) {
+            set_wait(response, 0, 60 * SECOND);
         }
         break;
     case MAYBE_GONE:
-        meaning->remove_registration = facts->accepted_lately;
-        meaning->refused = !meaning->remove_registration;
+        response->remove_registration = context->accepted_lately;
+        response->refused = !response->remove_registration;
         break;
     case REFUSED:
-        classify_rejection(facts, meaning);
+        classify_rejection(context, response);
         break;
     case CONFIG:
-        refuse_all(meaning);
+        refuse_all(response);
         break;
     case DEVICE_CONFIG:
-        meaning->flags |= PUSH_CONFIG_FAULT;
+        response->flags |= PUSH_CONFIG_FAULT;
         break;
     case EXPIRED:
-        classify_expired(facts, meaning);
+        classify_expired(context, response);
         break;
     case RETRY:
-        classify_retry(r, reply, facts, meaning);
+        classify_retry(r, reply, context, response);
         break;
     case OVER:
     default:
         break;
     }
-    if (meaning->rate_action == PUSH_PAUSE) {
-        report_clock_skew(reply, facts, meaning);
+    if (response->rate_action == PUSH_PAUSE) {
+        report_clock_skew(reply, context, response);
     }
 }

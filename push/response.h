@@ -38,13 +38,17 @@ typedef struct push_response_context { /* context needed to classify a response 
 
 typedef enum push_outcome {
     PUSH_ACCEPTED,
-    PUSH_RETRY, /* retry after a delay */
-    PUSH_KEEP,  /* retry when the service's pause ends */
-    PUSH_OVER   /* do not retry */
+    PUSH_RETRY,       /* retry after a delay */
+    PUSH_AFTER_PAUSE, /* retry when the service's pause ends */
+    PUSH_NO_RETRY     /* do not retry */
 } push_outcome;
-typedef enum push_course { PUSH_GO_ON, PUSH_SLOWER, PUSH_PAUSE } push_course; /* effect on the service's send rate */
+typedef enum push_rate_action {
+    PUSH_SAME_RATE,
+    PUSH_SLOWER,
+    PUSH_PAUSE
+} push_rate_action; /* effect on the service's send rate */
 
-enum push_also {
+enum push_response_flag {
     PUSH_OUR_FAULT = 1,    /* our request was invalid */
     PUSH_CONFIG_FAULT = 2, /* a configuration error that the operator must fix */
     PUSH_NEW_CONNECTION = 4,
@@ -56,12 +60,12 @@ typedef struct push_response {
     bool remove_registration; /* remove the registration */
     bool refused;             /* counts as a rejection of this registration */
     bool service_failed;      /* the service did not respond, or reported a server error */
-    push_course rate_action;
-    unsigned flags;             /* a set of push_also flags */
+    push_rate_action rate_action;
+    unsigned flags;             /* a set of push_response_flag flags */
     mesh_ms wait_min, wait_max; /* range of the retry delay, for PUSH_RETRY */
     char reason[PUSH_REASON_MAX + 1];
 } push_response;
 
-void push_response_read(const push_reply *reply, const push_response_context *facts, push_response *meaning);
+void push_response_read(const push_reply *reply, const push_response_context *context, push_response *response);
 
 #endif

@@ -34,7 +34,7 @@ static void pause_for(push_sender *sender, mesh_ms now, mesh_ms length)
     sender->paused_until = mesh_later(sender->paused_until, now + length);
 }
 
-static void learn_trouble(push_sender *sender, mesh_ms now)
+static void record_failure(push_sender *sender, mesh_ms now)
 {
     if (push_sender_paused(sender, now)) {
         /* Count no failures during a pause. They come from requests that were sent before the pause began. */
@@ -48,19 +48,19 @@ static void learn_trouble(push_sender *sender, mesh_ms now)
     }
 }
 
-void push_sender_record(push_sender *sender, const push_response *meaning, mesh_ms now)
+void push_sender_record(push_sender *sender, const push_response *response, mesh_ms now)
 {
     bool web = sender->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
     sender->in_flight--;
     sender->used_at = now;
-    sender->renewed_at = meaning->flags & PUSH_NEW_CONNECTION ? now : sender->renewed_at;
-    if (meaning->rate_action == PUSH_PAUSE) {
+    sender->renewed_at = response->flags & PUSH_NEW_CONNECTION ? now : sender->renewed_at;
+    if (response->rate_action == PUSH_PAUSE) {
         pause_for(sender, now, PUSH_PAUSE_MS);
-    } else if (meaning->rate_action == PUSH_SLOWER) {
+    } else if (response->rate_action == PUSH_SLOWER) {
         sender->window = (sender->window + 1) / 2;
-    } else if (meaning->service_failed) {
-        learn_trouble(sender, now);
-    } else if (meaning->outcome == PUSH_ACCEPTED) {
+    } else if (response->service_failed) {
+        record_failure(sender, now);
+    } else if (response->outcome == PUSH_ACCEPTED) {
         sender->accepted_at = now;
         sender->failures = 0;
         sender->paused_until = 0;

@@ -40,6 +40,6 @@ bool push_sender_may_send(const push_sender *sender, mesh_ms now);
 bool push_sender_paused(const push_sender *sender, mesh_ms now);
 bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now);
 /* Records a completed request, and adjusts the window or pauses the service. */
-void push_sender_record(push_sender *sender, const push_response *meaning, mesh_ms now);
+void push_sender_record(push_sender *sender, const push_response *response, mesh_ms now);
 
 #endif

@@ -137,9 +137,9 @@ static mesh_err seal(const Mesh__PushTarget *target, const push_payload *note, m
     return err;
 }
 
-const char *push_web_request(push_web *web, const push_order *order, mesh_time now, push_request *request)
+const char *push_web_request(push_web *web, const push_task *task, mesh_time now, push_request *request)
 {
-    const Mesh__PushTarget *target = order->device->target;
+    const Mesh__PushTarget *target = task->device->target;
     const push_web_key *key = find_key(web, target->key);
     if (!key) {
         return "made with a key that is not in push.web_key_file";
@@ -147,20 +147,20 @@ const char *push_web_request(push_web *web, const push_order *order, mesh_time n
     if (target->p256dh.len != PUSH_POINT || target->auth.len != PUSH_AUTH) {
         return "its keys cannot be used";
     }
-    const char *token = get_token(web, order->sender, key, now);
+    const char *token = get_token(web, task->sender, key, now);
     if (!token) {
         return "push.web_key_file cannot sign";
     }
-    mesh_err err = seal(target, &order->payload, &request->body);
+    mesh_err err = seal(target, &task->payload, &request->body);
     if (err != MESH_OK) {
         return err == MESH_TOO_BIG ? "the notification is too long" : "its keys cannot be used";
     }
     request->untrusted_host = true;
     mesh_buf_puts(&request->url, target->endpoint);
     push_request_header(request, "authorization: vapid t=%s, k=%s", token, key->text);
-    push_request_header(request, "ttl: %lld", (long long)order->payload.ttl / 1000);
+    push_request_header(request, "ttl: %lld", (long long)task->payload.ttl / 1000);
     push_request_header(request, "urgency: high");
-    push_request_header(request, "topic: %s", order->payload.tag);
+    push_request_header(request, "topic: %s", task->payload.tag);
     push_request_header(request, "content-encoding: aes128gcm");
     push_request_header(request, "content-type: application/octet-stream");
     return NULL;

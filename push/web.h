@@ -22,7 +22,7 @@ typedef struct push_web push_web;
  * invalid, with *why set to a static error message. */
 push_web *push_web_new(const mesh_conf *conf, const char **why);
 void push_web_destroy(push_web **web_p);
-const char *push_web_request(push_web *web, const push_order *order, mesh_time now, push_request *request);
+const char *push_web_request(push_web *web, const push_task *task, mesh_time now, push_request *request);
 const char *push_web_new_key(const push_web *web); /* public key for new subscriptions; borrowed */
 
 #endif

@@ -13,7 +13,7 @@
 #define CMD_CLUSTER_CHANGE_MS 20000 /* how long to wait for a store to leave its Raft group */
 #define CMD_CLUSTER_JOIN_MS 600000  /* how long to wait for an added store to catch up and become a voter */
 #define CMD_CLUSTER_SLOT_MS 120000  /* how long to wait for a slot to arrive in its new shard */
-#define CMD_CLUSTER_GREEN_S 120     /* how long to wait for a healthy cluster after a node restarts */
+#define CMD_CLUSTER_HEALTHY_S 120   /* how long to wait for a healthy cluster after a node restarts */
 
 typedef struct cmd_cluster {
     cmd_operator *op;
@@ -48,9 +48,9 @@ int cmd_cluster_move(cmd_cluster *c, uint32_t shard, cmd_slots slots);
 unsigned cmd_cluster_next_slot(const cmd_view *view, uint32_t shard, cmd_slots slots);
 
 /* Performs a rolling restart of all nodes. `command` is the shell command that restarts a drained node, with {node} for
- * the node's name. If `command` is NULL, a service manager such as systemd must restart the nodes. green_ms is how long
- * to wait for the cluster to become healthy after each restart. */
-int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms green_ms);
+ * the node's name. If `command` is NULL, a service manager such as systemd must restart the nodes. healthy_ms is how
+ * long to wait for the cluster to become healthy after each restart. */
+int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms healthy_ms);
 
 /* Adds a node to dir/cluster.conf and creates its key in dir/keys. On failure, neither change remains. */
 int cmd_cluster_extend(const char *dir, const mesh_node_conf *node);

@@ -33,7 +33,7 @@ char *cmd_cluster_fill(const char *command, const char *node)
 
 /* Waits up to `ms` for the cluster to become healthy. Unless `all` is set, ignores problems caused by nodes that still
  * run with an older config, because restarting those nodes resolves them. */
-static bool is_green(cmd_cluster *c, mesh_ms ms, bool all)
+static bool wait_until_healthy(cmd_cluster *c, mesh_ms ms, bool all)
 {
     mesh_ms end = mesh_clock_now().mono + ms;
     for (;;) {
@@ -68,7 +68,7 @@ static bool restart_node(const char *command, const char *node)
     return rc == 0;
 }
 
-static int roll_one(cmd_cluster *c, mesh_peer peer, const char *command, mesh_ms green_ms)
+static int roll_one(cmd_cluster *c, mesh_peer peer, const char *command, mesh_ms healthy_ms)
 {
     const char *name = mesh_conf_node(c->conf, peer)->name;
     char when[96];
@@ -80,9 +80,9 @@ static int roll_one(cmd_cluster *c, mesh_peer peer, const char *command, mesh_ms
         return 1;
     }
     mesh_ms begin = mesh_clock_now().mono;
-    bool green = is_green(c, green_ms, false);
+    bool green = wait_until_healthy(c, healthy_ms, false);
     if (!green || cmd_view_node(c->view, peer)->started_ms == before) {
-        snprintf(when, sizeof when, "%d s after %s was restarted", (int)(green_ms / 1000), name);
+        snprintf(when, sizeof when, "%d s after %s was restarted", (int)(healthy_ms / 1000), name);
         return abort_roll(c, when);
     }
     printf("%s restarted; the cluster is healthy after %.1f s\n", name, (double)(mesh_clock_now().mono - begin) / 1000);
@@ -108,21 +108,21 @@ static mesh_peer next_of(const cmd_cluster *c, mesh_role role, const bool *done)
     return leader;
 }
 
-int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms green_ms)
+int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms healthy_ms)
 {
     static const mesh_role order[] = { MESH_PUSH, MESH_ROUTER, MESH_STORE, MESH_EDGE };
     bool *done = mesh_alloc(mesh_conf_nodes(c->conf) * sizeof *done + 1);
     size_t n = 0;
-    int code = is_green(c, BEGIN_MS, false) ? 0 : abort_roll(c, "before the first restart");
+    int code = wait_until_healthy(c, BEGIN_MS, false) ? 0 : abort_roll(c, "before the first restart");
     for (size_t i = 0; i < sizeof order / sizeof *order && code == 0; i++) {
         mesh_peer peer;
         while (code == 0 && (peer = next_of(c, order[i], done)) != MESH_NO_PEER) {
             done[peer] = true;
-            code = roll_one(c, peer, command, green_ms);
+            code = roll_one(c, peer, command, healthy_ms);
             n++;
         }
     }
-    if (code == 0 && !is_green(c, green_ms, true)) {
+    if (code == 0 && !wait_until_healthy(c, healthy_ms, true)) {
         code = abort_roll(c, "all nodes were restarted, but");
     }
     if (code == 0) {

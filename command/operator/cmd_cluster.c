@@ -69,7 +69,7 @@ static int add_store(cmd_cluster *c, const cluster_args *g)
 static int roll(cmd_cluster *c, const cluster_args *g)
 {
     int64_t seconds;
-    if (!cmd_args_int("wait", g->wait, CMD_CLUSTER_GREEN_S, 1, 86400, &seconds)) {
+    if (!cmd_args_int("wait", g->wait, CMD_CLUSTER_HEALTHY_S, 1, 86400, &seconds)) {
         return CMD_EXIT_USAGE;
     }
     return cmd_cluster_roll(c, g->exec, seconds * 1000);

@@ -23,8 +23,8 @@ typedef struct revoke_request {
     uint64_t corr; /* correlation ID shared by all attempts; 0 before the first */
     mesh_ms retry_at, until;
     bool over;
-    bool never_came; /* the user is unknown to the server */
-    uint32_t fault;  /* last error other than FAULT_NOT_OWNER */
+    bool unknown_user; /* the user is unknown to the server */
+    uint32_t fault;    /* last error other than FAULT_NOT_OWNER */
 } revoke_request;
 
 static void ask(revoke_request *a, mesh_time now, mesh_out *out)
@@ -51,7 +51,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
     }
     if (msg->body_case == MESH__MSG__BODY_DONE) {
         a->over = true;
-        a->never_came = msg->done->never_came;
+        a->unknown_user = msg->done->never_came;
         a->fault = FAULT_NONE;
     } else if (msg->body_case == MESH__MSG__BODY_FAULT && msg->fault->code != FAULT_NOT_OWNER) {
         a->fault = msg->fault->code;
@@ -85,7 +85,7 @@ int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
     cmd_operator_run(op, &task);
     cmd_operator_close(&op);
     if (a.over && a.fault == FAULT_NONE) {
-        if (a.never_came) {
+        if (a.unknown_user) {
             fprintf(stderr, "warning: user %s has never connected; check that the ID is correct\n",
                     mesh_qid_bare(revoke->user));
         }

@@ -7,12 +7,12 @@
 
 void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control control, bool before)
 {
-    mesh_link_wait *wait = mesh_alloc(sizeof *wait);
+    mesh_link_queued_frame *wait = mesh_alloc(sizeof *wait);
     zmq_msg_init(&wait->frame);
     zmq_msg_move(&wait->frame, frame);
     wait->size = sizeof *wait + zmq_msg_size(&wait->frame);
     wait->control = control;
-    mesh_link_wait **at = list->last != NULL ? &list->last->next : &list->first;
+    mesh_link_queued_frame **at = list->last != NULL ? &list->last->next : &list->first;
     if (before) {
         for (at = &list->first; *at != NULL && (*at)->control == MESH_CONTROL_ONLY;) {
             at = &(*at)->next;
@@ -26,7 +26,7 @@ void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control con
 
 mesh_control mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame)
 {
-    mesh_link_wait *wait = list->first;
+    mesh_link_queued_frame *wait = list->first;
     assert(wait != NULL);
     mesh_control control = wait->control;
     list->first = wait->next;

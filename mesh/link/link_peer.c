@@ -24,9 +24,9 @@ static const struct {
     const char *name;
     unsigned next;
 } states[LINK_STATES] = {
-    [LINK_AWAY] = { "away", TO(LINK_HELLO) | TO(LINK_UP) },
+    [LINK_DOWN] = { "away", TO(LINK_HELLO) | TO(LINK_UP) },
     [LINK_HELLO] = { "hello", TO(LINK_UP) },
-    [LINK_UP] = { "up", TO(LINK_HELLO) | TO(LINK_AWAY) },
+    [LINK_UP] = { "up", TO(LINK_HELLO) | TO(LINK_DOWN) },
 };
 
 static void move_to(mesh_link_peer *peer, mesh_link_state state)
@@ -162,7 +162,7 @@ void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, c
         mesh_link_peer_redial(link, peer, now);
     } else {
         mesh_table_remove(link->by_rid, mesh_table_str(peer->rid));
-        move_to(peer, LINK_AWAY);
+        move_to(peer, LINK_DOWN);
         peer->broken = false;
     }
     mesh_stats_add(link->stats, LINK_STAT_DOWNS, 1);

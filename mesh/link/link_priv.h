@@ -15,21 +15,21 @@
 #define LINK_AUDIT_TARGET_MAX 200 /* longer targets are truncated in the audit log */
 
 typedef enum mesh_link_state {
-    LINK_AWAY,  /* down; waiting for the peer's hello */
+    LINK_DOWN,  /* down; waiting for the peer's hello */
     LINK_HELLO, /* down; dialing and sending hellos until the peer responds */
     LINK_UP,
     LINK_STATES
 } mesh_link_state;
 
-typedef struct mesh_link_wait { /* a queued frame, outgoing or incoming */
-    struct mesh_link_wait *next;
+typedef struct mesh_link_queued_frame { /* a queued frame, outgoing or incoming */
+    struct mesh_link_queued_frame *next;
     zmq_msg_t frame;
     size_t size; /* bytes, including this struct */
     mesh_control control;
-} mesh_link_wait;
+} mesh_link_queued_frame;
 
 typedef struct mesh_link_list {
-    mesh_link_wait *first, *last;
+    mesh_link_queued_frame *first, *last;
     size_t bytes;
 } mesh_link_list;
 

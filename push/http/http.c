@@ -99,9 +99,9 @@ static void transfer_destroy(transfer *t)
     free(t);
 }
 
-static void finish(transfer *t, push_transport_error trouble, int status)
+static void finish(transfer *t, push_transport_error error, int status)
 {
-    const push_reply reply = { .transport_error = trouble,
+    const push_reply reply = { .transport_error = error,
                                .status = status,
                                .tls = t->tls_failed ? t->error : NULL,
                                .is_whole = t->is_whole,
@@ -114,7 +114,7 @@ static void finish(transfer *t, push_transport_error trouble, int status)
     transfer_destroy(t);
 }
 
-static push_transport_error trouble_of(const transfer *t, CURLcode code)
+static push_transport_error transport_error_of(const transfer *t, CURLcode code)
 {
     if (t->options.bad_address) {
         return PUSH_BAD_ADDRESS;
@@ -128,7 +128,7 @@ static push_transport_error trouble_of(const transfer *t, CURLcode code)
     case CURLE_PARTIAL_FILE:
     case CURLE_HTTP2:
     case CURLE_HTTP2_STREAM:
-        return PUSH_CUT;
+        return PUSH_DISCONNECTED;
     default:
         return PUSH_UNREACHABLE;
     }
@@ -136,7 +136,7 @@ static push_transport_error trouble_of(const transfer *t, CURLcode code)
 
 /* Returns true if the whole body arrived. If the response has no length and ends when the connection closes, an
  * empty body counts as incomplete, because it may have been truncated. */
-static bool came_whole(const transfer *t, CURLcode code, long status)
+static bool is_body_complete(const transfer *t, CURLcode code, long status)
 {
     curl_off_t length = -1;
     long version = CURL_HTTP_VERSION_NONE;
@@ -158,14 +158,14 @@ static void collect(push_http *http)
         curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
         curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
         curl_multi_remove_handle(http->multi, easy);
-        t->is_whole = came_whole(t, code, status);
+        t->is_whole = is_body_complete(t, code, status);
         /* The status alone decides the result of a notification, even if the body is too long or incomplete. */
-        push_transport_error trouble = status >= 200 ? PUSH_ANSWERED : trouble_of(t, code);
+        push_transport_error error = status >= 200 ? PUSH_ANSWERED : transport_error_of(t, code);
         t->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR;
-        if (trouble != PUSH_ANSWERED) {
+        if (error != PUSH_ANSWERED) {
             mesh_log(MESH_DEBUG, "push_no_answer", "error=%s", curl_easy_strerror(code));
         }
-        finish(t, trouble, (int)status);
+        finish(t, error, (int)status);
     }
 }
 
@@ -307,11 +307,11 @@ static void start(transfer *t)
     assert(code == CURLM_OK);
 }
 
-static void on_resolved(void *arg, push_transport_error trouble, const char *pins)
+static void on_resolved(void *arg, push_transport_error error, const char *pins)
 {
     transfer *t = arg;
-    if (trouble != PUSH_ANSWERED) {
-        finish(t, trouble, 0);
+    if (error != PUSH_ANSWERED) {
+        finish(t, error, 0);
         return;
     }
     t->pins = curl_slist_append(NULL, pins);

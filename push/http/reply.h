@@ -10,8 +10,8 @@ typedef enum push_transport_error {
     PUSH_UNREACHABLE, /* DNS, connection or certificate failure */
     PUSH_BAD_ADDRESS, /* blocked by the address filter (mesh/ip_filter.h) */
     PUSH_TIMEOUT,
-    PUSH_CUT,      /* connection lost; the server may or may not have processed the request */
-    PUSH_NOT_TAKEN /* the server reported that it did not process the request */
+    PUSH_DISCONNECTED, /* connection lost; the server may or may not have processed the request */
+    PUSH_NOT_PROCESSED /* the server reported that it did not process the request */
 } push_transport_error;
 
 typedef struct push_reply { /* valid during the callback only */

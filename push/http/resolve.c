@@ -121,21 +121,21 @@ static const char *remember(push_resolver *resolver, const char *head, const str
 static void conclude(lookup *l, int status, const struct addrinfo *list)
 {
     push_resolver *resolver = l->resolver;
-    push_transport_error trouble = PUSH_ANSWERED;
+    push_transport_error error = PUSH_ANSWERED;
     const char *pins = NULL;
     if (status != 0) {
-        trouble = PUSH_UNREACHABLE; /* The lookup failed. Keep any cached addresses until they expire. */
+        error = PUSH_UNREACHABLE; /* The lookup failed. Keep any cached addresses until they expire. */
     } else if (mesh_ip_filter_permits_all(resolver->allow, list)) {
         pins = remember(resolver, l->head, list);
     } else {
         name *known = find(resolver, l->head);
-        trouble = PUSH_BAD_ADDRESS;
+        error = PUSH_BAD_ADDRESS;
         if (known) {
             known->head = 0;
         }
     }
     if (l->done) {
-        l->done(l->arg, trouble, pins);
+        l->done(l->arg, error, pins);
     }
 }
 

@@ -20,7 +20,7 @@
 typedef struct push_resolver push_resolver;
 /* Lookup callback. `pins` has the CURLOPT_RESOLVE format "+HOST:PORT:ADDRESS,ADDRESS" and is valid during the call
  * only. It is NULL on failure. */
-typedef void push_resolve_done(void *arg, push_transport_error trouble, const char *pins);
+typedef void push_resolve_done(void *arg, push_transport_error error, const char *pins);
 
 push_resolver *push_resolver_new(mesh_loop *loop, const mesh_allow *allow);
 /* Cancels pending callbacks. Waits for running lookups, because getaddrinfo cannot be interrupted. */

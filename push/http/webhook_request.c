@@ -53,14 +53,14 @@ const char *push_webhook_request(const mesh_hook_conf *hook, push_webhook_secret
     return err == MESH_OK ? NULL : "its secret_file is unreadable or has no valid secret";
 }
 
-static const char *describe_failure(push_transport_error trouble)
+static const char *describe_failure(push_transport_error error)
 {
-    switch (trouble) {
+    switch (error) {
     case PUSH_BAD_ADDRESS:
         return "the address is not public: see push.allow";
     case PUSH_TIMEOUT:
         return "no answer in time";
-    case PUSH_CUT:
+    case PUSH_DISCONNECTED:
         return "the connection was lost";
     default:
         return "cannot connect";

@@ -5,9 +5,9 @@
 
 /* Maximum number of @user arguments. It is one more than the group size limit, so that a list that is too long is
  * sent to the server and rejected there, instead of being truncated here. */
-#define PEOPLE_MAX 1001
+#define USERS_MAX 1001
 
-size_t talk_chat_parse_users(char *text, char **people, size_t max)
+size_t talk_chat_parse_users(char *text, char **users, size_t max)
 {
     size_t n = 0;
     char *first = strchr(text, '@');
@@ -16,7 +16,7 @@ size_t talk_chat_parse_users(char *text, char **people, size_t max)
     }
     char *state = NULL;
     for (char *word = strtok_r(first, " ", &state); word && n < max; word = strtok_r(NULL, " ", &state)) {
-        people[n++] = word[0] == '@' ? word + 1 : word;
+        users[n++] = word[0] == '@' ? word + 1 : word;
     }
     *first = '\0';
     for (size_t end = strlen(text); end > 0 && text[end - 1] == ' '; end--) {
@@ -25,11 +25,11 @@ size_t talk_chat_parse_users(char *text, char **people, size_t max)
     return n;
 }
 
-bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n)
+bool talk_chat_users_valid(talk_chat *chat, char **users, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (!mesh_id_user_valid(people[i])) {
-            talk_chat_fail(chat, "invalid user ID '%s'", people[i]);
+        if (!mesh_id_user_valid(users[i])) {
+            talk_chat_fail(chat, "invalid user ID '%s'", users[i]);
             return false;
         }
     }
@@ -38,17 +38,17 @@ bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n)
 
 bool talk_chat_do_new(talk_chat *chat, char *rest)
 {
-    char *people[PEOPLE_MAX];
-    size_t n = talk_chat_parse_users(rest, people, PEOPLE_MAX);
+    char *users[USERS_MAX];
+    size_t n = talk_chat_parse_users(rest, users, USERS_MAX);
     if (!rest[0]) {
         talk_chat_fail(chat, "usage: /new NAME @user @user ...");
-    } else if (talk_chat_users_valid(chat, people, n)) {
+    } else if (talk_chat_users_valid(chat, users, n)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
         Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
         create.client_msg_id = msg_id;
         create.name = rest;
-        create.members = people;
+        create.members = users;
         create.n_members = n;
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_CREATE;
@@ -59,26 +59,26 @@ bool talk_chat_do_new(talk_chat *chat, char *rest)
 }
 
 /* Parses the @user arguments of a command for the open chat. Returns their count, or 0 after printing an error. */
-static size_t people_of_open(talk_chat *chat, char *rest, char *people[PEOPLE_MAX], const char *command)
+static size_t parse_members(talk_chat *chat, char *rest, char *users[USERS_MAX], const char *command)
 {
-    size_t n = talk_chat_parse_users(rest, people, PEOPLE_MAX);
+    size_t n = talk_chat_parse_users(rest, users, USERS_MAX);
     if (n == 0) {
         talk_chat_fail(chat, "usage: %s @user ...", command);
     }
-    return n > 0 && talk_chat_need_open(chat) && talk_chat_users_valid(chat, people, n) ? n : 0;
+    return n > 0 && talk_chat_need_open(chat) && talk_chat_users_valid(chat, users, n) ? n : 0;
 }
 
 bool talk_chat_do_add(talk_chat *chat, char *rest)
 {
-    char *people[PEOPLE_MAX];
+    char *users[USERS_MAX];
     char msg_id[33];
     Client__ChatAdd add = CLIENT__CHAT_ADD__INIT;
-    add.n_members = people_of_open(chat, rest, people, "/add");
+    add.n_members = parse_members(chat, rest, users, "/add");
     if (add.n_members > 0) {
         client_session_msg_id(chat->session, msg_id);
         add.chat = chat->open;
         add.client_msg_id = msg_id;
-        add.members = people;
+        add.members = users;
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_ADD;
         r.chat_add = &add;
@@ -89,15 +89,15 @@ bool talk_chat_do_add(talk_chat *chat, char *rest)
 
 bool talk_chat_do_remove(talk_chat *chat, char *rest)
 {
-    char *people[PEOPLE_MAX];
+    char *users[USERS_MAX];
     char msg_id[33];
     Client__ChatRemove remove = CLIENT__CHAT_REMOVE__INIT;
-    remove.n_members = people_of_open(chat, rest, people, "/remove");
+    remove.n_members = parse_members(chat, rest, users, "/remove");
     if (remove.n_members > 0) {
         client_session_msg_id(chat->session, msg_id);
         remove.chat = chat->open;
         remove.client_msg_id = msg_id;
-        remove.members = people;
+        remove.members = users;
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_REMOVE;
         r.chat_remove = &remove;

@@ -10,9 +10,9 @@
 
 #define PREVIEW 60 /* length of the last-message preview, in bytes */
 /* Presence is requested only for this many users of the chat list, because the rest have scrolled off the screen. */
-#define IN_VIEW 30
+#define WATCHED_MAX 30
 /* Maximum number of chats listed in interactive mode. A longer list would scroll the newest chats off the screen. */
-#define AT_ONCE 15
+#define SHOWN_MAX 15
 
 static void ask_page(talk_chat *chat, talk_pending_kind kind, uint64_t before)
 {
@@ -147,7 +147,7 @@ static void show_chat(talk_chat *chat, const Client__Summary *summary)
     if (numbered) {
         snprintf(chat->listed[chat->n_listed++], sizeof chat->listed[0], "%s", room->id);
     }
-    if (chat->conf.tty && !chat->list_all && (!numbered || chat->n_listed > AT_ONCE)) {
+    if (chat->conf.tty && !chat->list_all && (!numbered || chat->n_listed > SHOWN_MAX)) {
         chat->n_hidden++;
         return;
     }
@@ -159,7 +159,7 @@ static void show_chat(talk_chat *chat, const Client__Summary *summary)
     }
     put_chat(chat, line, room, summary);
     talk_chat_end(chat);
-    if (chat->n_shown < IN_VIEW) {
+    if (chat->n_shown < WATCHED_MAX) {
         talk_presence_add(chat, room->peer);
     }
 }
@@ -200,7 +200,7 @@ void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, boo
     chat->n_unavailable = first ? 0 : chat->n_unavailable;
     size_t n = 0;
     for (size_t i = 0; i < list->n_chats; i++) {
-        if (apply_summary(chat, list->chats[i]) && (n++ < AT_ONCE || !chat->conf.tty)) {
+        if (apply_summary(chat, list->chats[i]) && (n++ < SHOWN_MAX || !chat->conf.tty)) {
             mesh_buf *line = talk_chat_begin(chat);
             mesh_buf_puts(line, "(available again: ");
             put_chat(chat, line, talk_chat_room(chat, list->chats[i]->chat), list->chats[i]);
@@ -208,8 +208,8 @@ void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, boo
             talk_chat_end(chat);
         }
     }
-    if (n > AT_ONCE && chat->conf.tty) {
-        talk_chat_print(chat, "(and %zu more)", n - AT_ONCE);
+    if (n > SHOWN_MAX && chat->conf.tty) {
+        talk_chat_print(chat, "(and %zu more)", n - SHOWN_MAX);
     }
     uint64_t least = page_cursor(list->chats, list->n_chats);
     if (list->has_more && least > 0) {

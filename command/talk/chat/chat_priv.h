@@ -218,10 +218,10 @@ bool talk_chat_do_push(talk_chat *chat, char *rest);
 void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list);
 
 /* chat_group.c */
-/* Splits the trailing @user arguments off `text`, stores them in `people` and returns their count. `text` is
+/* Splits the trailing @user arguments off `text`, stores them in `users` and returns their count. `text` is
  * modified in place: it then ends before the first argument, and the stored names point into its buffer. */
-size_t talk_chat_parse_users(char *text, char **people, size_t max);
-bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n); /* prints an error if an ID is invalid */
+size_t talk_chat_parse_users(char *text, char **users, size_t max);
+bool talk_chat_users_valid(talk_chat *chat, char **users, size_t n); /* prints an error if an ID is invalid */
 bool talk_chat_do_new(talk_chat *chat, char *rest);
 bool talk_chat_do_add(talk_chat *chat, char *rest);
 bool talk_chat_do_remove(talk_chat *chat, char *rest);

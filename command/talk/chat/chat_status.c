@@ -135,13 +135,13 @@ static void show_visible(talk_chat *chat)
  * The request always carries both settings, because the server replaces them together. */
 bool talk_chat_do_visible(talk_chat *chat, char *rest)
 {
-    char *people[MESH_EXCEPT_MAX + 1];
+    char *users[MESH_EXCEPT_MAX + 1];
     char *words = rest;
     if (!rest[0]) {
         show_visible(chat);
         return true;
     }
-    size_t n = talk_chat_parse_users(rest, people, MESH_EXCEPT_MAX + 1);
+    size_t n = talk_chat_parse_users(rest, users, MESH_EXCEPT_MAX + 1);
     size_t online = find(circles, COUNT(circles), take_word(&words));
     size_t last_seen = words[0] ? find(circles, COUNT(circles), take_word(&words)) : online;
     if (online == COUNT(circles) || last_seen == COUNT(circles) || words[0]) {
@@ -149,13 +149,13 @@ bool talk_chat_do_visible(talk_chat *chat, char *rest)
                        "usage: /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]");
         return true;
     }
-    if (!talk_chat_users_valid(chat, people, n)) {
+    if (!talk_chat_users_valid(chat, users, n)) {
         return true;
     }
     Client__Shown shown[2] = { CLIENT__SHOWN__INIT, CLIENT__SHOWN__INIT };
     shown[0].to = (Client__Circle)online;
     shown[1].to = (Client__Circle)last_seen;
-    shown[0].except = shown[1].except = people;
+    shown[0].except = shown[1].except = users;
     shown[0].n_except = shown[1].n_except = n;
     Client__Audience audience = CLIENT__AUDIENCE__INIT;
     audience.online = &shown[0];

@@ -15,7 +15,7 @@ static const char bad_key[] = "{\"reason\":\"InvalidProviderToken\"}";
 static void warm_up(push_fixture *f)
 {
     push_fixture_job(f);
-    push_fixture_answer(f, push_fixture_order(f).ticket, 200, "");
+    push_fixture_answer(f, push_fixture_task(f).ticket, 200, "");
     assert_int_equal(push_fixture_fate(f)->verdict, SENT);
 }
 
@@ -29,10 +29,10 @@ TEST(job_is_answered_when_every_device_has_a_result)
     f->targets[2].endpoint = endpoint;
     uint64_t corr = push_fixture_job(f);
     assert_null(push_fixture_fates(f));
-    push_order phone = push_fixture_order(f);
+    push_task phone = push_fixture_task(f);
     assert_string_equal(phone.sender, "apns");
     assert_string_equal(phone.device->target->token, "ab12");
-    push_order page = push_fixture_order(f);
+    push_task page = push_fixture_task(f);
     assert_string_equal(page.sender, "https://push.example.net");
     assert_true(push_fixture_idle(f));
     push_fixture_answer(f, page.ticket, 410, "");
@@ -60,21 +60,21 @@ TEST(a_job_without_devices_is_answered)
 
 TEST(sender_concurrency_starts_at_one_and_grows)
 {
-    push_order orders[3];
+    push_task tasks[3];
     push_fixture *f = push_fixture_new();
     for (int i = 0; i < 6; i++) {
         push_fixture_job(f);
     }
-    orders[0] = push_fixture_order(f);
+    tasks[0] = push_fixture_task(f);
     assert_true(push_fixture_idle(f));
-    push_fixture_answer(f, orders[0].ticket, 200, "");
-    orders[1] = push_fixture_order(f);
-    orders[2] = push_fixture_order(f);
+    push_fixture_answer(f, tasks[0].ticket, 200, "");
+    tasks[1] = push_fixture_task(f);
+    tasks[2] = push_fixture_task(f);
     assert_true(push_fixture_idle(f));
-    push_fixture_answer(f, orders[1].ticket, 200, "");
-    push_fixture_answer(f, orders[2].ticket, 200, "");
+    push_fixture_answer(f, tasks[1].ticket, 200, "");
+    push_fixture_answer(f, tasks[2].ticket, 200, "");
     for (int i = 0; i < 3; i++) {
-        orders[i] = push_fixture_order(f);
+        tasks[i] = push_fixture_task(f);
     }
     assert_true(push_fixture_idle(f));
 }
@@ -86,7 +86,7 @@ TEST(stalled_sender_does_not_block_other_senders)
     f->targets[0].platform = WEB;
     f->targets[0].endpoint = endpoint;
     push_fixture_job(f);
-    push_order stalled = push_fixture_order(f);
+    push_task stalled = push_fixture_task(f);
     push_fixture_job(f); /* queued behind the stalled request */
     f->targets[0].platform = MESH__PUSH_PLATFORM__PUSH_APNS;
     warm_up(f);
@@ -116,12 +116,12 @@ TEST(invalid_key_pauses_the_sender_and_keeps_registrations)
     unsigned asked = 0, held = 0;
     push_fixture *f = push_fixture_new();
     for (int i = 0; i < 10000; i++) { /* one job per registration, spread over an hour */
-        push_order order;
+        push_task task;
         push_fixture_job(f);
         push_fixture_wait(f, 360);
-        while (push_core_next(f->core, f->now, &order)) {
+        while (push_core_next(f->core, f->now, &task)) {
             asked++;
-            push_fixture_answer(f, order.ticket, 403, bad_key);
+            push_fixture_answer(f, task.ticket, 403, bad_key);
         }
         held += expect_held(f);
     }
@@ -137,7 +137,7 @@ TEST(retry_jitter_grows_during_a_long_outage)
     push_fixture *f = push_fixture_new();
     for (int i = 0; i < 40; i++) { /* 2 h */
         push_fixture_job(f);
-        push_fixture_answer(f, push_fixture_order(f).ticket, 403, bad_key);
+        push_fixture_answer(f, push_fixture_task(f).ticket, 403, bad_key);
         mesh_ms until = (mesh_ms)push_fixture_fate(f)->until_ms - f->now.wall;
         assert_in_range(until, PUSH_PAUSE_MS, PUSH_PAUSE_MS + PUSH_JITTER_MAX_MS);
         latest = i == 0 ? 0 : mesh_later(latest, until);
@@ -152,13 +152,13 @@ TEST(rejection_counts_against_the_device_only_while_others_succeed)
     push_fixture *f = push_fixture_new();
     warm_up(f);
     push_fixture_job(f);
-    push_fixture_answer(f, push_fixture_order(f).ticket, 403, "");
+    push_fixture_answer(f, push_fixture_task(f).ticket, 403, "");
     const Mesh__PushFate *fate = push_fixture_fate(f);
     assert_int_equal(fate->verdict, DROPPED);
     assert_true(fate->refused);
     push_fixture_wait(f, PUSH_ACCEPTED_MS);
     push_fixture_job(f);
-    push_fixture_answer(f, push_fixture_order(f).ticket, 403, "");
+    push_fixture_answer(f, push_fixture_task(f).ticket, 403, "");
     fate = push_fixture_fate(f);
     assert_int_equal(fate->verdict, HELD);
     assert_false(fate->refused);
@@ -170,27 +170,27 @@ TEST(fcm_jobs_share_one_access_token)
     f->targets[0].platform = FCM;
     push_fixture_job(f);
     push_fixture_job(f);
-    push_order access = push_fixture_order(f);
+    push_task access = push_fixture_task(f);
     assert_null(access.device);
     assert_true(push_fixture_idle(f));
     push_fixture_answer(f, access.ticket, 200, "");
     for (int i = 0; i < 2; i++) {
-        push_order ring = push_fixture_order(f);
+        push_task ring = push_fixture_task(f);
         assert_non_null(ring.device);
         push_fixture_answer(f, ring.ticket, 200, "");
         assert_int_equal(push_fixture_fate(f)->verdict, SENT);
     }
     push_fixture_wait(f, 3600 * 1000 - PUSH_ACCESS_EARLY_MS); /* the next token is fetched early */
     push_fixture_job(f);
-    access = push_fixture_order(f);
+    access = push_fixture_task(f);
     assert_null(access.device);
-    push_order ring = push_fixture_order(f); /* the old access token is used until the new one arrives */
+    push_task ring = push_fixture_task(f); /* the old access token is used until the new one arrives */
     assert_non_null(ring.device);
     push_fixture_answer(f, access.ticket, 503, "");
     push_fixture_answer(f, ring.ticket, 200, "");
     assert_int_equal(push_fixture_fate(f)->verdict, SENT);
     push_fixture_job(f);
-    assert_non_null(push_fixture_order(f).device);
+    assert_non_null(push_fixture_task(f).device);
 }
 
 TEST(jobs_are_held_without_an_access_token)
@@ -198,7 +198,7 @@ TEST(jobs_are_held_without_an_access_token)
     push_fixture *f = push_fixture_new();
     f->targets[0].platform = FCM;
     push_fixture_job(f);
-    push_fixture_answer(f, push_fixture_order(f).ticket, 400, "{\"error\":\"invalid_grant\"}");
+    push_fixture_answer(f, push_fixture_task(f).ticket, 400, "{\"error\":\"invalid_grant\"}");
     push_fixture_wait(f, 0);
     const Mesh__PushFate *fate = push_fixture_fate(f);
     assert_int_equal(fate->verdict, HELD);
@@ -211,31 +211,31 @@ TEST(late_rejection_of_an_old_token_keeps_the_new_token)
     push_fixture *f = push_fixture_new();
     f->targets[0].platform = FCM;
     push_fixture_job(f);
-    push_fixture_answer(f, push_fixture_order(f).ticket, 200, "");
+    push_fixture_answer(f, push_fixture_task(f).ticket, 200, "");
     mesh_ms old = f->now.mono;
-    push_fixture_answer(f, push_fixture_order(f).ticket, 200, "");
+    push_fixture_answer(f, push_fixture_task(f).ticket, 200, "");
     push_fixture_wait(f, 1000 * 1000);
     push_fixture_job(f);
     push_fixture_job(f);
-    push_order first = push_fixture_order(f), second = push_fixture_order(f);
+    push_task first = push_fixture_task(f), second = push_fixture_task(f);
     const push_reply refused = { .status = 401, .token_at = old };
     push_core_answered(f->core, first.ticket, &refused, 0, f->now, f->out);
     push_fixture_job(f);
-    push_fixture_answer(f, push_fixture_order(f).ticket, 200, ""); /* answer the request for a new access token */
+    push_fixture_answer(f, push_fixture_task(f).ticket, 200, ""); /* answer the request for a new access token */
     push_core_answered(f->core, second.ticket, &refused, 0, f->now, f->out);
-    assert_non_null(push_fixture_order(f).device); /* no pause, and no third token */
+    assert_non_null(push_fixture_task(f).device); /* no pause, and no third token */
 }
 
 TEST(jobs_of_a_disconnected_store_are_dropped)
 {
     push_fixture *f = push_fixture_new();
     push_fixture_job(f);
-    push_order order = push_fixture_order(f);
+    push_task task = push_fixture_task(f);
     push_fixture_job(f);
     push_core_down(f->core, 1); /* another store will resubmit these jobs */
     push_fixture_wait(f, 0);
     assert_true(push_fixture_idle(f));
-    push_fixture_answer(f, order.ticket, 200, "");
+    push_fixture_answer(f, task.ticket, 200, "");
     assert_null(push_fixture_fates(f));
     assert_true(push_core_is_idle(f->core));
 }
@@ -244,7 +244,7 @@ TEST(stopping_node_returns_its_queued_jobs)
 {
     push_fixture *f = push_fixture_new();
     push_fixture_job(f);
-    push_order order = push_fixture_order(f);
+    push_task task = push_fixture_task(f);
     push_fixture_job(f);
     push_core_stop(f->core);
     push_fixture_wait(f, 0);
@@ -252,7 +252,7 @@ TEST(stopping_node_returns_its_queued_jobs)
     push_fixture_job(f);
     assert_int_equal(push_fixture_fate(f)->verdict, HELD);
     assert_false(push_core_is_idle(f->core));
-    push_fixture_answer(f, order.ticket, 200, "");
+    push_fixture_answer(f, task.ticket, 200, "");
     assert_int_equal(push_fixture_fate(f)->verdict, SENT);
     assert_true(push_core_is_idle(f->core));
 }
@@ -271,15 +271,15 @@ TEST(jobs_over_the_limit_are_returned_as_busy)
 TEST(idle_sender_is_evicted_at_the_sender_limit)
 {
     char endpoint[60];
-    push_order first = { .ticket = NULL };
+    push_task first = { .ticket = NULL };
     push_fixture *f = push_fixture_new();
     f->targets[0].platform = WEB;
     f->targets[0].endpoint = endpoint;
     for (int i = 0; i < PUSH_SENDERS_MAX; i++) {
         snprintf(endpoint, sizeof endpoint, "https://push%d.example.net/1", i);
         push_fixture_job(f);
-        push_order order = push_fixture_order(f);
-        first = i == 0 ? order : first;
+        push_task task = push_fixture_task(f);
+        first = i == 0 ? task : first;
     }
     snprintf(endpoint, sizeof endpoint, "https://one-more.example.net/1");
     push_fixture_job(f);
@@ -287,5 +287,5 @@ TEST(idle_sender_is_evicted_at_the_sender_limit)
     push_fixture_answer(f, first.ticket, 201, "");
     assert_int_equal(push_fixture_fate(f)->verdict, SENT);
     push_fixture_job(f);
-    assert_string_equal(push_fixture_order(f).sender, "https://one-more.example.net");
+    assert_string_equal(push_fixture_task(f).sender, "https://one-more.example.net");
 }

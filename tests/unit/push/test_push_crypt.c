@@ -50,8 +50,8 @@ TEST(oversized_message_and_invalid_key_are_rejected)
     push_crypt_pair_point(own, point);
     const push_seal seal = { point, auth, own, salt };
     assert_int_equal(push_crypt_seal(&seal, text("abc"), 2, &out), MESH_TOO_BIG);
-    assert_int_equal(push_crypt_seal(&seal, text("abc"), PUSH_RECORD - PUSH_SEALED_MORE + 1, &out), MESH_TOO_BIG);
-    assert_int_equal(push_crypt_seal(&seal, text("abc"), PUSH_RECORD - PUSH_SEALED_MORE, &out), MESH_OK);
+    assert_int_equal(push_crypt_seal(&seal, text("abc"), PUSH_RECORD - PUSH_SEAL_OVERHEAD + 1, &out), MESH_TOO_BIG);
+    assert_int_equal(push_crypt_seal(&seal, text("abc"), PUSH_RECORD - PUSH_SEAL_OVERHEAD, &out), MESH_OK);
     assert_int_equal(out.size, PUSH_RECORD);
     point[40] ^= 1; /* not on the curve */
     assert_int_equal(push_crypt_seal(&seal, text("abc"), 100, &out), MESH_MALFORMED);

@@ -32,8 +32,8 @@ static int trouble_of(const char *id)
         const char *id;
         int trouble;
     } events[] = {
-        { "apns-goaway", PUSH_NOT_TAKEN },
-        { "apns-refused-stream", PUSH_NOT_TAKEN },
+        { "apns-goaway", PUSH_NOT_PROCESSED },
+        { "apns-refused-stream", PUSH_NOT_PROCESSED },
         { "apns-one-stream", -1 },
         { "any-refused", PUSH_UNREACHABLE },
         { "any-no-name", PUSH_UNREACHABLE },
@@ -42,7 +42,7 @@ static int trouble_of(const char *id)
         { "any-certificate", PUSH_UNREACHABLE },
         { "any-stall-connect", PUSH_TIMEOUT },
         { "any-stall-answer", PUSH_TIMEOUT },
-        { "any-cut", PUSH_CUT },
+        { "any-cut", PUSH_DISCONNECTED },
         { "any-trickle", PUSH_TIMEOUT },
     };
     for (size_t i = 0; i < sizeof events / sizeof *events; i++) {
@@ -115,7 +115,7 @@ static void check(const json_t *row, const push_response_context *facts, const p
         return;
     }
     /* For access token requests, the row's outcome describes the waiting jobs and not the response itself. */
-    if (facts->credentials && meaning->outcome != PUSH_KEEP) {
+    if (facts->credentials && meaning->outcome != PUSH_AFTER_PAUSE) {
         assert_int_equal(meaning->outcome, strcmp(id, "oauth-down") == 0 ? PUSH_RETRY : PUSH_ACCEPTED);
         return;
     }
@@ -242,9 +242,9 @@ TEST(status_above_999_ends_the_notification)
     push_response meaning;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         push_response_read(&reply, &cases[i], &meaning);
-        assert_int_equal(meaning.outcome, PUSH_OVER);
+        assert_int_equal(meaning.outcome, PUSH_NO_RETRY);
         assert_false(meaning.remove_registration);
     }
     push_response_read(&reply, &(push_response_context){ .platform = FCM, .credentials = true }, &meaning);
-    assert_int_equal(meaning.outcome, PUSH_KEEP);
+    assert_int_equal(meaning.outcome, PUSH_AFTER_PAUSE);
 }

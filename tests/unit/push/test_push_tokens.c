@@ -63,13 +63,13 @@ TEST(apns_token_is_reused_for_half_an_hour)
     keys k = make_keys();
     push_fixture *f = push_fixture_new();
     push_fixture_job(f);
-    push_order order = push_fixture_order(f);
+    push_task task = push_fixture_task(f);
     push_request request = { .untrusted_host = false };
     push_apns *apns = push_apns_new(k.conf, &why);
     assert_null(why);
     mesh_time now = mesh_clock_now();
     for (int minute = 0; minute < 300; minute++) {
-        assert_null(push_apns_request(apns, &order, now, &request));
+        assert_null(push_apns_request(apns, &task, now, &request));
         tokens += is_new(&request, last);
         now.mono += MINUTE;
         now.wall += MINUTE;
@@ -98,15 +98,15 @@ TEST(web_push_token_is_per_service_and_reused_for_six_hours)
     f->targets[0].p256dh = (ProtobufCBinaryData){ sizeof point, point };
     f->targets[0].auth = (ProtobufCBinaryData){ sizeof auth, auth };
     push_fixture_job(f);
-    push_order order = push_fixture_order(f);
+    push_task task = push_fixture_task(f);
     push_request request = { .untrusted_host = false };
     push_web *web = push_web_new(k.conf, &why);
     assert_null(why);
     mesh_time now = mesh_clock_now();
     for (int hour = 0; hour < 24; hour++) {
         for (int i = 0; i < 2; i++) {
-            order.sender = services[i];
-            assert_null(push_web_request(web, &order, now, &request));
+            task.sender = services[i];
+            assert_null(push_web_request(web, &task, now, &request));
             tokens += is_new(&request, last[i]);
         }
         assert_string_not_equal(last[0], last[1]);
