@@ -1,8 +1,8 @@
-/* Presence state machine for the users whose slots a router owns. router/presence.c supplies the facts, calls
- * presence_core_turn after handling messages, and collects the changes.
+/* Presence state machine for the users whose slots a router owns. router/presence.c reports whether each user has
+ * active, idle or no sessions, calls presence_core_turn after handling messages, and collects the state changes.
  *
- * Timed transitions are scheduled on a timer wheel with one bucket per BUCKET_MS. The wheel spans more than the longest
- * timeout, so a bucket never holds timers for a later revolution. */
+ * Timed transitions are scheduled on a timer wheel with one bucket per BUCKET_MS. The wheel spans more than the
+ * longest timeout, so a bucket never holds timers for a later revolution. */
 #include "presence/core.h"
 
 #include <assert.h>
@@ -28,7 +28,9 @@ struct presence_core {
     presence_index *users;
     struct user_list changes;
     struct left_list left;
-    mesh_ms known_at[MESH_SLOTS]; /* per slot: when its grace period ends; MESH_NEVER if the slot is not owned */
+    /* Per slot: the time until which a user without sessions is unknown rather than offline. MESH_NEVER if this
+     * router does not own the slot. */
+    mesh_ms known_at[MESH_SLOTS];
     mesh_ms called_at;
     mesh_ms tick; /* wheel position; all earlier buckets are empty */
     size_t timed;

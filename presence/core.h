@@ -34,11 +34,12 @@ typedef enum presence_fact { PRESENCE_GONE, PRESENCE_OPEN, PRESENCE_ACTIVE } pre
 typedef struct presence_user {
     presence_item item; /* entry in the index by ID */
     union {
-        LIST_ENTRY(presence_user) timer; /* link in the timer wheel, while `timed` */
-        /* Link in the offline queue while `left` is set; a user in that queue has no timer. */
+        LIST_ENTRY(presence_user) timer; /* link in the timer wheel, while `timed` is set */
+        /* Link in the queue of users who went offline (presence_core_take_left). A user in that queue has no timer,
+         * so the two links share memory. */
         TAILQ_ENTRY(presence_user) leaving;
     };
-    TAILQ_ENTRY(presence_user) change; /* link in the change queue, while `changed` */
+    TAILQ_ENTRY(presence_user) change; /* link in the queue of state changes, while `changed` is set */
     struct router_watched *watched;    /* the router's subscriptions to this user; NULL if none */
     mesh_ms active_at;                 /* last activity; PRESENCE_LONG_AGO if none since connecting */
     mesh_ms disconnected_at;           /* when the user's last session ended */
@@ -47,7 +48,7 @@ typedef struct presence_user {
     presence_fact fact : 2;
     presence_state state : 2;
     bool timed : 1, changed : 1, urgent : 1;
-    bool left : 1; /* queued for presence_core_take_left */
+    bool left : 1; /* in the queue of users who went offline */
     char id[];     /* stored inline to save memory: there may be a million users */
 } presence_user;
 
@@ -58,15 +59,16 @@ typedef struct presence_core presence_core;
 /* Creates a core that owns no slots yet. `key` is the cluster's hash key and is borrowed. `away_ms` is the idle time
  * after which a connected user is shown as away. */
 presence_core *presence_core_new(const mesh_hash_key *key, mesh_ms away_ms, mesh_ms now);
-void presence_core_destroy(presence_core **core_p); /* no user may still be watched */
+void presence_core_destroy(presence_core **core_p); /* requires that no user has watchers */
 
 /* ---- facts ---- */
 /* Records whether the user is ACTIVE, OPEN (connected but idle) or GONE (no sessions). Recording the same value again
  * changes nothing. For OPEN, `at` is the time at which a session was last active, or PRESENCE_LONG_AGO. For GONE, `at`
  * is the last time that any session was known to be alive. */
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now);
-/* Applies a ring change: the caller now owns the slots for which `own` is true. Users in other slots become unknown and
- * should be released. Call presence_core_sweep on all users soon afterwards. */
+/* Applies a ring change: the caller now owns the slots for which `own` is true. The state of users in other slots
+ * becomes unknown. Soon afterwards, the caller should visit all users with presence_core_sweep to release those
+ * users. */
 void presence_core_ring(presence_core *core, const bool own[MESH_SLOTS], mesh_ms now);
 bool presence_core_owns(const presence_core *core, const presence_user *user);
 
@@ -76,7 +78,7 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
 /* Frees the user if all of these hold, and otherwise does nothing:
  * - The user is offline, unknown or in a slot that this core does not own.
  * - The user has no watchers.
- * - The user is not queued for presence_core_take_left. */
+ * - The user is not in the queue of users who went offline (presence_core_take_left). */
 void presence_core_release(presence_core *core, presence_user *user);
 size_t presence_core_count(const presence_core *core);
 /* Incremental scan: recomputes the state of a batch of users and calls `visit` for each, which may release the user.

@@ -40,7 +40,8 @@ void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg
 {
     const Mesh__InboxAck *ack = msg->inbox_ack;
     router_session *s = router_registry_find(core->registry, ack->session);
-    bool turns = s && s->active != ack->active; /* the edge reports a change of `active` by repeating its last ack */
+    /* The edge reports a change of `active` by resending its last ack with the new value. */
+    bool turns = s && s->active != ack->active;
     if (!s || s->state != ROUTER_LIVE || ack->inbox_seq >= s->next || (ack->inbox_seq <= s->acked && !turns)) {
         return; /* ignore stale acks and acks of entries that were never sent */
     }

@@ -83,9 +83,9 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
  * or if both edges have reported them twice. Otherwise it makes both sessions attach again, which their clients do not
  * notice. */
 
-/* Estimates when the session's client socket was opened, from the age that the edge reports. Transit delay makes every
- * estimate too late, so the earliest estimate is the best. If a previous attach of this session left an estimate in
- * core->ages, returns the earlier of the two. */
+/* Estimates when the session's client socket was opened, from the socket age that the edge reports. Network delay
+ * always makes the estimate too late. If core->ages has an estimate from a previous attach of this session, this
+ * function therefore returns the earlier of the two. */
 static mesh_ms opened_at(const router_core *core, const Mesh__Attach *attach, mesh_time now)
 {
     const router_age *known = &core->ages[attach->session % ROUTER_AGES];
@@ -168,10 +168,12 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
 }
 
 /* Enforces one live session per device by closing the device's other sessions, which check_others has found to be
- * older. `attaching` selects which ones:
- * - true: sessions that are still attaching. They are closed at once with FAULT_BUSY, which makes them retry. The retry
- *   can succeed if the new session's token turns out to be revoked. It is rejected if the new session is accepted.
- * - false: all other sessions. They are replaced once the new session is attached. */
+ * older.
+ *
+ * If `attaching` is true, closes only those that are still attaching, with FAULT_BUSY so that they retry. Such a
+ * retry succeeds only if the store rejects the new session, for example because its token was revoked.
+ *
+ * If `attaching` is false, closes all of them as replaced. This is done once the new session is attached. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,
                            uint64_t id, bool attaching)
 {
@@ -265,7 +267,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     if (!attach->fresh) {
         set_verified(turn, core, s); /* a reattach: a store has already accepted its token */
     }
-    /* State updates lost before now need no recovery here: the edge detects them from the attach response. */
+    /* The edge detects earlier lost state updates from the attach response, so the router need not report them. */
     s->state_synced_at = turn->now.mono;
     send_to_store(turn, core, s, &forward, from);
 }

@@ -37,8 +37,8 @@ bool router_chat_quota_is_required(const Mesh__Msg *response)
     return response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_ASK_ROOM;
 }
 
-/* Saves the original request and the users that remain to be checked in req->held. Format: size of the packed request
- * (4 bytes), packed request, packed Room. */
+/* Saves the original request and the users that remain to be checked in req->context. Format: size of the packed
+ * request (4 bytes), packed request, packed Room. */
 static void save_context(router_request *req, const Mesh__Msg *request, const Mesh__Room *open)
 {
     mesh_buf held = { 0 };
@@ -94,8 +94,8 @@ static void charge_daily_quota(const mesh_turn *turn, router_core *core, mesh_pe
     send_check(turn, core, from, request, open, &msg, spend->user);
 }
 
-/* Sends a chat limit check for one shard's users: those in `open` that are on the same shard as the first. The other
- * users are checked after the response arrives. */
+/* Sends a chat limit check to one shard. `open` lists the users who are still unchecked. The check covers the first
+ * of them and all others on the same shard. The rest are checked after the response arrives. */
 static void check_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                         const Mesh__Room *open)
 {
@@ -130,9 +130,9 @@ static bool is_accepted(const Mesh__Msg *response)
            (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_MALFORMED);
 }
 
-/* Unpacks a request that the chat's store rejected with FAULT_ASK_ROOM, and sets *open to the users whose chat limits
- * must be checked. Returns NULL if the request exceeds the limits of mesh/wire.h, which can happen after
- * router/forward.c has copied a forwarded message into it. */
+/* Unpacks a request that the chat's store rejected with FAULT_ASK_ROOM, and sets *open to the users whose chat
+ * limits must be checked. Returns NULL if the request exceeds the size limits of mesh/wire.h. That can happen if
+ * router/forward.c has copied a forwarded chat message into the request. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {

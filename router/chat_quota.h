@@ -12,13 +12,16 @@
 
 #include "router/state.h"
 
-/* Returns a shallow copy of msg to send to the chat's store. In a cluster with several shards, a request that may add
- * members is flagged so that the store responds with FAULT_ASK_ROOM when needed. */
+/* Returns a shallow copy of msg to send to the chat's store. If the cluster has several shards and the request may
+ * add members, the copy has a flag set. The flag tells the store to respond with FAULT_ASK_ROOM if it cannot check a
+ * new member's chat limit itself. */
 Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg);
 bool router_chat_quota_is_required(const Mesh__Msg *response);
-/* Continues the checks. Call it when req fails with FAULT_ASK_ROOM, and when a ROUTER_CHAT_QUOTA request gets its
- * response. Once all checks have passed, returns the request to resend to the chat's store, allocated in the turn's
- * arena. Returns NULL if another check is now in flight or the requester has been sent a response. */
+/* Runs the next chat limit or quota check. Call it when req fails with FAULT_ASK_ROOM, and when a ROUTER_CHAT_QUOTA
+ * request gets its response.
+ *
+ * Once all checks have passed, returns the request to resend to the chat's store, allocated in turn->arena.
+ * Otherwise returns NULL: either another check is now in flight, or the requester has been sent a response. */
 const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core, const router_request *req,
                                         const Mesh__Msg *response);
 

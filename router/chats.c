@@ -93,8 +93,8 @@ static mesh_ms list_wait(const router_core *core, const router_request *req, mes
     return mesh_earlier(half, ROUTER_LIST_WAIT_MS);
 }
 
-/* Saves the progress in list->held: `open` has the chats still pending, `got` the summaries received. Format: size of
- * the packed `open` (4 bytes), packed `open`, packed `got`. */
+/* Saves the progress in list->context: `open` has the chats still pending, and `got` has the summaries received.
+ * Format: size of the packed `open` (4 bytes), packed `open`, packed `got`. */
 static void save_progress(router_request *list, const Mesh__Heads *open, const Mesh__ChatList *got)
 {
     mesh_buf held = { 0 };
@@ -218,9 +218,10 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
     }
 }
 
-/* Requests the summaries of the chats in `heads`, with one request per shard. If the request for the last shard fails
- * immediately, it may complete and free `list`. This is safe, because `list` is not used after that request. Earlier
- * requests cannot free `list`, because other chats are still pending. */
+/* Requests the summaries of the chats in `heads`, with one request per shard.
+ *
+ * A request that fails immediately can complete and free `list`, but only if no other chats are pending. That is
+ * true only for the last request, after which this function no longer uses `list`. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);
@@ -338,7 +339,8 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     const Mesh__ChatList *got = response->chat_list;
     Mesh__Heads answered = without(turn->arena, asked->heads, got->elsewhere, got->n_elsewhere);
     Mesh__Heads again =
-        without(turn->arena, asked->heads, answered.chats, answered.n_chats); /* chats that moved to another shard */
+        /* Chats missing from the response have moved to another shard. */
+        without(turn->arena, asked->heads, answered.chats, answered.n_chats);
     add_summaries(turn, core, list, &answered, filter_requested(turn, core, &answered, got));
     if (again.n_chats > 0) {
         request_heads(turn, core, list, &again);

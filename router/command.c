@@ -9,7 +9,8 @@
 
 typedef struct command {
     mesh_peer from, edge;
-    uint64_t from_corr, corr; /* correlation IDs used by the operator and toward the edge; 0 if unused */
+    /* correlation IDs of the operator's request and of the request to the edge; 0 if unused */
+    uint64_t from_corr, corr;
 } command;
 
 struct router_command {

@@ -331,7 +331,8 @@ void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level)
 {
     mesh_peer_levels_set(&core->levels, peer, level);
     if (mesh_ring_level(core->ring) < mesh_peer_levels_lowest(&core->levels)) {
-        core->next_lease = mesh_earlier(core->next_lease, core->now.mono); /* the cluster level may rise now */
+        /* Renew the lease at once, because this peer's feature level may allow the cluster level to rise. */
+        core->next_lease = mesh_earlier(core->next_lease, core->now.mono);
     }
 }
 

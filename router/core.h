@@ -39,8 +39,8 @@
 #define ROUTER_AGES 4096          /* size of the socket age cache; an evicted age is requested again */
 #define ROUTER_LIVE_TARGETS 1000  /* sessions per Live message; more are split across messages */
 #define ROUTER_CREDIT 256         /* maximum unacknowledged entries per session */
-#define ROUTER_RING_RESEND_MS 500 /* minimum interval for resending the ring to a stale store */
-#define ROUTER_HEADS_MS 5000      /* interval for resending the inbox head of each live session */
+#define ROUTER_RING_RESEND_MS 500 /* minimum interval for resending the ring to a store that has an old one */
+#define ROUTER_HEADS_MS 5000      /* interval at which edges are sent the last inbox position of each session */
 #define ROUTER_LEASE_RENEW_MS 500
 #define ROUTER_PULL_ROWS 128 /* entries per inbox_read */
 /* Limit on the total bytes of deliveries that wait for a store's response to their Append. Beyond it, the router tells
@@ -64,10 +64,12 @@ void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level);
 uint32_t router_core_cluster_level(const router_core *core); /* see mesh_ring_level */
 void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void router_core_down(router_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
-/* Runs the timers: request deadlines, lease renewal and inbox heads. Returns the time of the next call. */
+/* Runs the timers: request deadlines, lease renewal, and the periodic report of each session's last inbox position.
+ * Returns when to call it again. */
 mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out);
-/* Produces the hint frames for the edges; call it after the turn's messages have been sent. The frames travel over
- * mesh/link/hint_socket.h and may be lost. Returns the time of the next call. */
+/* Produces the batches of typing, read count and presence updates (hints) for the edges. Call it after all other
+ * messages of this event loop iteration have been sent. The batches travel over mesh/link/hint_socket.h and may be
+ * lost. Returns when to call it again. */
 mesh_ms router_core_hints(router_core *core, mesh_time now, mesh_out *out);
 /* Starts draining: releases the lease and rejects new attaches. */
 void router_core_leave(router_core *core, mesh_time now, mesh_out *out);

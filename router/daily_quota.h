@@ -1,8 +1,8 @@
 /* Daily quotas for new chats and group invitations, for requests that involve users of other shards.
  *
- * The chat's store cannot charge such a request to the quota, so the requester's own store does. The quota is charged
- * before the other users are checked, even if the request is later rejected. Otherwise a client could probe without
- * limit which users exist by sending messages to them.
+ * The chat's store cannot charge such a request to the quota, so the router asks the requester's own store to do it.
+ * The quota is charged before the other users are checked, even if the request is later rejected. Otherwise a client
+ * could find out which users exist by sending unlimited messages to guessed IDs.
  *
  * Clients retry a request until it gets a response, and stores and routers may fail meanwhile. The user's store
  * therefore remembers recent requests (STORE_QUOTA_REQUESTS) and charges each only once. */

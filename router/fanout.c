@@ -11,7 +11,7 @@ static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, co
                       Mesh__Delivered *response)
 {
     if (deliver->item == 0) {
-        return; /* item 0: a Deliver that resends a missed entry and expects no response */
+        return; /* A Deliver with item 0 only resends a missed entry, and the store expects no response. */
     }
     response->item = deliver->item;
     response->parcel = deliver->parcel;
@@ -49,7 +49,8 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
     if (!entry || deliver->n_users == 0) {
         return false;
     }
-    /* An entry that carries notices has a recipient in `chat`, which can be a user. */
+    /* In an entry that carries store-to-store updates (`marks`), `chat` holds their recipient, which may be a user
+     * ID. */
     if (!(entry->n_marks > 0 ? mesh_qid_valid(entry->chat) : mesh_qid_chat_valid(entry->chat))) {
         return false;
     }
@@ -61,7 +62,8 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
     return true;
 }
 
-/* Frees the Deliver that was saved for an Append, and returns its bytes to the quota. */
+/* Frees the Deliver that was saved while its Append was pending, and releases its bytes from the shard's memory
+ * budget. */
 static void drop_held(router_core *core, router_request *req)
 {
     router_shard_budget_release(core->held_bytes, req->charged, req->context_size);
@@ -77,8 +79,8 @@ static bool is_appended(const Mesh__Deliver *deliver, size_t i)
     return deliver->era != 0 && deliver->users[i]->inbox_seq != 0;
 }
 
-/* Offers the entry to the sessions of users who already have it in their inbox. Stores the other users in `rest` and
- * returns their number. */
+/* Passes the entry to the sessions of those recipients who already have it in their inbox. Writes the other
+ * recipients to `rest` and returns their number. */
 static size_t offer_appended(const mesh_turn *turn, router_core *core, const Mesh__Deliver *deliver, uint64_t trace,
                              Mesh__Recipient **rest)
 {
@@ -189,7 +191,8 @@ static void handle_results(const mesh_turn *turn, router_core *core, const Mesh_
             add_gap(turn, response, user, result->expected);
             mesh_stats_add(core->stats, ROUTER_STAT_GAPS, 1);
             break;
-        default: /* rejected: the store has a newer ring; renew the lease now to fetch it */
+        /* The store rejected the append because it has a newer ring. Renew the lease now to fetch that ring. */
+        default:
             response->retry = true;
             core->next_lease = turn->now.mono;
         }

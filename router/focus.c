@@ -152,7 +152,7 @@ void router_focus_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg
     router_open_chat *shown = router_focus_find_chat(core, focus->chat);
     router_focus *f = shown != NULL ? router_focus_find(core, shown, focus->session) : NULL;
     if (f != NULL && (focus->off || f->edge != from || strcmp(f->user, focus->user) != 0)) {
-        router_focus_drop(core, f); /* also frees the chat if this was its last focus */
+        router_focus_drop(core, f); /* also frees the chat if no other session has it open */
         f = NULL;
         shown = router_focus_find_chat(core, focus->chat);
     }
@@ -164,11 +164,12 @@ void router_focus_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg
         f = add_focus(core, shown != NULL ? shown : add_shown(core, focus->chat), from, focus);
         router_focus_queue(core, f);
     }
-    f->typing_sent = f->read_sent = 0; /* resend the state: the edge may have missed a frame */
+    f->typing_sent = f->read_sent = 0; /* resend the state: the edge may have missed an update */
     router_focus_changed(core, f->open_chat);
 }
 
-/* Drops all matching focuses. A chat is freed with its last focus. */
+/* Drops every focus (one chat open in one session) for which `matches` returns true. A chat is freed once no session
+ * has it open. */
 static void drop_all(router_core *core, bool (*matches)(const router_core *core, const router_focus *f, mesh_peer edge),
                      mesh_peer edge)
 {

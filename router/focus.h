@@ -11,7 +11,7 @@
 #include "mesh/table.h"
 #include "router/state.h"
 
-#define ROUTER_FOCUS_MAX 1000000     /* limit across all sessions; further focuses are ignored */
+#define ROUTER_FOCUS_MAX 1000000     /* maximum (session, open chat) pairs; further ones are ignored */
 #define ROUTER_FOCUS_CHECKS_MAX 64   /* concurrent membership checks; the rest are queued */
 #define ROUTER_FOCUS_VALID_MS 300000 /* membership is checked again after this time */
 #define ROUTER_FOCUS_PAUSE_MS 1000   /* delay after a membership check fails */
@@ -37,13 +37,14 @@ struct router_focus { /* one chat that is open in one session */
     bool silent; /* the chat is an unaccepted message request, so typing is not shared */
     router_focus_check_state check_state;
     unsigned check_index; /* while ROUTER_FOCUS_ASKED: index into router_focuses.checks */
-    mesh_ms until;        /* when membership must be checked again, if `member` */
+    mesh_ms until;        /* if `member` is set: when membership must be checked again */
     mesh_ms typing_until; /* 0 if not typing */
     /* The chat's typing_version and read_version as last sent to this session; 0 if none. */
     uint64_t typing_sent, read_sent;
     TAILQ_ENTRY(router_focus) of_chat;
-    TAILQ_ENTRY(router_focus) due;    /* link in the `queue` or `confirmed` list of router_focuses */
-    TAILQ_ENTRY(router_focus) typing; /* link while typing, ordered by typing_until */
+    /* Link in router_focuses.queue (waiting for a membership check) or in router_focuses.confirmed (check passed). */
+    TAILQ_ENTRY(router_focus) due;
+    TAILQ_ENTRY(router_focus) typing; /* link in the list of typing sessions, ordered by typing_until */
     char user[];
 };
 
@@ -70,7 +71,7 @@ typedef struct router_focuses { /* part of the core state */
     struct router_open_chat_list changes;
     struct {
         bool open;
-        router_focus *focus; /* NULL if the response is no longer needed */
+        router_focus *focus; /* the focus being checked; NULL if the response is no longer needed */
     } checks[ROUTER_FOCUS_CHECKS_MAX];
     unsigned n_checks;
     mesh_ms pause_until;
@@ -89,10 +90,11 @@ void router_focus_ring(router_core *core); /* Drops the chats whose slot has mov
 /* Handles a store's response to a membership check. `asked` is the check's index in router_focuses.checks, plus 1. */
 void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
 /* Call for each request that is forwarded to a store. If the request removes members from a chat, stops sending them
- * the chat's hints and returns true. The caller must then call router_focus_edited when the request completes. */
+ * the chat's typing indicators and read counts, and returns true. The caller must then call router_focus_edited when
+ * the request completes. */
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg);
 void router_focus_edited(router_core *core, const char *chat);
-/* Sends the checks that are due. Returns the time of the next call. */
+/* Sends the membership checks that are due. Returns when to call it again. */
 mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core);
 /* Updates the read count of a chat's last message. Does nothing if read_by is NULL. */
 void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
@@ -101,10 +103,13 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 router_open_chat *router_focus_find_chat(const router_core *core, const char *chat); /* NULL if not open anywhere */
 /* Returns NULL if the session does not have the chat open. */
 router_focus *router_focus_find(const router_core *core, const router_open_chat *shown, uint64_t session);
-void router_focus_drop(router_core *core, router_focus *f);            /* the last focus also frees the chat */
-void router_focus_changed(router_core *core, router_open_chat *shown); /* queues the chat for publishing */
+/* Frees the focus. Also frees its chat if no other session has the chat open. */
+void router_focus_drop(router_core *core, router_focus *f);
+/* Queues the chat, so that its typing state and read count are sent to the sessions that have it open. */
+void router_focus_changed(router_core *core, router_open_chat *shown);
 void router_focus_stop_typing(router_core *core, router_focus *f);
-void router_focus_queue(router_core *core, router_focus *f);   /* queues a membership check */
-void router_focus_suspend(router_core *core, router_focus *f); /* suspends the focus until the next check */
+void router_focus_queue(router_core *core, router_focus *f); /* queues a membership check */
+/* Stops sending the chat's updates to this session until its membership has been checked again. */
+void router_focus_suspend(router_core *core, router_focus *f);
 
 #endif

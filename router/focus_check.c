@@ -47,7 +47,7 @@ static void send_check(const mesh_turn *turn, router_core *core, router_focus *f
     Mesh__Members members = MESH__MEMBERS__INIT;
     members.user = f->user;
     members.chat = f->open_chat->chat;
-    members.limit = 1; /* one member is enough: only success and the total count matter */
+    members.limit = 1; /* request only one member: the check needs just the success and the member count */
     MESH_MSG(msg, MEMBERS, members, &members);
     msg.key = f->open_chat->chat;
     msg.corr = place + 1;
@@ -112,7 +112,7 @@ void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t
     all->checks[asked - 1].focus = NULL;
     all->n_checks--;
     if (f == NULL) {
-        return; /* the focus was dropped or suspended while the check was in flight */
+        return; /* the session closed the chat, or the check was cancelled, before this response */
     }
     f->check_state = ROUTER_FOCUS_NONE;
     if (response->body_case == MESH__MSG__BODY_MEMBER_LIST) {
@@ -159,9 +159,9 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 
 void router_focus_edited(router_core *core, const char *chat)
 {
-    /* Recheck the membership of every user who has the chat open, including those whose focus was not suspended. A user
-     * may have opened the chat while the removal was in flight, and passed the membership check just before being
-     * removed. */
+    /* Check the membership of every user who has the chat open, not only of those being removed when the request was
+     * sent. A user may have opened the chat while the removal was in flight, and passed the membership check just
+     * before being removed. */
     router_open_chat *shown = router_focus_find_chat(core, chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         router_focus_queue(core, f);

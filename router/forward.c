@@ -50,15 +50,16 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
         return NULL;
     }
     const Mesh__Entry *entry = response->page->entries[0];
-    /* A store below level 6 does not set `withheld`, but an edit never leaves a message empty. */
+    /* The text is withheld if it was edited after the user left the chat. A store below level 6 does not set the
+     * flag, but returns an edited message with no content, which an edit cannot otherwise produce. */
     bool withheld = entry->withheld || (entry->edited_seq > 0 && entry->body.len == 0 && entry->n_attachments == 0);
     bool is_message = entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
     return is_message && !entry->deleted && !withheld ? entry : NULL;
 }
 
-/* Sends the client's request on to the store even if the original message can no longer be read. The request may be a
- * retry of a forward that already succeeded. If it is not a retry, the store rejects it, because the original's author
- * was not filled in. */
+/* If the original message can no longer be read, the client's request is still sent to the store, because it may be
+ * a retry of a forward that already succeeded. The store acknowledges such a retry. It rejects any other request
+ * that lacks the original's author. */
 void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     ProtobufCMessage *message;

@@ -1,8 +1,6 @@
-/* Builds the hint frames (typing indicators and read counts) at the end of each turn. mesh/link/hint_socket.c publishes
- * them.
- *
- * A session is sent a chat's state whenever the version it last received differs from the current one
- * (router/focus.h). */
+/* Builds the batches (frames) of typing indicators and read counts for the edges, at the end of each event loop
+ * iteration. mesh/link/hint_socket.c publishes them. A session is sent a chat's state whenever the version that it
+ * last received differs from the current one (router/focus.h). */
 #include "router/hints.h"
 
 #include "mesh/alloc.h"
@@ -20,13 +18,13 @@ struct router_hints {
         uint64_t number; /* number of the last frame */
         uint64_t first;  /* number of the first frame since the link came up */
         mesh_ms sent_at;
-        frame *frame;    /* NULL if this tick has no updates */
-        unsigned frames; /* full frames already sent in this tick */
+        frame *frame;    /* the frame being built; NULL if there are no updates to send yet */
+        unsigned frames; /* number of full frames already sent in this publishing interval */
     } * edges;           /* indexed by peer */
     size_t n_edges;
     mesh_ms tick_ms, next_tick;
     mesh_ms planned; /* when router_hints_turn is expected to run next */
-    bool late;       /* router_hints_turn has run late since the last tick, a sign of overload */
+    bool late;       /* the event loop ran late since updates were last published, a sign of overload */
 };
 
 router_hints *router_hints_new(const mesh_conf *conf, mesh_time now)
@@ -164,8 +162,9 @@ static int by_edge(const void *a, const void *b)
     return (*(router_focus *const *)a)->edge - (*(router_focus *const *)b)->edge;
 }
 
-/* Sets *list_p to the focuses (sessions with this chat open) that have not been sent the chat's latest typing state, or
- * its latest read count if `typing` is false. Sorts them by edge and returns their number. */
+/* Finds the sessions that have the chat open but have not been sent its latest state. That state is the typing
+ * indicators if `typing` is true, and otherwise the read count. Stores the sessions in *list_p, sorted by edge, and
+ * returns their number. */
 static size_t pick(const mesh_turn *turn, const router_open_chat *shown, bool typing, router_focus ***list_p)
 {
     size_t n = 0;

@@ -17,11 +17,12 @@
 #define ROUTER_HINTS_SLOW_MS 4000 /* longest interval between hint frames, under overload */
 #define ROUTER_HINTS_LATE_MS 25   /* loop delay that indicates overload */
 #define ROUTER_HINTS_BEAT_MS 1000
-#define ROUTER_HINTS_IDLE_MS 5000  /* heartbeat for an edge with watched users but no open chats */
+#define ROUTER_HINTS_IDLE_MS 5000  /* heartbeat interval for an edge that watches presence but has no open chats */
 #define ROUTER_HINTS_FRAMES 8      /* maximum frames per edge and tick; they are sent together */
 #define ROUTER_HINTS_CHATS 4000    /* maximum chats processed per tick */
-#define ROUTER_HINTS_ELEMENTS 7000 /* submessages and array elements per frame; mesh/wire.h allows 8,192 */
-/* Strings count as one more element per this many bytes, which keeps a frame below MESH_MSG_MAX. */
+#define ROUTER_HINTS_ELEMENTS 7000 /* maximum submessages and array elements per frame; mesh/wire.h allows 8,192 */
+/* A string counts as one extra element for each multiple of this many bytes. The element limit thus also keeps a
+ * frame below MESH_MSG_MAX. */
 #define ROUTER_HINTS_ELEMENT_BYTES 100
 #define ROUTER_TYPING_MS 5000
 #define ROUTER_TYPING_SHOWN 20 /* maximum typing users listed per chat */
@@ -32,8 +33,8 @@ router_hints *router_hints_new(const mesh_conf *conf, mesh_time now);
 void router_hints_free(router_hints **hints_p);
 void router_hints_edge_up(router_core *core, mesh_peer edge);
 
-/* Returns the edge's frame for this tick, after reserving space for `elements` presence items. Returns NULL if all
- * frames of this tick are full. */
+/* Returns the batch of updates being built for this edge, after reserving space for `elements` presence items.
+ * Returns NULL if the edge has already been given ROUTER_HINTS_FRAMES full batches in this interval. */
 Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t elements);
 
 /* Skips a frame number. The edge then assumes that a frame was lost and resubscribes. */
@@ -42,7 +43,7 @@ void router_hints_skip(router_core *core, mesh_peer edge);
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);
 /* Clears the typing indicator of the message's author. */
 void router_hints_sent(router_core *core, const Mesh__Send *send);
-/* Appends the frames that are due to turn->out. Returns the time of the next call. */
+/* Appends the update batches that are due to turn->out. Returns when to call it again. */
 mesh_ms router_hints_turn(const mesh_turn *turn, router_core *core);
 
 #endif

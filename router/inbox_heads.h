@@ -1,4 +1,4 @@
-/* Periodically sends the inbox head of every live session to its edge. */
+/* Periodically sends each edge the last inbox position (the inbox head) of each of its live sessions. */
 #ifndef ROUTER_INBOX_HEADS_H
 #define ROUTER_INBOX_HEADS_H
 

@@ -22,7 +22,7 @@ typedef struct shard {
 struct router_leaders {
     const mesh_conf *conf;
     bool *up;   /* indexed by peer: whether the store's link is up */
-    bool *full; /* by peer: its last rejection was due to a full disk */
+    bool *full; /* indexed by peer: the store's last rejection was due to a full disk */
     shard *shards;
     size_t n;
     uint64_t changes;
@@ -166,8 +166,9 @@ static void reset_backoff(shard *s)
     s->ready_at = 0;
 }
 
-/* Picks another store of the shard to send requests to, and increases the backoff. It picks `hint`, the suggested
- * leader, if that store is up. Otherwise it picks the next store that is up, which may be the current one. */
+/* Picks another store of the shard to send requests to, and increases the backoff. It prefers `hint`, the store that
+ * was suggested as the leader, if that store is up. Otherwise it picks the next store that is up, which may be the
+ * current one. */
 static void switch_target(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
 {
     size_t to = s->n;

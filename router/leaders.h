@@ -29,7 +29,8 @@ bool router_leaders_known(const router_leaders *leaders, uint32_t shard);       
 uint64_t router_leaders_term(const router_leaders *leaders, uint32_t shard);    /* highest reported, or 0 */
 size_t router_leaders_stores(const router_leaders *leaders, uint32_t shard);    /* number of stores */
 
-/* Enumerate the shards that have stores, in ascending order, for i < count. */
+/* These functions enumerate the shards that have stores, in ascending order. `i` must be below
+ * router_leaders_count(). */
 size_t router_leaders_count(const router_leaders *leaders);
 uint32_t router_leaders_shard(const router_leaders *leaders, size_t i);
 uint64_t router_leaders_changes(const router_leaders *leaders); /* total number of leader changes */

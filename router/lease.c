@@ -46,9 +46,9 @@ static bool owns(const router_core *core, mesh_slot slot)
     return mesh_ring_router(core->ring, slot) == core->self;
 }
 
-/* Closes the sessions whose slot has moved to another router, and notifies their edges. An edge normally notices the
- * move in the new ring and reattaches its sessions unprompted. The notification is needed when a second ring moves the
- * slot back at once: an edge that receives both rings together sees no change. */
+/* Closes the sessions whose slot has moved to another router, and notifies their edges. An edge normally sees the
+ * move in the new ring and reattaches its sessions by itself. However, if a second ring moves the slot back at once,
+ * the edge may receive both rings together and see no change. */
 static void close_moved(const mesh_turn *turn, router_core *core)
 {
     bool member = mesh_ring_boot(core->ring, core->self) == core->boot;
@@ -127,7 +127,8 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.boot = core->boot;
     lease.leaving = core->leaving;
     lease.level = mesh_peer_levels_lowest(&core->levels);
-    /* A new cluster has no edges from before an upgrade, so its first ring does not wait for edges. */
+    /* The report is incomplete while a store or an edge has not sent its feature level. Edges are not awaited before
+     * the first ring exists, because a new cluster has no edges from before an upgrade. */
     lease.level_incomplete =
         mesh_peer_levels_missing(&core->levels, MESH_STORE, turn->now) ||
         (mesh_ring_epoch(core->ring) > 0 && mesh_peer_levels_missing(&core->levels, MESH_EDGE, turn->now));

@@ -10,11 +10,11 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
  * retried shortly at the next store. */
 bool router_lease_refused(router_core *core, mesh_peer store, uint64_t corr, mesh_time now);
 void router_lease_up(const mesh_turn *turn, router_core *core, mesh_peer store);
-/* Call when a store has become leader or gone down. If it belongs to shard 0, the lease is renewed in the next turn. */
+/* Call when a store has become leader or gone down. If the store belongs to shard 0, the lease is renewed in the
+ * next event loop iteration. */
 void router_lease_moved(router_core *core, mesh_peer store, mesh_time now);
 
-/* Sends the ring to an edge or to a store outside shard 0. Does nothing for other peers, which receive the ring
- * elsewhere. */
+/* Sends the ring to `peer` if it is an edge or a store outside shard 0. Does nothing for other peers. */
 void router_lease_push(const mesh_turn *turn, router_core *core, mesh_peer peer);
 /* Resends the ring to a store if the epoch in its message is out of date. */
 void router_lease_behind(const mesh_turn *turn, router_core *core, mesh_peer store, uint64_t epoch);

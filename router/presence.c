@@ -294,7 +294,8 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        router_presence_invalidate(core, user); /* refetch the last-seen time from the store */
+        /* Invalidating makes the edges resubscribe, which fetches the last-seen time from the store. */
+        router_presence_invalidate(core, user);
     }
 }
 
@@ -332,9 +333,11 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     presence->sweeping = true;
 }
 
-/* Called for each user by the cleanup scan. Drops subscriptions made before their edge's last link failure, or all
- * subscriptions if the user has moved to another router. Also queues updates that were held back. Updates are held back
- * if an edge subscribes to a user before this router has received the ring that makes it the user's owner. */
+/* Called for each user by the cleanup scan. Drops the subscriptions that were made before their edge's last link
+ * failure. Drops all subscriptions if the user has moved to another router.
+ *
+ * Also queues delayed updates. An update is delayed if an edge subscribes to a user before this router has received
+ * the ring that makes it the user's owner. */
 static void clean(void *arg, presence_user *user)
 {
     router_core *core = arg;

@@ -20,10 +20,12 @@
 
 #define ROUTER_PRESENCE_MS 1000        /* normal interval between batches of presence updates */
 #define ROUTER_PRESENCE_SLOW_MS 10000  /* longest interval between batches, under overload */
-#define ROUTER_PRESENCE_PER_TURN 5000  /* maximum timer-driven state changes per turn */
-#define ROUTER_PRESENCE_PER_TICK 60000 /* maximum users published per tick; the rest are deferred */
-#define ROUTER_PRESENCE_SWEEP 4000     /* hash chains scanned per turn after an edge loss or ring change */
-#define ROUTER_LAST_SEEN_PER_S 1000    /* last-seen writes per second across all routers; the rest wait */
+#define ROUTER_PRESENCE_PER_TURN 5000  /* maximum timer-driven state changes per event loop iteration */
+#define ROUTER_PRESENCE_PER_TICK 60000 /* maximum users published per batch; the rest wait for the next one */
+/* Number of hash chains that the cleanup scan visits per event loop iteration. The scan runs after an edge goes down
+ * or the ring changes. */
+#define ROUTER_PRESENCE_SWEEP 4000
+#define ROUTER_LAST_SEEN_PER_S 1000 /* last-seen writes per second across all routers; the rest wait */
 
 typedef struct router_subscription { /* one edge's subscription to a user; packed to save memory */
     uint16_t edge : 8;
@@ -32,8 +34,9 @@ typedef struct router_subscription { /* one edge's subscription to a user; packe
     uint16_t permissions : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
     uint16_t due : 2;         /* pending notifications (ROUTER_DUE_*) */
 } router_subscription;
-#define ROUTER_RUNS 16                             /* link_generation wraps around at this value */
-enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* NOW: send the state. AGAIN: request a resubscribe. */
+#define ROUTER_RUNS 16 /* link_generation wraps around at this value */
+/* Flags for what an edge must be sent. NOW: the user's state. AGAIN: a request to subscribe again. */
+enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 };
 
 typedef struct router_status { /* custom status set by the user */
     Mesh__StatusShow show;
@@ -45,16 +48,20 @@ typedef struct router_status { /* custom status set by the user */
 
 TAILQ_HEAD(router_status_list, router_status);
 
-typedef struct router_watched {        /* a user with at least one watcher */
-    uint64_t version;                  /* version of the cached permissions (presence/permit.h) */
-    struct router_permit_query *query; /* watchers waiting for a permission query; NULL if none */
-    router_status *status;             /* NULL if the user has no status or has_status is false */
-    uint64_t last_seen_ms;             /* last-seen time (Unix ms, rounded down); 0 if unknown */
-    uint16_t pending_changes;          /* pending requests that change the user's visibility */
+typedef struct router_watched { /* a user with at least one watcher */
+    uint64_t version;           /* version of the cached permissions (presence/permit.h) */
+    /* watchers whose permissions are being fetched from the store; NULL if none */
+    struct router_permit_query *query;
+    router_status *status;    /* NULL if the user has no status or has_status is false */
+    uint64_t last_seen_ms;    /* last-seen time (Unix ms, rounded down); 0 if unknown */
+    uint16_t pending_changes; /* pending requests that change the user's visibility */
     uint16_t n_subscriptions;
-    presence_state published_state : 2;  /* the state last published or queued for publishing */
-    bool has_status : 1;                 /* `status` is current; stores send it only if a watcher may see it */
-    bool recheck_when_online : 1;        /* more watchers may now be permitted; recheck when the user is online */
+    presence_state published_state : 2; /* the state last published or queued for publishing */
+    /* `status` has been loaded. The store sends the status only if some watcher may see it. */
+    bool has_status : 1;
+    /* More watchers may now be allowed to see this user. Their permissions are fetched again when the user comes
+     * online. */
+    bool recheck_when_online : 1;
     router_subscription subscriptions[]; /* n_subscriptions entries, plus spare capacity */
 } router_watched;
 
@@ -62,9 +69,11 @@ struct router_presence {
     presence_core *core;
     presence_permits *permits;
     uint64_t last_version;
-    size_t *of_edge;                    /* by peer: number of users that the edge watches */
-    router_subscription *templates;     /* per edge: template for new subscriptions, with the current link_generation */
-    router_subscription *swept;         /* per edge: value of `templates` when the last cleanup scan finished */
+    size_t *of_edge; /* by peer: number of users that the edge watches */
+    /* Per edge: the initial value of a new subscription. It holds the edge's current link_generation. */
+    router_subscription *templates;
+    /* Per edge: the value that `templates` had when the last cleanup scan finished. No older subscriptions remain. */
+    router_subscription *swept;
     size_t sweep;                       /* position of the cleanup scan */
     bool sweeping;                      /* a cleanup scan is in progress, after an edge loss or ring change */
     struct router_status_list expiring; /* statuses with an expiry, earliest first */
@@ -72,7 +81,8 @@ struct router_presence {
     mesh_ms next_write;
     uint64_t last_seen_step_ms; /* granularity to which last-seen times are rounded */
     struct router_watches *watches;
-    void (*forget)(router_core *core, router_watched *watched); /* always router_watch_forget */
+    /* always router_watch_forget; a pointer, so that presence.c need not depend on watch.c */
+    void (*forget)(router_core *core, router_watched *watched);
 };
 
 void router_presence_new(router_core *core, mesh_time now); /* sets core->presence */
@@ -92,15 +102,17 @@ void router_presence_written(router_core *core, const char *user);
 /* ---- subscriptions: called by router/watch.c ---- */
 /* Returns user->watched, creating it if needed. */
 router_watched *router_presence_watch(router_core *core, presence_user *user);
-/* Subscribes an edge to the user with the permissions `may`. The user's state is sent if the edge gains a permission,
- * or if `tell` is set. Nothing is sent if `may` is 0. */
+/* Subscribes an edge to the user's presence. `may` says what the edge's watchers may see (PRESENCE_MAY_*). The
+ * user's state is sent if the edge may now see more than before, or if `tell` is set. Nothing is sent if `may` is 0. */
 void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell);
-/* Reduces an edge's permissions for the user to `may`. If `nobody` is set, removes the subscription. */
+/* Reduces what an edge may see of the user's presence to `may` (PRESENCE_MAY_*). If `nobody` is set, the edge has no
+ * watchers left and its subscription is removed. */
 void router_presence_restrict(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody);
-/* Stores the status and last-seen time from a Permits response. `may` is the union of the permissions in that
- * response. */
+/* Stores the user's status and last-seen time from a store's Permits response. `may` combines the permissions of all
+ * watchers in that response. */
 void router_presence_set_status(router_core *core, presence_user *user, unsigned may, const Mesh__Permits *permits);
-void router_presence_invalidate(router_core *core, presence_user *user);     /* makes all edges resubscribe */
+/* Makes every edge that watches the user subscribe again, so that its permissions are checked again. */
+void router_presence_invalidate(router_core *core, presence_user *user);
 void router_presence_release_unused(router_core *core, presence_user *user); /* frees the user if no longer watched */
 
 /* Runs the presence timers. Returns the time of the next call. */
@@ -108,8 +120,8 @@ mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core);
 
 /* ---- frames: router/presence_publish.c, called by router/hints.c ---- */
 mesh_ms router_presence_next(const router_core *core); /* time of the next update to publish */
-/* Adds the presence updates that are due to the edges' hint frames. `hints_ms` is the current interval between hint
- * frames; when it grows under overload, presence updates slow down in proportion. */
+/* Adds the presence updates that are due to the batches being built for the edges (router/hints.h). `hints_ms` is
+ * the current interval between batches. When it grows under overload, presence updates slow down in proportion. */
 void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hints_ms);
 /* Checks whether the edge watches any user of this router. */
 bool router_presence_is_watched(const router_core *core, mesh_peer edge);

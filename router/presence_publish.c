@@ -40,8 +40,8 @@ static bool is_invisible(const router_watched *watched)
     return watched->status != NULL && watched->status->show == MESH__STATUS_SHOW__STATUS_INVISIBLE;
 }
 
-/* Returns the user's state as seen with the permissions `may`. `since_ms` is omitted for offline users, because it
- * would reveal the last-seen time, which needs a separate permission. */
+/* Builds the user's presence, limited to what the permissions `may` allow. `since_ms` is omitted for offline users,
+ * because it would reveal the last-seen time, which needs a separate permission. */
 static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *core, const presence_user *user,
                                    unsigned may)
 {
@@ -131,7 +131,8 @@ static void publish_changes(const mesh_turn *turn, router_core *core, bool hurri
 {
     presence_core *people = core->presence->core;
     presence_user *user;
-    /* The first user that was requeued because a frame was full; the loop stops when that user is requeued again. */
+    /* A user whose update does not fit into an edge's frame goes back to the end of the queue. `full` is the first
+     * such user. If that user's update fails to fit again, the loop has been through the whole queue and stops. */
     presence_user *full = NULL;
     for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, hurried)) != NULL; n++) {
         if (user->watched == NULL) {
@@ -200,7 +201,8 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
-    if (req != NULL) { /* if the write is lost, the stored time remains that of the user's last ack */
+    /* If this write is lost, the store keeps the last-seen time that the user's last inbox ack recorded. */
+    if (req != NULL) {
         req->context = (uint8_t *)mesh_strdup(user->id);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);

@@ -1,5 +1,5 @@
-/* Handles a store's query for users without an active session. The router does not report users of other routers, and
- * reports no users right after a ring change. In those cases the store waits longer before it sends push
+/* Answers a store's query for users who have no active session. The response omits users that another router owns,
+ * and is empty right after a ring change. For an omitted user, the store waits longer before it sends push
  * notifications. */
 #include "router/push_activity.h"
 

@@ -23,7 +23,7 @@ typedef struct router_session {
     mesh_peer edge;
     router_session_state state;
     char device[MESH_ID_MAX + 1];
-    uint64_t attach_corr;  /* corr of the latest attach; responses to earlier ones are ignored */
+    uint64_t attach_corr;  /* correlation ID of the latest attach; responses to earlier ones are ignored */
     uint64_t resume_after; /* inbox_seq after which the latest attach asked to resume */
     mesh_ms opened_at;     /* when its socket was opened, on this node's clock */
     uint64_t attempt;      /* the device's sequence number for its hello; 0 if none */
@@ -38,13 +38,15 @@ typedef struct router_session {
     bool receipts;      /* the user shares delivery receipts, as of the last ack or attach */
     bool active;        /* the client reports that it is in active use */
     bool became_active; /* the session just became active, so an ack must tell the store */
-    bool verified;      /* a store has accepted its token; until then it affects neither presence nor other sessions */
+    /* A store has accepted the session's token. Until then, the session does not affect presence or replace other
+     * sessions. */
+    bool verified;
     bool wants_state;
     Mesh__ActivityState activity;
     mesh_ms active_at;    /* while away: time of last activity; PRESENCE_LONG_AGO if none */
     bool hides_last_seen; /* from the attach response; kept until the chat list is ready */
     uint64_t state_head;  /* highest known position in the user's state feed */
-    /* State updates lost before this time need no further action, because their recovery has started. */
+    /* If state feed updates were lost before this time, the edge already knows and is reading them from the store. */
     mesh_ms state_synced_at;
     char *name; /* display name, saved while syncing; NULL otherwise */
 } router_session;

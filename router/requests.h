@@ -39,9 +39,10 @@ typedef enum router_request_list {
 typedef struct router_request {
     uint64_t corr; /* correlation ID of the latest try, assigned by this router */
     router_request_kind kind;
-    uint32_t charged; /* the shard whose budget the request counts against; this is the initial value of `shard` */
+    /* The shard whose budget is charged for this request. It stays the same if `shard` changes. */
+    uint32_t charged;
     uint32_t shard;
-    bool bound; /* pinned to `shard`; otherwise each try goes to the current owner of `slot` */
+    bool bound; /* the request always goes to `shard`; otherwise, to the current owner of `slot` */
     mesh_slot slot;
     mesh_peer to;   /* the store last tried; MESH_NO_PEER if not sent yet */
     mesh_peer from; /* the requester, which gets the response: an edge, a store, or MESH_NO_PEER */
@@ -63,7 +64,7 @@ typedef struct router_request {
     mesh_ms due;
     struct router_request *prev, *next; /* links in `list` */
     size_t packed_size;
-    uint8_t packed[]; /* the packed message to send, without corr, ttl_ms and term */
+    uint8_t packed[]; /* the serialized message; corr, ttl_ms and term are added for each try */
 } router_request;
 
 typedef struct router_requests router_requests;
@@ -72,11 +73,12 @@ typedef struct router_requests router_requests;
  * borrowed for the table's lifetime. */
 router_requests *router_requests_new(const mesh_conf *conf, uint64_t boot);
 void router_requests_destroy(router_requests **requests_p);
-/* Adds a request to the ROUTER_PARKED list, with corr, kind, shard and deadline set. The caller must fill the kept_size
- * bytes of `packed`. The table owns the request. Returns NULL if the table is full. */
+/* Adds a request to the list of requests that wait for a store (ROUTER_PARKED). Sets its correlation ID, kind, shard
+ * and deadline. The caller must write kept_size bytes to `packed`. The table owns the request. Returns NULL if the
+ * table is full. */
 router_request *router_requests_add(router_requests *requests, router_request_kind kind, uint32_t shard,
                                     mesh_ms deadline, size_t kept_size);
-/* Assigns a new corr, so that a response to the old one matches nothing. */
+/* Gives the request a new correlation ID, so that a response to the old one is ignored. */
 void router_requests_rename(router_requests *requests, router_request *req);
 router_request *router_requests_find(const router_requests *requests, uint64_t corr); /* NULL if absent */
 void router_requests_remove(router_requests *requests, router_request *req);          /* also frees req->held */

@@ -117,7 +117,8 @@ void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
-    router_lease_push(turn, core, from); /* a new leader needs the ring: it ignored rings as a follower */
+    /* send the ring to the new leader, which ignored rings while it was a follower */
+    router_lease_push(turn, core, from);
     if (leading->term > router_leaders_term(core->leaders, leading->shard)) {
         router_state_feed_mark_loss(core, leading->shard, turn->now);
     }

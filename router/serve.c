@@ -133,8 +133,8 @@ static void check_stop(serve *s, mesh_time now)
     }
 }
 
-/* Receives hint subscriptions and publishes hints. Runs after the turn's other messages have been sent, so that hints
- * never delay them. */
+/* Handles the socket for best-effort updates (typing, read counts, presence): receives subscriptions and publishes
+ * updates. It runs after all other messages of this loop iteration have been sent, so that it never delays them. */
 static mesh_ms turn_hints(serve *s, mesh_time now)
 {
     bool more = mesh_hint_socket_receive(s->hints, now);

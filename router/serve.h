@@ -6,7 +6,7 @@
 #include "mesh/conf/conf.h"
 
 #define ROUTER_STOP_MS 10000       /* maximum time to leave the ring and finish requests */
-#define ROUTER_ALONE_MS 1000       /* replaces ROUTER_STOP_MS if no store is up to update the ring */
+#define ROUTER_ALONE_MS 1000       /* shorter limit that applies if no store is up to update the ring */
 #define ROUTER_WAIT_EDGES_MS 27500 /* single process: maximum wait for the edges to drain */
 #define ROUTER_LAST_MS 29000       /* single process: maximum time from the signal to exit */
 

@@ -53,8 +53,9 @@ static void add_target(router_core *core, size_t n, const router_session *s, uin
     core->targets[n] = (struct router_target){ s->edge, s->id, inbox_seq, era };
 }
 
-/* Fills `live` with the recipients for one Live message: up to ROUTER_LIVE_TARGETS of the n entries in core->targets
- * that have the same edge and era as the first. Removes them from core->targets and returns the number left. */
+/* Selects the recipients of one Live message from the first n sessions in core->targets. It takes up to
+ * ROUTER_LIVE_TARGETS sessions that have the same edge and the same inbox history ID (era) as the first. Moves them
+ * from core->targets to `live`, and returns the number that remain. */
 static size_t pick_targets(router_core *core, size_t n, Mesh__Live *live)
 {
     struct router_target first = core->targets[0];
@@ -109,7 +110,8 @@ size_t router_session_offer(router_core *core, const char *user_qid, uint64_t er
     router_user *user = router_registry_user(core->registry, user_qid);
     for (router_session *s = user ? user->sessions : NULL; s; s = s->sibling) {
         if (s->state == ROUTER_LIVE && s->era != era) {
-            raise_head(s, s->next); /* forces a page read, which detects the era change and closes the session */
+            /* The inbox history ID (era) has changed. Force a page read, which detects this and closes the session. */
+            raise_head(s, s->next);
             continue;
         }
         raise_head(s, inbox_seq);

@@ -13,10 +13,14 @@ void router_session_synced(const mesh_turn *turn, router_core *core, router_requ
 /* Removes a resyncing session whose chat list failed. */
 void router_session_not_synced(router_core *core, const router_request *req);
 
-/* Tells the user's sessions that entry inbox_seq is now in the user's inbox. If the caller has the entry
- * (`have_entry`), sessions that expect exactly this entry next are appended to core->targets. Other sessions only
- * record that it exists, and read it from the store later. `n` is the current length of core->targets, and the result
- * is the new length. Call router_session_send before offering another entry or calling router_session_pull. */
+/* Tells the user's sessions that the entry at inbox_seq is now in the user's inbox.
+ *
+ * If `have_entry` is set, the caller can send the entry from memory. Sessions that need exactly this entry next are
+ * then appended to core->targets. Other sessions only record that the entry exists, and read it from the store
+ * later.
+ *
+ * `n` is the current length of core->targets, and the result is the new length. Call router_session_send before the
+ * next call of this function or of router_session_pull. */
 size_t router_session_offer(router_core *core, const char *user_qid, uint64_t era, uint64_t inbox_seq, bool have_entry,
                             size_t n);
 void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *entry, uint64_t trace,
@@ -30,8 +34,8 @@ void router_session_pull_user(const mesh_turn *turn, router_core *core,
 void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req,
                          const Mesh__Msg *response);
 
-/* Removes the session and cancels its pending attach, if any. Otherwise a retry of that attach at a new leader could
- * replace a session that the same client has opened since. */
+/* Removes the session and cancels its pending attach, if any. Without the cancellation, the attach could be retried
+ * at a new leader and replace a newer session of the same client. */
 void router_session_remove(router_core *core, router_session *s);
 void router_session_release(router_core *core, router_session *s);           /* only removes the session */
 void router_session_drop_attach(router_core *core, const router_session *s); /* only cancels the attach */

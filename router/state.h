@@ -67,12 +67,12 @@ struct router_core {
     mesh_stats *stats;
     mesh_stat_info *stat_infos;
     struct shard_label *shard_labels;
-    mesh_arena *arena;      /* reset at the start of each turn */
+    mesh_arena *arena;      /* scratch memory, reset in each event loop iteration */
     mesh_time now;          /* time of the current turn */
     bool *up;               /* indexed by peer: whether its link is up */
     mesh_ms *last_reply_at; /* by peer: when the store last responded as leader */
     mesh_ms ring_at;        /* when the current ring arrived */
-    mesh_ms *ring_sent_at;  /* by peer: when the ring was last resent to a stale store */
+    mesh_ms *ring_sent_at;  /* by peer: when the ring was last resent to a store that had an old one */
     bool leaving;
     router_shard_budget *held_bytes; /* bytes of deliveries that wait for an Append response */
     mesh_ms next_lease;
@@ -81,7 +81,7 @@ struct router_core {
     mesh_ms *state_lost_at; /* by shard: when state updates may have been lost (router/state_feed.h) */
     size_t state_shards;
     mesh_ms next_heads;
-    size_t heads_at; /* next batch of the scan in router/inbox_heads.c */
+    size_t heads_at; /* position at which the periodic scan of sessions continues (router/inbox_heads.c) */
     struct router_target {
         mesh_peer edge;
         uint64_t session;

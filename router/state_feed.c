@@ -4,8 +4,8 @@
 
 #include "router/session.h"
 
-/* Returns true if the update must also reach sessions that do not subscribe to state. For every session, the edge must
- * know whether the user hides their last-seen time and whom the user has blocked. */
+/* Returns true if the update must be sent even for sessions that do not subscribe to the state feed. The edge needs
+ * two facts for every session: whether the user hides their last-seen time, and whom the user has blocked. */
 static bool is_for_all(const Mesh__StateNews *news)
 {
     size_t i = 0;
@@ -20,8 +20,8 @@ static bool wants_update(const router_session *s, mesh_peer edge, bool all)
     return (s->wants_state || all) && s->state == ROUTER_LIVE && s->edge == edge;
 }
 
-/* Sends one message with the state update to the edge of session `first`. It is addressed to `first` and to the user's
- * later sessions in the list that are on the same edge and need the update. */
+/* Sends the state update to the edge of session `first`, in one message. Its recipients are `first` and each
+ * following session of the user that is on the same edge and needs the update. */
 static void send_update(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news,
                         const router_session *first)
 {

@@ -15,7 +15,8 @@
 
 /* Sends the update to the edges of the user's sessions that subscribe to state. */
 void router_state_feed_forward(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news);
-/* Record that state updates for the users of one shard, or of all shards, may have been lost up to now. */
+/* These two functions record that state updates may have been lost up to now, for the users of one shard or of all
+ * shards. */
 void router_state_feed_mark_loss(router_core *core, uint32_t shard, mesh_time now);
 void router_state_feed_mark_loss_all(router_core *core, mesh_time now);
 /* Returns true if state updates for the session may have been lost, so its edge must read them from the store. Returns

@@ -27,9 +27,9 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
     mesh_out_put(turn->out, to, &msg);
 }
 
-/* Returns how long the router keeps retrying a request: the sender's ttl_ms, capped at core->ttl_ms. An attach always
- * gets the full core->ttl_ms. If the edge times out first, it retries the attach, and the response to the pending
- * attach then answers that retry. */
+/* Returns how long the router keeps retrying a request: the sender's ttl_ms, capped at core->ttl_ms. An attach
+ * always gets the full core->ttl_ms, because it stays useful after the edge times out: the edge retries, and the
+ * response to the original attach answers the retry. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
     bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;
@@ -44,7 +44,8 @@ static bool is_shard_down(const router_core *core, uint32_t shard)
            router_leaders_target(core->leaders, shard) == MESH_NO_PEER;
 }
 
-/* Destination of a request: the shard that owns `slot` at the time of each try, or always `shard` if `bound` is set. */
+/* Destination of a request. If `bound` is set, it is always `shard`. Otherwise it is the shard that owns `slot` at
+ * the time of each try. */
 typedef struct route {
     uint32_t shard;
     bool bound;

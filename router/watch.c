@@ -156,7 +156,8 @@ static void handle_subscribe(const mesh_turn *turn, router_core *core, mesh_peer
     const Mesh__Watch *watch = msg->watch;
     size_t n = watch->n_users + 1;
     if (core->presence->watches->waiting + n > ROUTER_WATCH_WAITING) {
-        router_hints_skip(core, from); /* too many pending: simulate a lost frame, so the edge resubscribes */
+        /* Too many lookups are pending. Skip a frame number, so that the edge assumes a loss and subscribes again. */
+        router_hints_skip(core, from);
         return;
     }
     router_viewer *viewer = add_viewer(core, from, watch, n);
@@ -218,7 +219,8 @@ void router_watch_edge_down(router_core *core, mesh_peer edge)
         if (viewer->edge != edge) {
             continue;
         }
-        viewer->edge = MESH_NO_PEER; /* keep the viewer until its pending permission queries finish */
+        /* Keep the Watch request (viewer) until its pending permission queries finish. */
+        viewer->edge = MESH_NO_PEER;
         if (viewer->ready) {
             TAILQ_REMOVE(&all->ready, viewer, due);
             viewer->ready = false;

@@ -24,19 +24,20 @@ void router_watch_edge_down(router_core *core, mesh_peer edge);
 mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core);
 void router_watch_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
 
-/* Inspects a request that is being forwarded. Returns true if it may change its user's presence visibility; the caller
- * must then call router_watch_edited when the request completes. */
+/* Call for each request that is forwarded to a store. Returns true if the request may change who can see its user's
+ * presence. The caller must then call router_watch_edited when the request completes. */
 bool router_watch_edit(router_core *core, const Mesh__Msg *msg);
 void router_watch_edited(router_core *core, const char *user);
 /* Invalidates the user's cached permissions after a visibility change. */
 void router_watch_changed(router_core *core, const char *user);
-/* Handles an unsolicited Permit, by which a store reports a visibility change. */
+/* Handles a Permit that a store sent on its own, to report that who may see a user's presence has changed. */
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit);
-/* Invalidates the user's cached permissions if a state update affects presence visibility. Needed when the request that
- * changed visibility went through another router or timed out here. */
+/* Invalidates the user's cached permissions if a state update changes who may see the user's presence. This covers
+ * changes whose request went through another router or timed out at this one. */
 void router_watch_on_state_update(router_core *core, const Mesh__StateNews *news);
 
-/* Adds newly resolved permissions (what each watcher may see) to the edges' hint frames for this tick. */
+/* Adds the results of completed permission lookups (what each watcher may see) to the batches being built for the
+ * edges. */
 void router_watch_fill(const mesh_turn *turn, router_core *core);
 bool router_watch_is_due(const router_core *core);
 

@@ -46,8 +46,8 @@ void router_watch_cancel(router_core *core, presence_user *user, mesh_peer edge)
     }
 }
 
-/* Completes the first n watchers that wait in the query, and removes them from it. may[i] is what watcher i may see of
- * the user. If `may` is NULL, the watchers are dropped without a result. */
+/* Removes the first n waiting watchers from the query and passes each its result. may[i] is what watcher i may see
+ * of the user. If `may` is NULL, the watchers are removed without a result. */
 static void finish(router_core *core, router_permit_query *query, size_t n, const uint32_t *may)
 {
     for (size_t i = 0; i < n; i++) {
@@ -122,7 +122,8 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
     return paused ? all->pause_until : MESH_NEVER;
 }
 
-/* Caches the permissions of all watchers in the response, and passes them to the waiting viewers. */
+/* Caches what each watcher may see according to the store's response, and completes the lookups that were waiting
+ * for it. */
 static void accept(const mesh_turn *turn, router_core *core, router_permit_query *query, size_t n,
                    const Mesh__Permits *permits)
 {
@@ -217,9 +218,9 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* A Permit that lists watchers means that they may now see more of the user. If the user is offline, keep the
-     * cached permissions until the user comes online. This avoids needless load from bots that write through the HTTP
-     * API: such a bot is never online but may have many watchers. */
+    /* A non-empty `watchers` means that visibility only increased, so the cached permissions are still safe. In that
+     * case, if the user is offline, keep them until the user comes online. This avoids load from bots that write
+     * through the HTTP API: such a bot is never online but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

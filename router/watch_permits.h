@@ -27,8 +27,9 @@ struct router_viewer { /* a client's Watch request whose permissions are not all
     uint32_t number;
     uint64_t session;
     unsigned n, waiting, n_results;
-    /* Unsent results, in two arrays of n bytes: first the positions in the client's list, then the permissions. The
-     * first n_results bytes of each array are set. */
+    /* Results that have not been sent to the edge, stored as two consecutive arrays of n bytes. The first holds
+     * positions in the client's watch list, and the second holds the corresponding permissions. Each has n_results
+     * bytes in use. */
     uint8_t *results;
     char *name; /* user ID of the watcher */
     router_pair pairs[];
@@ -39,7 +40,7 @@ typedef struct router_permit_query {      /* the permission query for one watche
     presence_user *user;                  /* NULL if the response is no longer needed */
     struct router_pair_list pairs;
     uint64_t version; /* router_watched.version when the query was sent */
-    unsigned n_asked; /* entries of `pairs` covered by the query in flight; 0 if none */
+    unsigned n_asked; /* number of lookups in `pairs` that the query in flight covers; 0 if none */
     bool queued;
 } router_permit_query;
 
@@ -57,15 +58,17 @@ struct router_watches {
 };
 
 /* ---- router/watch.c ---- */
-/* Records the viewer's permissions for the user and queues the result for its edge. */
+/* Records that the watcher of this Watch request may see `may` of the user, and queues the result for the edge.
+ * `place` is the user's position in the client's watch list. */
 void router_watch_resolve(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may);
-/* Releases the pair, and frees the viewer once it has nothing pending. */
+/* Frees one completed permission lookup. Also frees its Watch request if that has nothing else pending. */
 void router_watch_pair_done(router_core *core, router_pair *pair);
 
 /* ---- router/watch_permits.c ---- */
-void router_watch_forget(router_core *core, router_watched *watched); /* Drops the pending pairs of a watched user. */
+/* Drops the pending permission lookups for a watched user. */
+void router_watch_forget(router_core *core, router_watched *watched);
 void router_watch_permits(router_core *core, presence_user *user, router_pair *pair);
-/* Marks the edge's pending pairs for the user as unsubscribed. */
+/* Marks the edge's pending permission lookups for this user as cancelled, because the edge has unsubscribed. */
 void router_watch_cancel(router_core *core, presence_user *user, mesh_peer edge);
 
 #endif

@@ -1,4 +1,5 @@
-/* Collects the write requests of one or more turns into log entries, which store/leader.c submits. */
+/* Collects write requests into log entries, which store/leader.c submits. An entry may span several event loop
+ * iterations. */
 #include "store/batch.h"
 
 #include <assert.h>

@@ -16,13 +16,13 @@ typedef struct store_waiter {
     mesh_peer from; /* the requester, which gets the response; MESH_NO_PEER if no response is needed */
     uint64_t corr;  /* correlation ID of the request */
     mesh_ms until;  /* when the sender's request times out; MESH_NEVER if it does not */
-    size_t more;    /* for a send_many: its number of messages minus 1 */
+    size_t more;    /* chat messages in the request beyond the first; nonzero only for send_many */
 } store_waiter;
 
 typedef struct store_batch_entry {
     mesh_buf payload; /* a timestamp followed by a frame */
     size_t n, cap;
-    size_t more;           /* sum of `more` over all waiters */
+    size_t more;           /* sum of store_waiter.more over all requests in the entry */
     store_waiter *waiters; /* one per message, in the order of the messages in the frame */
 } store_batch_entry;
 

@@ -94,10 +94,10 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* Flush the rows early if the log already exceeds its trail (the bytes retained for lagging replicas), because only
-     * entries with durable rows can be compacted. The regular flush can take a second. In that time, other replicas
-     * would compact their logs further than this store does. If one of them then became the leader, its log would start
-     * after a snapshot fetched from this store, and the receiver would need a second snapshot. */
+    /* If the log is already longer than the size kept for lagging replicas, flush the rows now instead of up to a
+     * second later. Only entries with durable rows can be compacted, so during that second other replicas would
+     * compact further than this store. If one of them then became the leader, a snapshot fetched from this store
+     * would end before the leader's log starts. The receiver would need a second snapshot. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_want(core->kv, core->sample_ticket);
     }
@@ -122,8 +122,8 @@ static void on_send(void *arg, uint64_t to, const char *to_address, const Mesh__
     }
 }
 
-/* Opens consensus. For a new database, `found` creates a single-member group; without it, the replica waits to be added
- * to an existing group. */
+/* Starts Raft on the database. If the database is new and `found` is set, this replica creates a new single-member
+ * group. If it is new and `found` is not set, the replica waits to be added to an existing group. */
 static mesh_err open_consensus(store_core *core, bool found, char *why, size_t why_size)
 {
     char address[STORE_GROUP_ADDRESS];

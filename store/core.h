@@ -38,21 +38,25 @@ typedef struct store_core store_core;
 typedef struct store_core_conf {
     const mesh_conf *conf; /* borrowed; must outlive the core */
     mesh_peer self;
-    uint64_t seed;            /* seeds the era and Raft ID of a new database, and the election jitter */
+    uint64_t seed;            /* seeds the election jitter, and a new database's Raft ID and history ID (era) */
     const char *path;         /* directory of the kv, copied; if NULL, this replica cannot fetch snapshots */
-    bool lost;                /* the data was quarantined and the replica is not a voter again yet */
+    bool lost;                /* this replica's data was quarantined, and it has not become a voter since */
     store_kv_options options; /* for the temporary database that receives a snapshot */
     mesh_stats *stats; /* from store_metrics_new, borrowed so that counters survive a reopen; NULL creates new ones */
-    const mesh_peer_levels *peers; /* borrowed, so that it survives a reopen; NULL if no peer states a level */
+    /* The feature level that each peer has reported, or NULL if peers report none. Borrowed, so that it survives a
+     * reopen. */
+    const mesh_peer_levels *peers;
 } store_core_conf;
 
-/* The action that the core's owner (store/database.c) must take on the database after a turn. */
+/* What store/database.c must do with the database after store_core_turn returns. */
 typedef enum store_verdict {
     STORE_CONTINUE,
     STORE_REOPEN,       /* destroy the core, close the kv, and reopen both */
     STORE_REOPEN_LATER, /* reopen after a delay, because the disk could not store a snapshot */
-    STORE_SWITCH,       /* reopen, with store_kv_switch in between: a fetched snapshot is complete */
-    STORE_QUARANTINE    /* reopen, with store_kv_quarantine in between: a peer has shown that the data is stale */
+    /* A fetched snapshot is complete: close the database, replace it with store_kv_switch, and reopen it. */
+    STORE_SWITCH,
+    /* A peer has shown that the data is stale: close the database, call store_kv_quarantine, and reopen it. */
+    STORE_QUARANTINE
 } store_verdict;
 
 /* Starts a core on an open kv, which must outlive it. Loads the state and applies the log entries that follow it. On
@@ -69,17 +73,19 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
 uint32_t store_core_cluster_level(const store_core *core); /* see mesh_ring_level */
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
-/* Ends a turn: submits the batch, applies committed entries, retries deliveries and expires leases. Returns the next
- * deadline. */
+/* Call at the end of each event loop iteration. Submits the batched writes, applies committed entries, retries
+ * deliveries and expires leases. Returns the next deadline. */
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out);
-bool store_core_follows(const store_core *core);          /* true if this replica is or knows the leader */
+/* Returns true if this replica is the leader or knows which replica is. */
+bool store_core_follows(const store_core *core);
 store_verdict store_core_verdict(const store_core *core); /* check it after each turn */
 bool store_core_votes(const store_core *core);            /* true if this replica is a voter */
 /* Rejects all waiting requests with FAULT_NOT_LEADER. Call it before destroying the core. */
 void store_core_refuse_all(store_core *core, mesh_out *out);
-void store_core_leave(store_core *core);                  /* transfers leadership before the process stops */
-void store_core_set_space(store_core *core, bool enough); /* enough: free space is above the watermark */
-mesh_err store_core_error(const store_core *core);        /* MESH_OK, or the error that stopped the core */
+void store_core_leave(store_core *core); /* transfers leadership before the process stops */
+/* Reports whether free disk space is above the low-space threshold. */
+void store_core_set_space(store_core *core, bool enough);
+mesh_err store_core_error(const store_core *core); /* MESH_OK, or the error that stopped the core */
 /* Returns true if the process can stop: no write or read is pending and no leadership transfer remains. */
 bool store_core_quiet(const store_core *core);
 mesh_stats *store_core_stats(store_core *core); /* the result is borrowed from the core */

@@ -17,9 +17,9 @@
 
 #define TELL_AGAIN_MS 100 /* minimum interval between leader announcements to an outdated router */
 
-/* Returns the highest feature level that all voters are known to support. There are two sources: the level that all
- * voters report now, and the level recorded by an applied entry. The higher one is used, so a voter that is down does
- * not lower a recorded level. */
+/* Returns the highest feature level that all voters are known to support. It is the higher of two values: the lowest
+ * level that the voters report now, and the level recorded in the log. A voter that is down therefore cannot lower a
+ * recorded level. */
 static uint32_t known_level(const store_core *core)
 {
     uint32_t said = store_group_level(core->group, core->cons);
@@ -70,8 +70,8 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 }
 
 /* Returns true if the slot of msg->key belongs to another shard, because the slot is moving or the router has a
- * different map. An entry that is not applied yet may change the owner, so the check is repeated when the request is
- * applied. An append can have users in several slots, so it is checked only when it is applied. */
+ * different slot map. The check is repeated when the request is applied, because an earlier log entry may still
+ * change the owner. Appends are checked only at that point, because their users can be in several slots. */
 static bool stored_elsewhere(const store_core *core, store_kind kind, const Mesh__Msg *msg)
 {
     return kind != STORE_KIND_OTHER && msg->key[0] != '\0' && msg->body_case != MESH__MSG__BODY_APPEND &&
@@ -111,8 +111,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__InboxAck ack;
     Mesh__Begin begin;
     uint32_t level = store_group_level(core->group, core->cons);
-    /* `level` is 0 while a voter is unreachable. Also accept the level recorded in the log, which all voters support,
-     * so that no receipt is lost during that time. */
+    /* `level` is 0 while any voter is unreachable. So that receipts keep working during that time, also accept the
+     * level recorded in the log, which all voters support. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
@@ -145,9 +145,10 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     return mesh_buf_slice(&core->scratch);
 }
 
-/* Returns true if the request can be acknowledged without a log entry. This applies to a redundant inbox
- * acknowledgement, and to a daily quota charge while a voter runs a release that does not support it. The charge is
- * skipped so that the user is not blocked. */
+/* Returns true if the request can be acknowledged without a log entry. There are two such requests:
+ * - An inbox acknowledgement that changes nothing.
+ * - A daily quota charge while some voter runs a release without quotas. The charge is skipped so that the user is
+ *   not blocked. */
 static bool needs_no_entry(const store_core *core, const Mesh__Msg *msg)
 {
     return (msg->body_case == MESH__MSG__BODY_INBOX_ACK &&
@@ -176,9 +177,9 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     }
 }
 
-/* Returns true if the message carries an epoch that is implausibly far ahead of the ring. An attach would store that
- * epoch as the fence (the lowest accepted epoch) of the user's slot, and no legitimate router could serve that user
- * again. */
+/* Returns true if the message carries a ring epoch that is implausibly far ahead of this store's ring. An attach
+ * makes its epoch the lowest one that the store accepts for the user's slot. Such an epoch would therefore lock out
+ * every legitimate router. */
 static bool is_leap(const store_core *core, const Mesh__Msg *msg)
 {
     const mesh_ring *ring = core->fsm->ring;
@@ -187,10 +188,9 @@ static bool is_leap(const store_core *core, const Mesh__Msg *msg)
            (msg->body_case == MESH__MSG__BODY_SLOT_ROWS && mesh_ring_is_epoch_jump(ring, msg->slot_rows->fence));
 }
 
-/* Drops a request that a router addressed to an earlier leader's term. The router resends its pending requests as soon
- * as it learns of the current leader. This replica announced its leadership when it became ready, and repeats the
- * announcement here in case it was lost. The announcement is rate limited, because there may be thousands of late
- * requests. */
+/* Drops a request that a router addressed to an earlier Raft term, and tells that router again that this replica is
+ * the leader, in case the first announcement was lost. The router then resends its pending requests. The
+ * announcement is rate limited, because there may be thousands of late requests. */
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);
@@ -285,7 +285,7 @@ static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
     store_reports_read(core->fsm, core->arena, msg->reports_read, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
-    store_leader_check(core); /* the read may have hit unreadable rows */
+    store_leader_check(core); /* Serving the read may have hit unreadable rows, which ends the leadership. */
 }
 
 static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)

@@ -38,8 +38,8 @@ void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mes
     fault.after_ms = mesh_fault_get(fault.code)->after_ms;
     if (code == FAULT_NOT_LEADER && core->cons != NULL) {
         store_group_node(store_consensus_leader_address(core->cons), leader);
-        /* Redirect the router only to another store. If Raft names this replica as the leader, its leadership has just
-         * ended or it is not ready yet. */
+        /* Suggest a leader only if it is another store. Raft may still name this replica if its leadership has just
+         * ended or it is not ready to serve yet. */
         if (strcmp(leader, core->name) != 0) {
             fault.leader = leader;
         }
@@ -111,7 +111,7 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
     Mesh__Permit permit = MESH__PERMIT__INIT;
     char *user = news->user;
     permit.user = user;
-    permit.watchers = &user; /* a non-empty list means that visibility only increased */
+    permit.watchers = &user; /* a non-empty list tells the router that no watcher lost access */
     permit.n_watchers = news->only_widened ? 1 : 0;
     MESH_MSG(msg, PERMIT, permit, &permit);
     msg.key = news->user;

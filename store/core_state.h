@@ -23,7 +23,7 @@
 
 typedef struct store_read_waiting { /* a read waiting for confirmation that this replica is still the leader */
     struct store_read_waiting *next;
-    uint64_t index; /* the entry whose commit releases the read; 0 if not submitted yet */
+    uint64_t index; /* the read is served when the entry at this index commits; 0 if not submitted yet */
     mesh_peer from;
     size_t size;
     uint8_t packed[];
@@ -44,33 +44,36 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_log_retention *retain;
-    bool retain_dropped;                   /* a lagging replica needs more log than may be retained */
+    /* a lagging replica's request to keep the log was dropped for exceeding the limit */
+    bool retain_dropped;
     store_transfer_counts transfer_counts; /* counters of sent snapshots, as last added to the stats */
     store_fetch_counts fetch_counts;
     store_verdict verdict;
     mesh_rand rand;
     mesh_arena *arena;     /* scratch memory for one message or turn */
     uint64_t *up;          /* boot ID by peer; 0 if the link is down */
-    mesh_ms *announced_at; /* by router: when `Leading` was last sent in response to a late request */
+    mesh_ms *announced_at; /* by router: when a late request last caused a leader announcement */
     bool enough_space, leaving, lost_logged;
     mesh_ms next_handover;
     /* log compaction */
-    uint64_t safe_applied;                  /* the rows up to this index are durable */
-    uint64_t sample_applied, sample_ticket; /* once this ticket is durable, safe_applied becomes sample_applied */
-    uint64_t trimmed;                       /* the index passed to the last store_consensus_trim */
-    mesh_ms forget_ms;                      /* time limit for purging deleted text (store.forget_s) */
+    uint64_t safe_applied; /* the rows up to this index are durable */
+    /* A pending durability check: once the kv write sample_ticket is durable, so are the rows up to log index
+     * sample_applied. */
+    uint64_t sample_applied, sample_ticket;
+    uint64_t trimmed;  /* the index passed to the last store_consensus_trim */
+    mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
     mesh_err error;
     mesh_buf scratch;
     /* leader state; leader.c resets all of it when leadership changes */
     uint64_t leadership; /* the last seen value of store_consensus_leadership */
     bool leads;          /* this replica is the leader */
-    bool opening_sent;   /* the leader's first entry is in the batch or in the log */
-    bool ready;          /* the first entry is applied, so requests can be served */
-    bool ring_pending;   /* a RingSet is in the log but not applied yet */
+    bool opening_sent;   /* the entry that starts this leadership is in the batch or in the log */
+    bool ready;          /* that entry is applied, so requests can be served */
+    bool ring_pending;   /* a ring change (RingSet) is in the log but not applied yet */
     /* The time since which a delivered outbox row has been waiting for deletion; MESH_NEVER if none. */
     mesh_ms done_since;
-    mesh_ms sweep_due; /* when the next no-op for background work is due; 0 if there is no such work */
+    mesh_ms sweep_due; /* when to log the next no-op entry that drives background work; 0 if there is none */
     store_batch *batch;
     store_outbox *outbox;
     store_slot_move *slot_move;
@@ -81,7 +84,7 @@ struct store_core {
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;
-    uint32_t hooks_logged; /* the feature level at which the configured webhooks were logged */
+    uint32_t hooks_logged; /* the feature level in effect when the webhook configuration was written to the log */
     bool level_logged;     /* the entry that records STORE_GROUP_LEVEL_CONVERSATION is in the batch or log */
     uint64_t ring_logged;  /* shards other than 0: epoch of the newest ring added to the batch */
     /* valid only during store_core_message and store_core_turn */
@@ -97,9 +100,9 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* Tells routers that another user's action has changed who may see a user's presence (store/apply/user/presence.h). It
- * notifies `from`, the router that sent the request, and the affected user's router if that is a different one. Call it
- * before responding to `from`. */
+/* Tells routers that who may see a user's presence has changed because of another user's action
+ * (store/apply/user/presence.h). It notifies the router `from`, which sent the request, and also the affected user's
+ * router if that is a different one. Call it before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
 /* Sends routers the state feed updates caused by the locally submitted entry that was just applied. */
 void store_core_send_state_updates(store_core *core);
@@ -122,7 +125,8 @@ mesh_ms store_core_webhooks_turn(store_core *core); /* returns the next deadline
 /* ---- leader.c ---- */
 void store_leader_log(store_core *core, const Mesh__Msg *msg); /* adds an internal message to the batch */
 void store_leader_log_noop(store_core *core);                  /* adds a no-op message */
-/* Starts or ends the leader role if Raft's leadership has changed. Call it whenever consensus may have been stepped. */
+/* Starts or ends the leader role if Raft's leadership has changed. Call it after any call that may have advanced
+ * Raft. */
 void store_leader_check(store_core *core);
 void store_leader_refuse(store_core *core); /* rejects all waiting requests with FAULT_NOT_LEADER */
 /* The store_committed callback. Applies the entry, and sends the responses if it was submitted by this replica. */

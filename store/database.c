@@ -50,7 +50,7 @@ struct store_database {
     char path[PATH_MAX];
     uint64_t opens;  /* number of successful opens */
     bool alone;      /* no other store in the shard */
-    bool lost;       /* the data was quarantined and the replica is not a voter again yet */
+    bool lost;       /* this replica's data was quarantined, and it has not become a voter since */
     uint64_t *boots; /* boot ID by peer; 0 if the link is down */
     mesh_out *out;
     store_kv *kv;     /* NULL while the database is closed */
@@ -156,7 +156,7 @@ static int log_refused(const store_database *d, mesh_err err, const char *why)
 {
     const char *next = NULL; /* advice for the operator if the data was rejected */
     if (err == MESH_FULL) {
-        return 2; /* too many quarantines; already logged */
+        return 2; /* the limit on quarantined databases is reached; the error is already logged */
     }
     if (err == MESH_CORRUPT) {
         next = "nothing was changed; restore a backup, or recover the data into a copy with: parley store salvage";
@@ -317,7 +317,7 @@ static void check_error(store_database *d, mesh_time now)
     }
 }
 
-/* Performs the action that the core's verdict requires. */
+/* Reopens, replaces or quarantines the database if the core asks for it (store_verdict). */
 static void check_verdict(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE] = "";
@@ -337,7 +337,8 @@ static void check_verdict(store_database *d, mesh_time now)
     mesh_err err = verdict == STORE_SWITCH ? store_kv_switch(d->path, why, sizeof why) : MESH_OK;
     mesh_log(err == MESH_OK ? MESH_INFO : MESH_ERROR, "database_replaced", "path=%s copy=%d error=%s reason=%s",
              d->path, verdict == STORE_SWITCH, mesh_err_name(err), why);
-    open_again(d, now); /* also after a failed switch, which store_kv_open completes or rolls back */
+    /* Reopen even if the switch to the snapshot failed: store_kv_open completes it or rolls it back. */
+    open_again(d, now);
 }
 
 /* Removes the marker that records a quarantine, once the replica is a voter again. At that point it has recovered all
@@ -443,7 +444,7 @@ mesh_ms store_database_turn(store_database *d, mesh_time now)
     check_error(d, now);
     check_verdict(d, now);
     check_lost(d);
-    next = d->opens != before ? now.mono : next; /* a new core needs its first turn immediately */
+    next = d->opens != before ? now.mono : next; /* run a newly opened core at once */
     return mesh_earlier(next, d->core != NULL ? d->space_at : d->retry_at);
 }
 

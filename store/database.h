@@ -31,13 +31,13 @@ void store_database_destroy(store_database **database_p);
  * 0 if the process can run, or else an exit status as store_serve_run does. */
 MESH_MUST int store_database_open(store_database *database, mesh_time now);
 
-/* Runs the core's turn, then handles disk errors and the core's verdict. Stops the event loop after a fatal error.
- * Returns the next deadline. */
+/* Calls store_core_turn, then handles disk errors and any request of the core to reopen, replace or quarantine the
+ * database. Stops the event loop after a fatal error. Returns the next deadline. */
 mesh_ms store_database_turn(store_database *database, mesh_time now);
 int store_database_status(const store_database *database); /* 0, or the exit status after a fatal error */
 
 store_core *store_database_core(const store_database *database); /* valid until the next turn; NULL while closed */
-/* Returns the outgoing messages. The pointer is valid until the next turn. */
+/* Returns the outgoing messages. The pointer is valid until the next store_database_turn. */
 mesh_out *store_database_out(const store_database *database);
 const char *store_database_path(const store_database *database);
 

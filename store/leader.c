@@ -25,7 +25,8 @@
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
 
-/* How long the deletion of delivered outbox rows waits for a log entry that it can share with other writes. */
+/* Deletions of delivered outbox rows wait this long to share a log entry with other writes. After that, they get an
+ * entry of their own. */
 #define DONE_WAIT_MS 200
 
 void store_leader_log(store_core *core, const Mesh__Msg *msg)
@@ -217,7 +218,7 @@ static void become_ready(store_core *core)
 {
     core->ready = true;
     core->error = store_outbox_start(core->outbox);
-    store_slot_move_applied(core->slot_move); /* resume a move that an earlier leader started */
+    store_slot_move_applied(core->slot_move); /* resume any slot migration that an earlier leader started */
     store_pusher_scan(core->pusher);
     store_webhooks_scan(core->hooks);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
@@ -269,7 +270,8 @@ static void applied_own(store_core *core, uint64_t index)
     } else {
         store_outbox_enqueue(core->outbox, index, core->now, core->out);
     }
-    store_core_watchers(core, MESH_NO_PEER); /* inbox appends may have added visibility changes */
+    /* Appending to inboxes may have changed who can see a user's presence, so notify the routers. */
+    store_core_watchers(core, MESH_NO_PEER);
     store_core_send_state_updates(core);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
@@ -376,8 +378,8 @@ static mesh_ms log_expired(store_core *core)
     return next;
 }
 
-/* Background work runs at the start of log entries (store/apply/user/inbox_sweep.h). Logs no-ops while work remains, so
- * that it also finishes on an idle shard. */
+/* Background conversion of inbox rows advances only when a log entry is applied (store/apply/user/inbox_sweep.h).
+ * This function logs no-ops while such work remains, so that it also finishes on an idle shard. */
 static mesh_ms log_sweep(store_core *core)
 {
     if (!store_inbox_sweep_pending(core->fsm) || store_kv_full(core->kv)) {
@@ -443,7 +445,8 @@ static void submit(store_core *core)
         uint64_t index;
         mesh_slice payload = store_batch_submit(core->batch, core->now.wall);
         if (store_consensus_submit(core->cons, payload, core->now, &index) != MESH_OK) {
-            /* leadership is being transferred; the requests are rejected when it ends */
+            /* Leadership is being transferred. Put the entry back; its requests are rejected when this leadership
+             * ends. */
             store_batch_recall(core->batch);
             break;
         }

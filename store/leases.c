@@ -8,13 +8,15 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-#define STALL_MS 500 /* a gap this long between ticks means that this store stalled */
+#define STALL_MS 500 /* a gap this long between calls of store_leases_tick means that this store stalled */
 
 typedef struct lease {
     bool live;
     uint64_t boot;
     mesh_ms until;
-    bool reported, incomplete; /* whether `level` has been set, and whether it omits a node */
+    /* reported: the router has reported `level`. incomplete: the router was still waiting for some peer's feature
+     * level. */
+    bool reported, incomplete;
     uint32_t level;
 } lease;
 
@@ -116,8 +118,8 @@ static uint32_t lowest_level(const store_leases *leases, mesh_time now, bool *co
     return lowest;
 }
 
-/* Sets *level_p to the level of the next ring, or to 0 if it keeps the current level. Returns false if the first ring
- * must wait for more nodes. */
+/* Sets *level_p to the cluster feature level for the next ring, or to 0 if the level does not change. Returns false
+ * if the cluster has no ring yet and must wait for more nodes to report their levels. */
 static bool next_level(const store_leases *leases, mesh_time now, uint32_t *level_p)
 {
     bool complete;

@@ -12,8 +12,9 @@ static bool log_has_deleted_text(const store_core *core)
     return core->fsm->purge_index >= store_consensus_first(core->cons);
 }
 
-/* Step 2: rewrites the last entry into a new file and starts the LevelDB compaction. The leader first appends a no-op,
- * so that every replica has an entry that can become the start of its log. Returns the delay until the next step. */
+/* Step 2 of store/purge.h: rewrites the last log entry into a new file and starts the LevelDB compaction. The leader
+ * first appends a no-op, so that every replica has a later entry at which its log can start. Returns the delay until
+ * the next step. */
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
@@ -32,7 +33,7 @@ static mesh_ms renew(store_core *core, mesh_ms step)
     return RETRY_MS;
 }
 
-/* Step 3: compacts the log up to the rewritten entry. Returns the delay until the next step. */
+/* Step 3 of store/purge.h: deletes the log entries before the rewritten one. Returns the delay until the next step. */
 static mesh_ms cut(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;

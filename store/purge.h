@@ -25,13 +25,13 @@
 
 #include "mesh/clock.h"
 
-/* store.forget_s is divided into this many intervals. A purge takes at most five of them. The worst case is text that
- * is deleted right after step 2, combined with a lagging replica that delays step 3. */
+/* store.forget_s is divided into this many intervals, of which a purge needs at most five. It needs five if text is
+ * deleted right after step 2 and a lagging replica then delays step 3. */
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {
     bool pending;     /* the files may contain deleted text */
-    bool asked;       /* the leader has appended the no-op */
+    bool asked;       /* the leader has appended the no-op entry that step 2 needs */
     bool held;        /* the log compaction was already postponed once for a lagging replica */
     uint64_t first;   /* index at which the compacted log will start; 0 until that entry is rewritten */
     mesh_ms due;      /* time of the next purge step; the first is due at startup */

@@ -12,8 +12,8 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
-/* Limit on consecutive Expire messages that target the same data and delete nothing. Other messages in the same log
- * entry can cause an Expire to have no effect. */
+/* The scan moves on after this many consecutive Expire messages for the same data have deleted nothing. It does not
+ * give up at once, because other messages in the same log entry can make an Expire ineffective. */
 #define TRIES 3
 
 static const char tables[] = "chx"; /* key prefixes of chats, users and copied entries, in Mesh__ExpireWhat order */
@@ -21,15 +21,16 @@ static const char tables[] = "chx"; /* key prefixes of chats, users and copied e
 struct store_retention_scan {
     store_fsm *fsm;
     uint32_t keep_days; /* the setting store.keep_days */
-    size_t table;       /* index into `tables`; past the last one, the scan is idle until `due` */
+    size_t table;       /* index into `tables` of the table being scanned; past the end between scans */
     mesh_ms due;        /* start of the next scan, in wall time so that time spent suspended counts */
     mesh_ms look;       /* time of the next scan step */
-    mesh_ms ticked;     /* when the retention clock last ticked; initially the start of the leadership */
-    mesh_ms tick_due;   /* time of the next retention clock tick (wall clock) */
+    mesh_ms ticked;     /* when the last Tick message was built, or else when this leadership began */
+    mesh_ms tick_due;   /* wall time at which to log the next Tick message */
     store_key at;       /* the last key scanned */
     bool again;         /* the row at `at` had expired entries, so check it again */
-    bool logging;       /* the message from the last turn is not applied yet */
-    /* First row that the last Expire targeted; if it is still the oldest row, that Expire had no effect. */
+    bool logging;       /* the last message that the scan produced is not applied yet */
+    /* Sequence number of the oldest row when the last Expire was logged. If that row is still the oldest, the Expire
+     * had no effect. */
     uint64_t first;
     unsigned tries; /* consecutive attempts without effect */
 };
@@ -86,9 +87,9 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
     return row;
 }
 
-/* Returns true if the first row with a key at or after `from` is older than the time `before`. Returns false if that
- * row is the last of its chat or inbox and has no content left to delete. `from` must be a key that ends in a
- * number. */
+/* Returns true if the first row at or after the key `from` is older than the time `before`. `from` must end in a
+ * sequence number. The last row of a chat or inbox is never deleted, so it counts as expired only while it still has
+ * content. */
 static bool is_expired(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
@@ -186,8 +187,8 @@ static bool should_log(store_retention_scan *e, const found *f)
     return e->tries < TRIES;
 }
 
-/* Runs one scan step. Returns true if it found expired data, which f describes. Otherwise the step's budget is used up
- * or, if *end is set, the table is finished. */
+/* Runs one step of the scan. Returns true if it found expired data, and describes the data in f. Otherwise sets *end
+ * if it reached the end of the table, as opposed to the row limit for one step. */
 static bool scan(store_retention_scan *e, found *f, bool *end)
 {
     size_t looks = 0, rows = 0;
@@ -255,7 +256,7 @@ mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_a
     bool end;
     mesh__msg__init(msg);
     if (e->logging) {
-        return MESH_NEVER; /* applying the pending message triggers another turn */
+        return MESH_NEVER; /* no timer is needed: the scan runs again when the pending message is applied */
     }
     mesh_ms next = next_deadline(e, now);
     if (now.mono < next) {

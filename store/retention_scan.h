@@ -18,8 +18,8 @@
 #define STORE_RETENTION_SCAN_EVERY_MS (3600 * 1000)
 #define STORE_RETENTION_SCAN_FIRST_MS 10000
 #define STORE_RETENTION_SCAN_STEP_MS 10 /* delay between scan steps */
-/* Delay between scan steps if store.keep_days is not set, so that only individual chats can expire. The scan then
- * covers 4,000 rows per second. */
+/* Delay between scan steps if store.keep_days is not set. Only chats with their own retention period can then
+ * expire, so a slow scan of 4,000 rows per second is enough. */
 #define STORE_RETENTION_SCAN_SLOW_MS 50
 #define STORE_RETENTION_SCAN_LOOKS 20 /* chats or inboxes whose oldest entry is read per step */
 #define STORE_RETENTION_SCAN_ROWS 200 /* rows per step, including those skipped for having no retention period */
@@ -31,6 +31,7 @@ void store_retention_scan_destroy(store_retention_scan **e_p);
 /* Continues the scan. Sets msg to the message to append to the log, allocated from arena; it has no body if there is
  * nothing to log. Returns the next deadline. Sets fsm->error if a row cannot be read. */
 mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg);
-void store_retention_scan_applied(store_retention_scan *e); /* call once the last turn's message is applied */
+/* Call once the message from the last store_retention_scan_turn has been applied. */
+void store_retention_scan_applied(store_retention_scan *e);
 
 #endif

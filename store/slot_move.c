@@ -20,7 +20,7 @@ struct store_slot_move {
     mesh_buf rows;
     /* the outgoing slot */
     mesh_slot slot; /* MESH_SLOTS if none */
-    uint64_t move;  /* its move number (store/apply/model/slot_move_state.h) */
+    uint64_t move;  /* how often that slot has moved (store/apply/model/slot_move_state.h) */
     mesh_buf after; /* the target shard has all rows up to this key */
     bool whole;     /* the target shard has all rows */
     uint64_t corr;  /* correlation ID of the pending request; 0 if none */
@@ -28,8 +28,9 @@ struct store_slot_move {
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
-    bool owed;     /* table 'w' may still hold deliveries that arrived with a slot and must be moved into the outbox */
-    /* checking received slots against the map */
+    /* A slot has arrived whose pending deliveries (table 'w') may not all have been moved into the outbox yet. */
+    bool owed;
+    /* periodic check that the slot map assigns the slots received from other shards to this shard */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
     uint64_t map_epoch; /* ring epoch at the last check */
     mesh_slot map_at;   /* the slot at which the next check starts */
@@ -85,8 +86,8 @@ void store_slot_move_applied(store_slot_move *slot_move)
 
 /* ---- this shard's own log ---- */
 
-/* Returns the first slot of this shard that arrived from another shard with pending deliveries and still has them in
- * table 'w'. Returns MESH_SLOTS if there is none. */
+/* A slot that arrives from another shard brings its pending deliveries in table 'w', from which they are moved into
+ * the outbox. Returns the first slot that still has such deliveries, or MESH_SLOTS if there is none. */
 static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
 {
     mesh_slot found = MESH_SLOTS;
@@ -113,9 +114,9 @@ static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
     return found;
 }
 
-/* Returns true if the map assigns the outgoing slot to another shard. This alone does not make it safe to delete the
- * rows: shard 0 may have been salvaged from an old copy, and the rows may exist nowhere else. They are deleted only
- * after the target shard has also confirmed that it has all of them (`whole`). */
+/* Returns true if the slot map assigns the outgoing slot to another shard. That alone is not enough to delete the
+ * slot's rows: the map may be wrong if shard 0 was salvaged from an old copy. The rows are deleted only after the
+ * target shard has also confirmed that it has all of them (`whole`). */
 static bool is_mapped(const store_slot_move *slot_move)
 {
     return mesh_ring_shard(slot_move->fsm->ring, slot_move->slot) != slot_move->fsm->shard;
@@ -215,8 +216,9 @@ static void send_map(store_slot_move *slot_move, mesh_time now, mesh_out *out)
     send(slot_move, &msg, now, out);
 }
 
-/* Sends shard 0 a MapSet for each slot that this shard has received but that the map assigns elsewhere. The responses
- * are ignored, because the next ring shows the result. A duplicate of the source shard's MapSet has no effect. */
+/* Corrects the slot map. For each slot that this shard has received but that the map assigns to another shard, sends
+ * a MapSet to shard 0. The responses are ignored, because the next ring shows the result. It is harmless if the
+ * source shard has sent the same MapSet. */
 static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out *out)
 {
     const store_fsm *fsm = slot_move->fsm;
@@ -246,7 +248,8 @@ static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out
 
 static mesh_ms turn_maps(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out)
 {
-    bool first = slot_move->map_due == MESH_NEVER; /* skip the first check: a new map may be in flight */
+    /* Skip the first check, because an updated slot map may be on its way. */
+    bool first = slot_move->map_due == MESH_NEVER;
     uint64_t epoch = mesh_ring_epoch(slot_move->fsm->ring);
     if (first || now.mono >= slot_move->map_due || epoch != slot_move->map_epoch) {
         slot_move->map_epoch = epoch;
@@ -267,7 +270,7 @@ static mesh_ms turn_leaving(store_slot_move *slot_move, const uint64_t *up, mesh
         return slot_move->due;
     }
     if (!next_router(slot_move, up, &slot_move->via)) {
-        return MESH_NEVER; /* a router that connects triggers another turn */
+        return MESH_NEVER; /* no timer is needed: this function runs again when a router connects */
     }
     if (slot_move->whole) {
         send_map(slot_move, now, out);

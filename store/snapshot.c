@@ -99,8 +99,8 @@ static uint64_t needed_log(const store_core *core, bool *copies_p)
         *copies_p = true;
         return manifest.index; /* the snapshot is installed at this index, even if its rows are newer */
     }
-    /* Do not check whether this replica is a member. Its configuration may come from a snapshot that was taken before
-     * it joined. The other stores check that the sender belongs to the shard. */
+    /* Do not check whether this replica is a member: its Raft configuration may come from a snapshot taken before it
+     * joined. The other stores verify that the sender belongs to the shard. */
     bool none = core->cons == NULL || store_consensus_follows(core->cons);
     return none ? 0 : store_consensus_last_index(core->cons);
 }
@@ -115,7 +115,8 @@ static mesh_ms send_needed(store_core *core)
 static mesh_err receive_needed(store_core *core, mesh_peer from, const Mesh__StateHold *msg)
 {
     if (core->cons != NULL && store_group_removed(core->cons, mesh_conf_node(core->conf, from)->name)) {
-        return MESH_OK; /* a removed replica never catches up, so its hold would never end */
+        /* Ignore the request of a removed replica. It never catches up, so the log would be kept forever. */
+        return MESH_OK;
     }
     uint64_t first = core->cons != NULL ? store_consensus_min_catch_up_index(core->cons) : 0;
     return store_log_retention_receive(core->retain, from, msg, first, core->now);

@@ -14,7 +14,8 @@
 #include "mesh/num.h"
 #include "store/consensus/consensus_priv.h"
 
-#define TRIM_ENTRIES 4096  /* compact once more than this many entries, or `trail` bytes, can be removed */
+/* The log is compacted once more than this many entries can be removed, or more bytes than the configured `trail`. */
+#define TRIM_ENTRIES 4096
 #define TRIM_AT_ONCE 16384 /* maximum entries deleted per write, because other writes must wait */
 
 /* ---- running ---- */
@@ -35,7 +36,8 @@ mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payload, mesh_
     consensus_own *own = mesh_alloc(sizeof *own);
     own->term = raft_current_term(&cons->raft);
     own->size = payload.size;
-    own->payload = raft_malloc(payload.size + 1); /* + 1 avoids NULL, which libraft reads as "no batch" */
+    /* Allocate one extra byte so that an empty payload does not yield NULL, which libraft treats as "no batch". */
+    own->payload = raft_malloc(payload.size + 1);
     assert(own->payload != NULL);
     memcpy(own->payload, payload.data, payload.size);
     struct raft_entry entry = { .term = own->term, .type = RAFT_COMMAND, .batch = own->payload };
@@ -92,11 +94,11 @@ static void report_trimmed(store_consensus *cons, mesh_time now)
     assert(err == MESH_OK || consensus_failed(cons));
 }
 
-/* Returns the time at which libraft needs its next timeout event. That time may be in the past.
+/* Returns when libraft needs its next timeout event, which may be in the past.
  *
- * On a leader, the deadline that libraft reports may never advance, because libraft includes members to which it sends
- * nothing. Using that deadline would fire timeouts continuously, and slow followers would be treated as unreachable. A
- * leader therefore gets at most one timeout per heartbeat interval. */
+ * A leader gets at most one timeout per heartbeat interval. libraft computes a leader's deadline from all members,
+ * including those to which it sends nothing, so the deadline may never advance. Following it would fire timeouts
+ * continuously, and slow followers would be treated as unreachable. */
 static mesh_ms due(const store_consensus *cons)
 {
     bool leads = store_consensus_leader(cons);
@@ -138,8 +140,8 @@ mesh_ms store_consensus_deadline(const store_consensus *cons)
     return mesh_later(mesh_earlier(due(cons), save), cons->now + 1);
 }
 
-/* Returns true if the log can be compacted, given that the rows up to applied are durable. Only one compaction runs at
- * a time. */
+/* Returns true if the log can be compacted now. `applied` is a log index whose rows are durable. Only one compaction
+ * runs at a time. */
 static bool may_cut(const store_consensus *cons, uint64_t applied)
 {
     return !stopped(cons) && cons->snapshot_ticket == 0 && applied > cons->snapshot.index && applied <= cons->passed &&
@@ -164,10 +166,12 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
     cons->snapshot_ticket = store_kv_write(cons->kv, cons->batch, true);
 }
 
-/* Returns the snapshot index for a compaction: `applied`, lowered if necessary so that the last n log entries stay
- * above it. libraft accepts only one snapshot per index, so every compaction needs a higher snapshot index than the
- * previous one. The last n indexes are left unused for later compactions. Without them, an idle store, which writes no
- * new entries, could not purge deleted text from its log. */
+/* Returns the snapshot index to use for a log compaction. It is `applied`, lowered if necessary so that n log
+ * entries remain after it.
+ *
+ * libraft requires a higher snapshot index for every compaction. An idle store writes no new entries, so it could
+ * run out of indexes and be unable to purge deleted text from its log. The last n indexes are reserved for that
+ * purpose. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));
@@ -176,7 +180,7 @@ static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now)
 {
     (void)now;
-    applied = spare(cons, 2, applied); /* reserve indexes for two calls of store_consensus_cut */
+    applied = spare(cons, 2, applied); /* reserve two snapshot indexes for later purges (store_consensus_cut) */
     if (!may_cut(cons, applied)) {
         return;
     }
@@ -207,10 +211,11 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
     if (first <= cons->log.first) {
         return true;
     }
-    /* Keep the snapshot index below the last entry, so that one more compaction is possible: the entries after `first`
-     * may also contain deleted text. This cannot be done if the last entry is a membership change, since a snapshot
-     * must include the newest configuration. The next compaction then waits for a new entry, which is written within an
-     * hour. */
+    /* Keep the snapshot index below the last entry, so that one more compaction is possible without a new entry. It
+     * may be needed because the entries after `first` can also contain deleted text.
+     *
+     * If the last entry is a membership change, the snapshot must include it. The next compaction then waits for a
+     * new entry, which is written within an hour. */
     uint64_t spared = first < cons->log.last ? spare(cons, 1, applied) : applied;
     applied = may_cut(cons, spared) ? spared : applied;
     if (first > applied || !may_cut(cons, applied)) {

@@ -34,13 +34,14 @@
 #define STORE_DELIVER_MAX (64u * 1024)
 #define STORE_HEARTBEAT_MS 50        /* heartbeat interval of the leader */
 #define STORE_MEMBERS_MAX 16         /* maximum members of a group, including non-voters */
-#define STORE_CONFIRMED_SAVE_MS 1000 /* minimum interval between writes of the confirmed indexes */
+#define STORE_CONFIRMED_SAVE_MS 1000 /* minimum interval between disk writes of the store_confirmed list */
 #define STORE_ADDRESS_SIZE 256       /* buffer size for a replica's address, including the NUL */
 /* Maximum payload size. A message with one such entry still fits in MESH_MSG_MAX. */
 #define STORE_LOG_ENTRY_MAX (1020u * 1024)
-#define STORE_APPEND_SOFT_MAX (256u * 1024)   /* entry bytes per message; a larger entry is sent alone */
-#define STORE_APPEND_ENTRIES 64               /* entries per message, and unacknowledged entries per replica */
-#define STORE_APPEND_BURST (4u * 1024 * 1024) /* entry bytes sent to one replica before it responds */
+#define STORE_APPEND_SOFT_MAX (256u * 1024) /* entry bytes per message; a larger entry is sent alone */
+/* maximum entries per message, and maximum unacknowledged entries per replica */
+#define STORE_APPEND_ENTRIES 64
+#define STORE_APPEND_BURST (4u * 1024 * 1024) /* maximum entry bytes sent to one replica before it responds */
 
 typedef struct store_consensus store_consensus;
 
@@ -84,7 +85,8 @@ typedef struct store_consensus_conf {
     size_t n_group;
     uint32_t shard;                    /* shard number, included in every Raft message */
     mesh_ms election_ms, heartbeat_ms; /* 0 selects STORE_ELECTION_MS and STORE_HEARTBEAT_MS */
-    /* sends Raft messages; gets the arg of store_consensus_open; NULL without peers */
+    /* Callback that sends Raft messages. It receives the `arg` passed to store_consensus_open. NULL if there are no
+     * other replicas. */
     store_send *send;
 } store_consensus_conf;
 
@@ -96,8 +98,9 @@ MESH_MUST mesh_err store_consensus_open(const store_consensus_conf *conf, store_
                                         store_committed *committed, void *arg, store_consensus **cons_p, char *why,
                                         size_t why_size);
 void store_consensus_close(store_consensus **cons_p);
-/* Returns the Raft ID stored in the database. Returns 0 only if the database is empty, so that an open would create a
- * new replica. If the ID cannot be read, the result is nonzero. */
+/* Returns the Raft ID stored in the database. Returns 0 only if the database is empty, in which case
+ * store_consensus_open would create a new replica. An unreadable ID yields a nonzero value, so that it is not
+ * mistaken for an empty database. */
 uint64_t store_consensus_stored_id(store_kv *kv);
 
 /* ---- running ---- */
@@ -112,18 +115,18 @@ MESH_MUST mesh_err store_consensus_receive(store_consensus *cons, const Mesh__Ra
 /* Advances Raft. Call it when the kv has made progress and at the deadline. May call committed. */
 void store_consensus_step(store_consensus *cons, mesh_time now);
 mesh_ms store_consensus_deadline(const store_consensus *cons);
-/* Compacts the log up to at most applied, whose rows must be durable. At least `trail` bytes are retained for lagging
- * replicas. Call it often: it does nothing until more than 4096 entries or more than `trail` bytes can be removed, and
- * it removes at most 16384 entries per call. */
+/* Compacts the log, but not beyond the index `applied`, whose rows must be durable. It keeps at least
+ * store_consensus_conf.trail bytes of log for lagging replicas. Call it often: it does nothing until more than 4096
+ * entries or more than `trail` bytes can be removed, and it removes at most 16384 entries per call. */
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now);
 
-/* First of two steps that purge deleted text from the log (store/purge.h). Rewrites the last entry into a new log file
- * and returns the entry's index. store_consensus_cut can later make that entry the start of the log. Returns 0 and
- * changes nothing if there is no suitable entry with an index greater than `above` yet. */
+/* First of two steps that purge deleted text from the log (store/purge.h). Writes the last entry again, at the start
+ * of a new log file, and returns its index. store_consensus_cut can then delete all earlier files. Returns 0 and
+ * changes nothing if the log has no suitable entry after index `above` yet. */
 uint64_t store_consensus_renew(store_consensus *cons, uint64_t above);
-/* Second of two steps that purge deleted text from the log, after store_consensus_renew. Deletes all entries before
- * index `first`, even those that `trail` would retain. `applied` is an index whose rows are durable. Returns false if
- * the log cannot be compacted yet, or not at this index. */
+/* Second of two steps that purge deleted text from the log, after store_consensus_rewrite_last. Deletes all entries
+ * before index `first`, even those that are normally kept for lagging replicas. `applied` is an index whose rows are
+ * durable. Returns false if the log cannot be compacted yet, or not at this index. */
 bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied);
 
 /* ---- status ---- */
@@ -154,11 +157,13 @@ uint64_t store_consensus_first(const store_consensus *cons); /* index of the fir
 /* Returns the index that another replica's log must reach for that replica to catch up from this log. A replica with a
  * shorter log needs a snapshot. */
 uint64_t store_consensus_min_catch_up_index(const store_consensus *cons);
-/* Returns the size in bytes of the log entries after index. The error is at most `trail` / STORE_LOG_MARKS. */
+/* Returns the approximate size in bytes of the log entries after index. The error is at most
+ * store_consensus_conf.trail / STORE_LOG_MARKS. */
 uint64_t store_consensus_log_bytes(const store_consensus *cons, uint64_t index);
 uint64_t store_consensus_log_written(const store_consensus *cons); /* total bytes of all entries since the open */
-/* Returns true if the entries after index take more than `trail` bytes (store_consensus_conf). The oldest of them would
- * then be compacted unless a replica needs them. */
+/* Returns true if the entries after index exceed the size that is kept for lagging replicas
+ * (store_consensus_conf.trail). Compaction would then delete the oldest of them, unless a replica has asked to keep
+ * them. */
 bool store_consensus_log_is_long(const store_consensus *cons, uint64_t index);
 /* Returns true if this replica is the leader, or has caught up with its leader's commit index at least once since the
  * open. */
@@ -184,14 +189,14 @@ typedef struct store_confirmed {
 
 uint64_t store_consensus_confirmed(const store_consensus *cons, uint64_t raft_id); /* returns 0 if unknown */
 size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirmed list[STORE_MEMBERS_MAX]);
-/* Records a confirmed index reported by another replica. It is ignored if it is not higher than the known one or if
- * raft_id is not a member. */
+/* Records another replica's report that replica raft_id has stored the committed entries up to index. Does nothing
+ * if an equal or higher index is already known, or if raft_id is not a member. */
 void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t index);
 void store_consensus_update_confirmed(
     store_consensus *cons); /* leader only: updates the confirmed index of every member */
 uint64_t store_consensus_learnt(const store_consensus *cons); /* increases whenever a confirmed index changes */
-/* Returns true if this replica's log ends before its own confirmed index. It must then neither vote nor acknowledge
- * entries. */
+/* Returns true if this replica's log is missing committed entries that it is known to have stored before. It must
+ * then neither vote nor acknowledge entries. */
 bool store_consensus_lost_entries(const store_consensus *cons);
 
 /* ---- membership ---- */
@@ -249,9 +254,10 @@ typedef struct store_manifest {
  *     and opens it on the new database.
  *   - If the fetch fails, it closes consensus and reopens it on the old database, which clears this state. */
 bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest *manifest, const char **leader_address);
-/* Adds the rows that turn a snapshot into this replica's database: its ID, term and vote, the manifest, and an empty
- * log. own is NULL for a fetched snapshot; otherwise it is the live database, whose log is deleted.
- * store_consensus_needs_snapshot must be true. Write the batch with sync. */
+/* Adds to batch the rows that turn a snapshot into this replica's database: its Raft ID, term and vote, the snapshot
+ * metadata, and an empty log. For a fetched snapshot, pass NULL as `own`. If the replica keeps its own rows, pass
+ * its database as `own`; the batch then also deletes the old log. store_consensus_needs_snapshot must be true. Write
+ * the batch with sync. */
 void store_consensus_install_put(const store_consensus *cons, store_kv *own, store_kv_batch *batch);
 
 /* ---- disaster recovery: founding a new group and inspecting an old one ---- */
@@ -265,7 +271,7 @@ void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index,
 typedef struct store_raft_summary {
     uint64_t raft_id, term; /* term is the highest term that the replica has seen */
     uint64_t last;          /* the higher of its last log index and its applied index */
-    /* the highest index known to be committed; later entries, up to `last`, may or may not be */
+    /* highest index known to be committed; the status of later entries is unknown */
     uint64_t proven;
     unsigned voters;                  /* voters in the last configuration of the log; 0 if there is none */
     bool alone;                       /* the replica is the only voter, so all its entries are committed */

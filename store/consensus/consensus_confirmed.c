@@ -48,7 +48,8 @@ bool store_consensus_lost_entries(const store_consensus *cons)
     return store_consensus_confirmed(cons, cons->raft.id) > store_consensus_last_index(cons);
 }
 
-/* Allocates a list item for a member, after dropping the replicas that are no longer members. */
+/* Returns a new item in the list of confirmed indexes. First removes the items of replicas that are no longer
+ * members. */
 static store_confirmed *add(store_consensus *cons)
 {
     size_t kept = 0;

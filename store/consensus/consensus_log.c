@@ -78,8 +78,9 @@ static void notes_cut_tail(consensus_notes *notes, uint64_t from)
     }
 }
 
-/* Drops the notes for log indexes below `first`. Set `cover` if each note also applies to the entries up to the next
- * note. The last note below `first` is then kept, and its index is changed to `first`. */
+/* Drops the in-memory metadata items (notes) for log indexes below `first`. Set `cover` for a list in which each
+ * item describes all entries up to the next item, such as the list of terms. The last item below `first` is then
+ * kept, and its index is changed to `first`. */
 static void notes_cut_head(consensus_notes *notes, uint64_t first, bool cover)
 {
     size_t n = 0;

@@ -16,7 +16,8 @@
 #include "store/kv/kv.h"
 
 #define STORE_LOG_TRAIL (64u * 1024 * 1024) /* bytes of log retained for lagging replicas */
-/* Number of size marks (recorded log sizes) per STORE_LOG_TRAIL bytes; the log is compacted only at a mark. */
+/* The log's total size is recorded this many times per STORE_LOG_TRAIL bytes. Compaction can cut the log only at
+ * these recorded positions (marks). */
 #define STORE_LOG_MARKS 64
 
 typedef struct consensus_hard {
@@ -36,7 +37,9 @@ typedef struct consensus_entry {
 
 typedef struct consensus_note { /* metadata about the entry at index */
     uint64_t index;
-    uint64_t value; /* in `terms` and `changes`: the term; in `marks`: consensus_log.bytes before the entry */
+    /* In the lists `terms` and `changes`: the entry's term. In `marks`: the value of consensus_log.bytes before the
+     * entry. */
+    uint64_t value;
     mesh_buf bytes; /* used in `changes`: the encoded configuration */
 } consensus_note;
 
@@ -46,10 +49,12 @@ typedef struct consensus_notes {
 } consensus_notes;
 
 typedef struct consensus_log {
-    uint64_t first, last;                  /* indexes; the log is empty when last = first - 1 */
-    uint64_t bytes;                        /* total size of the entries loaded or appended; never decreases */
-    uint64_t trail;                        /* bytes of log retained for lagging replicas */
-    consensus_notes terms, changes, marks; /* notes for term starts, configurations and log size */
+    uint64_t first, last; /* indexes; the log is empty when last = first - 1 */
+    uint64_t bytes;       /* total size of the entries loaded or appended; never decreases */
+    uint64_t trail;       /* bytes of log retained for lagging replicas */
+    /* In-memory lists of, respectively: the first entry of each term, the configuration entries, and the positions
+     * at which the log's size was recorded. */
+    consensus_notes terms, changes, marks;
 } consensus_log;
 
 typedef struct consensus_cut {
@@ -66,7 +71,8 @@ MESH_MUST mesh_err consensus_hard_get(store_kv *kv, consensus_hard *hard, char *
 void consensus_hard_put(store_kv_batch *batch, const consensus_hard *hard, const char *cluster);
 void consensus_snapshot_put(store_kv_batch *batch, const consensus_snapshot *snapshot);
 
-/* Records whether the applied index may exceed the last log index. */
+/* Adds to batch a flag that says whether the applied index may exceed the last log index, as it can after a snapshot
+ * install. */
 void consensus_ahead_put(store_kv_batch *batch, bool ahead);
 MESH_MUST mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p); /* Errors: as store_kv_get */
 

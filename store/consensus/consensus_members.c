@@ -192,7 +192,8 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             return SIZE_MAX;
         }
         if (r == NULL || (int)r->role != s->role) {
-            /* A change to the leader itself counts twice and is thus rejected: it must transfer leadership first. */
+            /* Count a change to the leader itself as two changes, so that it is rejected. The leader must transfer
+             * leadership first. */
             differ += s->id == cons->raft.id ? 2 : 1;
         }
     }
@@ -205,7 +206,8 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             differ++;
         }
     }
-    /* A sole remaining voter elects itself without starting a new term, so it must be the current leader. */
+    /* If only one voter remains, it must be the current leader. Any other sole voter would elect itself without
+     * starting a new term. */
     const store_replica_role *own = find(list, n, cons->raft.id);
     bool stays = voters > 1 || (own != NULL && own->role == STORE_VOTER);
     return differ <= 1 && stays ? differ : SIZE_MAX;
@@ -309,7 +311,8 @@ mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_
     }
     cons->caught_up = 0;
     if (store_consensus_match(cons, raft_id) == raft_last_index(&cons->raft)) {
-        cons->caught_up = raft_id; /* already caught up; libraft would notice only after a new entry */
+        /* The member is already caught up. Record that here, because libraft would notice it only after a new entry. */
+        cons->caught_up = raft_id;
         return MESH_OK;
     }
     struct raft_event event = { .type = RAFT_CATCH_UP };
@@ -354,7 +357,7 @@ void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *
     raft_id id = 0;
     const char *address = NULL;
     raft_leader(&cons->raft, &id, &address);
-    struct raft_buffer buf = encode(&metadata->configuration); /* also closes the configuration */
+    struct raft_buffer buf = encode(&metadata->configuration); /* encode() also frees the configuration */
     cons->needs_snapshot = true;
     cons->wanted.index = metadata->index;
     cons->wanted.term = metadata->term;

@@ -35,8 +35,8 @@ static mesh_err bootstrap(store_consensus *cons, const store_consensus_conf *con
     return begin_log(cons, hard);
 }
 
-/* Builds the entries for the core's start event: the term and type of every entry, and the payload of configurations
- * only. Free the result with free_entries. */
+/* Builds the entries for libraft's start event. Each has its term and type, but only configuration entries have a
+ * payload. Free the result with free_entries. */
 static struct raft_entry *start_entries(store_consensus *cons)
 {
     uint64_t n = cons->log.last + 1 - cons->log.first;
@@ -95,7 +95,8 @@ static mesh_err start(store_consensus *cons, const consensus_hard *hard, mesh_ti
 static const char *check_loaded(const store_consensus *cons, const consensus_hard *hard, uint64_t applied)
 {
     bool has_log = cons->log.last >= cons->log.first || cons->snapshot.index > 0;
-    if (!has_log && (hard->voted_for != 0 || applied > 0)) { /* only a newly joined replica has no log */
+    /* A replica may lack a log only if it has just joined, so it cannot have voted or applied anything. */
+    if (!has_log && (hard->voted_for != 0 || applied > 0)) {
         return "the log is missing";
     }
     if (consensus_log_last_term(&cons->log, &cons->snapshot) > hard->term) {
@@ -167,7 +168,8 @@ static mesh_err load_old(store_consensus *cons, consensus_hard *hard, uint64_t a
         err = MESH_CORRUPT;
     }
     err = err == MESH_OK ? check_applied(cons, applied, why, why_size) : err;
-    if (err == MESH_OK && !store_kv_log_begun(cons->kv)) { /* written by an older version, restored, or a snapshot */
+    /* The log files do not exist yet if the database comes from an older version, a restore or a snapshot. */
+    if (err == MESH_OK && !store_kv_log_begun(cons->kv)) {
         err = begin_log(cons, hard);
         snprintf(why, why_size, "cannot write: %s", mesh_err_name(err));
     }
@@ -215,9 +217,9 @@ static void init_core(store_consensus *cons, const store_consensus_conf *conf, u
     raft_seed(&cons->raft, (unsigned)conf->seed);
     raft_set_election_timeout(&cons->raft, (unsigned)election_ms);
     raft_set_heartbeat_timeout(&cons->raft, (unsigned)cons->heartbeat_ms);
-    /* After offering a snapshot, the leader ignores the replica until it reports that snapshot or this timeout expires.
-     * A replica that returns with an older snapshot must wait for the timeout. Keep it short: repeating the offer is
-     * cheap, because it contains only the snapshot's metadata. */
+    /* After the leader offers a snapshot to a replica, it ignores that replica until the replica reports the
+     * snapshot as installed or this timeout expires. A replica that comes back with an older snapshot therefore
+     * waits for the timeout. A short timeout is cheap, because an offer contains only the snapshot's metadata. */
     raft_set_install_snapshot_timeout(&cons->raft, (unsigned)(INSTALL_TIMES * election_ms));
     raft_set_max_inflight_entries(&cons->raft, STORE_APPEND_ENTRIES);
     raft_set_pre_vote(&cons->raft, true);

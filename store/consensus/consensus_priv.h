@@ -27,7 +27,8 @@
 
 typedef struct consensus_flight { /* a log write in flight */
     struct consensus_flight *next;
-    uint64_t ticket, last; /* the write's kv ticket, and the index of its last entry */
+    /* ticket: identifies the write in the kv (store_kv_write). last: the index of its last entry. */
+    uint64_t ticket, last;
 } consensus_flight;
 
 typedef struct consensus_own { /* a locally submitted entry that has not been delivered yet */
@@ -52,18 +53,21 @@ struct store_consensus {
     consensus_log log;
     consensus_cache cache;
     mesh_arena *arena; /* scratch memory for one outgoing message */
-    /* passed: the last index that consensus_deliver processed. applied: the applied index of the owner's rows. */
+    /* passed: the last committed index that consensus_deliver has processed. applied: the last index that the state
+     * machine has applied to its rows. */
     uint64_t passed, applied;
-    uint64_t snapshot_ticket; /* ticket of the log compaction being written; 0 if none */
+    uint64_t snapshot_ticket; /* kv write ticket of the log compaction in progress; 0 if none */
     consensus_snapshot snapshot;
-    bool follows;     /* has caught up with the leader's commit index at least once since the open */
-    bool ahead;       /* the row \0I exists: the applied index may exceed the last log index */
+    bool follows; /* has caught up with the leader's commit index at least once since the open */
+    /* The applied index may exceed the last log index, after a snapshot install. Stored as the row \0I. */
+    bool ahead;
     bool delivering;  /* consensus_deliver is running */
-    size_t delivered; /* entry bytes delivered since the last step */
+    size_t delivered; /* bytes of committed entries passed to the state machine since the last step */
     mesh_ms now, last_timeout, heartbeat_ms;
     mesh_ms leader_sent_at; /* when the last message from the current term's leader arrived */
     uint64_t leadership;    /* increases when this replica gains or loses leadership */
-    /* Leader only: once `passed` reaches this index, all entries of earlier leaders have been delivered. */
+    /* Leader only: the log index that must be delivered before all entries of earlier leaders are known to be
+     * applied. */
     uint64_t ready_at;
     bool led;           /* this replica was the leader after the last event */
     uint64_t caught_up; /* a member that already had the whole log when its catch-up was requested; 0 if none */
@@ -89,11 +93,11 @@ static inline struct raft *consensus_core(const store_consensus *cons)
 
 /* ---- consensus_step.c ---- */
 
-/* Passes one event to the core and executes the resulting update. Errors: MESH_STALE if the core rejects the event
- * because this replica is not the leader; the error that failed the kv. */
+/* Passes one event to libraft and executes the resulting update. Errors: MESH_STALE if libraft rejects the event
+ * because this replica is not the leader; store_kv_error if the database has failed. */
 MESH_MUST mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now);
-/* Passes committed entries to the `committed` callback. Stops once `most` bytes have been delivered since the last
- * step. */
+/* Passes committed entries to the `committed` callback. Stops once `most` bytes have been passed since the last
+ * store_consensus_step. */
 void consensus_deliver(store_consensus *cons, size_t most);
 void consensus_own_add(store_consensus *cons, consensus_own *own);
 void consensus_own_drop_all(store_consensus *cons);
@@ -119,13 +123,13 @@ void consensus_confirmed_save(store_consensus *cons, mesh_time now); /* writes t
 /* Returns true if bytes is a valid encoded configuration. Call it before decoding, because libraft's decoder would read
  * past the end of invalid input. */
 bool consensus_conf_check(mesh_slice bytes);
-/* Validates and decodes a configuration. Returns false if it is invalid. The caller closes *out or passes it to the
- * core. */
+/* Validates and decodes a configuration. Returns false if it is invalid. The caller must free *out with
+ * raft_configuration_close or pass it to libraft. */
 bool consensus_conf_decode(mesh_slice bytes, struct raft_configuration *out);
 const struct raft_server *consensus_member(const store_consensus *cons, uint64_t raft_id); /* NULL if not a member */
 /* Returns the encoded initial configuration of a group. Free it with raft_free. */
 struct raft_buffer consensus_conf_first(const store_consensus_conf *conf);
-/* Records the metadata of a snapshot offer that the core has accepted. Closes the configuration in metadata. */
+/* Records the metadata of a snapshot offer that libraft has accepted. Frees the configuration in metadata. */
 void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *metadata);
 
 #endif

@@ -127,7 +127,7 @@ static mesh_err check_from_leader(const store_consensus *cons, const Mesh__Raft 
         return MESH_MALFORMED; /* two leaders in the same term */
     }
     if (msg->term < raft_current_term(&cons->raft)) {
-        return MESH_OK; /* a deposed leader; see reject_deposed_leader */
+        return MESH_OK; /* the sender leads an earlier term; reject_deposed_leader responds to it */
     }
     if (msg->index > 0 && contradicts(cons, msg->index, msg->index_term)) {
         return MESH_MALFORMED;
@@ -224,14 +224,15 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (batch != NULL && (cons->update.flags & (unsigned)(RAFT_UPDATE_ENTRIES)) != 0) {
-        raft_free(batch); /* the log has its own copy; if libraft rejects the entries, it frees batch itself */
+        /* The log has made its own copy of the entries. If libraft rejects the entries, it frees `batch` itself. */
+        raft_free(batch);
     }
     return err;
 }
 
-/* Commits and delivers this replica's uncommitted configuration before the next one is appended. This is safe because a
- * leader proposes a configuration only after the previous one is committed. The leader's commit index is not enough to
- * rely on: on a newly started leader, it may not include the previous configuration yet. */
+/* Commits and delivers this replica's pending configuration entry before the next configuration is appended. This is
+ * safe, because a leader proposes a configuration only after the previous one is committed. Waiting for the leader's
+ * commit index would not work: a newly started leader may report an index below the previous configuration. */
 static mesh_err commit_pending_configuration(store_consensus *cons, const Mesh__Raft *msg, uint64_t from, mesh_time now)
 {
     struct raft_message m = append_from(cons, msg, from);
@@ -252,7 +253,7 @@ static mesh_err on_append(store_consensus *cons, const Mesh__Raft *msg, mesh_tim
     if (change && from > 0) {
         mesh_err err = commit_pending_configuration(cons, msg, from, now);
         if (err != MESH_OK || consensus_term_of(cons, from) != msg->index_term) {
-            return err; /* rejected; the core would also reject the full message */
+            return err; /* libraft rejected the empty message, so it would reject the full one too */
         }
     }
     mesh_err err = feed_entries(cons, msg, from, now);
@@ -310,7 +311,8 @@ static mesh_err on_vote(store_consensus *cons, const Mesh__Raft *msg, mesh_time 
         self->role = RAFT_VOTER;
     }
     if (role != RAFT_VOTER && now.mono - cons->leader_sent_at >= cons->raft.election_timeout) {
-        v->disrupt_leader = true; /* the leader is silent, so vote although libraft still follows it */
+        /* The leader has stopped sending. libraft still follows it and would refuse to vote, so override that. */
+        v->disrupt_leader = true;
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (self != NULL) {

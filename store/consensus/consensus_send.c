@@ -100,9 +100,9 @@ static void send_vote(store_consensus *cons, const struct raft_message *m, Mesh_
     send_one(cons, m, msg);
 }
 
-/* Returns the term for a RequestVote response. libraft responds to a pre-vote with the term that the candidate
- * requested. If this replica refuses the vote and knows a later term, it reports the later term instead. The candidate
- * may be the only electable replica, and may have no other way to learn that term. */
+/* Returns the term to put in a RequestVote response. For a pre-vote, libraft echoes the term that the candidate
+ * requested. If this replica refuses the vote and knows a later term, it reports that later term instead. Otherwise
+ * the candidate might never learn the term, although it may be the only replica that can be elected. */
 static uint64_t voted_term(const store_consensus *cons, const struct raft_request_vote_result *v)
 {
     uint64_t term = raft_current_term(&cons->raft);

@@ -46,7 +46,8 @@ static void save_entries(store_consensus *cons)
             consensus_cache_put(&cons->cache, index + i, e->term, (uint8_t)e->type, payload);
         }
     }
-    for (consensus_flight *f = cons->flights; f != NULL; f = f->next) { /* never report replaced entries as durable */
+    /* A write in flight may include entries that are replaced now. They must not be reported as durable. */
+    for (consensus_flight *f = cons->flights; f != NULL; f = f->next) {
         f->last = mesh_min(f->last, index - 1);
     }
     consensus_flight *f = mesh_alloc(sizeof *f);
@@ -89,14 +90,15 @@ static mesh_err execute_update(store_consensus *cons)
 
 mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now)
 {
-    assert(!cons->needs_snapshot); /* the core must not be stepped during a snapshot install */
+    assert(!cons->needs_snapshot); /* libraft must receive no events during a snapshot install */
     cons->now = mesh_later(cons->now, now.mono);
     event->time = (raft_time)cons->now;
     cons->update = (struct raft_update){ 0 };
     int rc = raft_step(&cons->raft, event, &cons->update);
-    mesh_err err = execute_update(cons); /* also after a rejection, which may have raised the term */
+    /* execute the update even if the event was rejected: the term may have risen */
+    mesh_err err = execute_update(cons);
     if (asks(cons, RAFT_UPDATE_ENTRIES) && cons->update.entries.batch == &cons->raft.barrier) {
-        /* free the entry that libraft created itself; callers own all other entries */
+        /* Free the barrier entry, which libraft allocated itself. All other entries belong to the callers. */
         raft_free(cons->raft.barrier.batch);
     }
     note_role(cons);
@@ -206,8 +208,8 @@ static bool deliver_one(store_consensus *cons, uint64_t index)
     return ok;
 }
 
-/* Called when the log reaches the applied index of an installed snapshot. From now on, the applied index must not
- * exceed the last log index. */
+/* Called when the log catches up with the applied index after a snapshot install. Clears the flag that allowed the
+ * applied index to exceed the last log index. */
 static void no_longer_ahead(store_consensus *cons)
 {
     cons->ahead = false;
@@ -228,7 +230,8 @@ void consensus_deliver(store_consensus *cons, size_t most)
     cons->delivering = true;
     while (store_consensus_is_behind(cons) && cons->delivered < most && !consensus_failed(cons)) {
         uint64_t index = cons->passed + 1;
-        /* skip entries that are already applied, except configurations, which the core needs */
+        /* Skip entries that are already applied. Configuration entries are never skipped, because libraft needs
+         * them. */
         if ((index > cons->applied || consensus_log_is_change(&cons->log, index)) && !deliver_one(cons, index)) {
             break;
         }

@@ -28,7 +28,9 @@ void store_key_applied(store_key *key);
 void store_key_shard(store_key *key);
 void store_key_ring(store_key *key);
 void store_key_fence(store_key *key, mesh_slot slot);
-void store_key_fences(store_key *key); /* the prefix of all fence keys; the other plural names also build prefixes */
+/* Builds the key prefix of all fence rows, which hold each slot's lowest accepted ring epoch. The other functions
+ * with plural names also build prefixes. */
+void store_key_fences(store_key *key);
 void store_key_chat(store_key *key, mesh_slot slot, const char *chat);
 void store_key_entry(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_entries(store_key *key, mesh_slot slot, const char *chat);
@@ -70,8 +72,8 @@ void store_key_targets(store_key *key);
 void store_key_token(store_key *key, mesh_slot slot, const char *token);
 void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number);
 void store_key_push_results(store_key *key, mesh_slot slot, const char *user);
-/* The key of a chat's pending deliveries for one webhook. It is also the prefix of the queued updates that follow it;
- * see store/apply/common/webhook_queue.h. */
+/* Builds the key of the row that tracks a chat's pending deliveries for one webhook. The keys of the chat's queued
+ * events for that webhook start with this key; see store/apply/common/webhook_queue.h. */
 void store_key_webhook(store_key *key, mesh_slot slot, const char *chat, const char *hook);
 void store_key_webhook_update(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
                               const char *user, uint64_t seq);

@@ -57,9 +57,10 @@ void store_kv_close(store_kv **kv_p);
 /* Replaces the contents of out with the value of key. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out);
 
-/* Creates an iterator over all keys that start with prefix, in ascending order. It is not valid until first, last or a
- * seek function positions it. It sees all rows queued before its creation and may or may not see later ones. Destroy it
- * within the same step, because it pins rows in memory. */
+/* Creates an iterator over all keys that start with prefix, in ascending order. Position it with
+ * store_kv_iter_first, store_kv_iter_last or a seek function before use. It sees all rows queued before its
+ * creation, and may or may not see later ones. Destroy it before returning to the event loop, because it keeps rows
+ * in memory. */
 store_kv_iter *store_kv_iter_new(store_kv *kv, mesh_slice prefix);
 void store_kv_iter_destroy(store_kv_iter **it_p);
 void store_kv_iter_first(store_kv_iter *it);
@@ -78,9 +79,9 @@ MESH_MUST mesh_err store_kv_iter_status(const store_kv_iter *it);
 store_kv_batch *store_kv_batch_new(void);
 void store_kv_batch_destroy(store_kv_batch **batch_p);
 void store_kv_batch_put(store_kv_batch *batch, mesh_slice key, mesh_slice value);
-/* Like store_kv_batch_put, for a key that is known not to exist. If the row is deleted before the next flush, neither
- * the row nor a tombstone is written to disk. Warning: if the key did exist, its old value therefore reappears after
- * such a deletion. */
+/* Like store_kv_batch_put, but the caller guarantees that the key does not exist yet. If the row is then deleted
+ * before the next flush, nothing is written to disk, not even a tombstone. Warning: if the key did exist, such a
+ * deletion makes its old value reappear. */
 void store_kv_batch_add(store_kv_batch *batch, mesh_slice key, mesh_slice value);
 void store_kv_batch_delete(store_kv_batch *batch, mesh_slice key);
 size_t store_kv_batch_rows(const store_kv_batch *batch);
@@ -95,7 +96,7 @@ void store_kv_batch_needs_purge(store_kv_batch *batch);
  * entries must have consecutive indexes, and they replace all existing entries from the first of these indexes
  * onward. */
 uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync);
-/* Requests a flush of the batch with this ticket, as if it had been written with sync. */
+/* Starts flushing the batch for which store_kv_write returned this ticket, as if it had been written with sync. */
 void store_kv_want(store_kv *kv, uint64_t ticket);
 /* Returns the highest ticket such that its batch and all earlier batches are synced to disk. */
 uint64_t store_kv_durable(store_kv *kv);
@@ -123,11 +124,12 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes);
  * The next two functions purge the values that were overwritten or deleted by batches marked with
  * store_kv_batch_needs_purge. The record of what to purge is stored on disk and survives a crash. */
 bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may still be in a file */
-/* Starts or continues a background compaction of the SSTables that contain deleted text. Call it about once per second
- * until it returns true. The purge covers the batches marked with store_kv_batch_needs_purge before the first call.
- * When it returns true, the values that those batches replaced are gone from all files. The compaction starts once the
- * rows are durable and no view exists, because a view pins the data that it sees. It finishes in within_ms if the disk
- * is fast enough. */
+/* Starts or continues a background compaction of the SSTables that contain deleted text. Call it about once per
+ * second until it returns true. At that point, no file contains a value that was replaced by a batch marked with
+ * store_kv_batch_needs_purge before the first call.
+ *
+ * The compaction starts once the rows are durable and no view (store_kv_view) exists, because a view keeps old data
+ * alive. It finishes within within_ms if the disk is fast enough. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 
 bool store_kv_full(const store_kv *kv);
@@ -188,8 +190,8 @@ MESH_MUST mesh_err store_kv_incoming_finish(store_kv_incoming **in_p, store_kv_b
 /* Deletes the incoming database, finished or not. It must not be open. Errors: MESH_IO. */
 MESH_MUST mesh_err store_kv_incoming_discard(const char *path);
 
-/* Returns true if path contains only an unfinished incoming database, as an interrupted restore leaves it. A replica
- * that is fetching a snapshot also has a live database. */
+/* Returns true if path has an unfinished incoming database and no live database, which is what an interrupted
+ * restore leaves. (A replica that is fetching a snapshot has both.) */
 bool store_kv_is_half_restored(const char *path);
 
 /* Replaces the database in path with the finished <path>/incoming. Neither may be open. The files are moved one by one
@@ -217,7 +219,7 @@ MESH_MUST mesh_err store_kv_switch(const char *path, char *why, size_t why_size)
  * name to why. */
 bool store_kv_unreadable(const char *path, char *why, size_t why_size);
 
-#define STORE_QUARANTINES_MAX 3 /* quarantined databases per path; they are never deleted automatically */
+#define STORE_QUARANTINES_MAX 3 /* maximum quarantined databases per path; they are never deleted automatically */
 
 /* Moves the database in path to <path>/quarantine-<stamp> without reading or modifying it, and writes the new name to
  * kept. Files that a switch left in <path>/outgoing are also kept; <path>/incoming is deleted. No handle may be open.

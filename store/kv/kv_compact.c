@@ -88,7 +88,8 @@ void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last)
     leveldb_compact_range(kv->base.db, from, sizeof from, to, sizeof to);
 }
 
-/* Compacts the next range of the list, starting at *at. A prefix with too few deleted bytes is queued again. */
+/* Compacts the next key range in the list of deletions, starting at item *at. A key prefix with too few deleted
+ * bytes is postponed to a later pass. */
 static void compact_next_range(store_kv *kv, const kv_deleted_list *list, size_t *at)
 {
     uint64_t bytes = 0;
@@ -137,7 +138,9 @@ void *store_kv_compact_main(void *arg)
             pthread_mutex_unlock(&kv->lock);
             store_kv_purge_compact(kv);
             pthread_mutex_lock(&kv->lock);
-            kv->merge = KV_MERGE_DONE; /* if interrupted, the handle is closing and the purge record stays on disk */
+            /* Report completion even after an interruption: the database is then closing, and the record of what to
+             * purge stays on disk. */
+            kv->merge = KV_MERGE_DONE;
             continue;
         }
         if (!is_quiet(kv) || kv->closing) {

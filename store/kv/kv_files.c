@@ -36,8 +36,9 @@ static bool has_checksum(const scanner *s, size_t at, size_t length)
     return store_kv_crc_of(&s->crc, 0, s->file.data + at + 6, length + 1) == ((masked >> 17) | (masked << 15));
 }
 
-/* Returns true if the bytes from `at` to the end of the file form a record with a valid checksum, whatever length its
- * header states. Such a record has a damaged length field; it was not torn by a crash. */
+/* Returns true if the bytes from `at` to the end of the file match the checksum in the record's header, ignoring the
+ * header's length field. If so, the record is complete and only its length field is damaged, which a crash cannot
+ * cause. */
 static bool is_whole(const scanner *s, size_t at)
 {
     return has_checksum(s, at, s->file.size - at - HEADER);
@@ -76,9 +77,9 @@ static bool is_cut(const scanner *s, size_t at, size_t length)
            (end - at < HEADER || !is_whole(s, at));
 }
 
-/* Returns true if a valid logical record starts at `at`. Every write is synced before the next one starts, so a valid
- * record after a bad one proves that the bad one was once durable. A middle or last fragment proves nothing, because it
- * may belong to the torn write itself. */
+/* Returns true if a valid logical record starts at `at`. Every write is synced before the next one starts, so a
+ * valid record after a bad one proves that the bad one was once durable. Middle and last fragments of a record do
+ * not count, because they may belong to the same torn write as the bad record. */
 static bool begins_record(const scanner *s, size_t at)
 {
     size_t length;
@@ -227,7 +228,7 @@ static void note_table(manifest *m, uint64_t number, uint64_t size)
     mesh_buf_put(&m->tables, &file, sizeof file);
 }
 
-/* A record_fn that collects the log number and the SSTables of a VersionEdit in *arg, a manifest. */
+/* Callback for each VersionEdit record. Adds its log number and SSTables to the `manifest` that arg points to. */
 static void read_edit(void *arg, mesh_slice edit)
 {
     manifest *m = arg;
@@ -303,8 +304,8 @@ static int compare_tables(const void *a, const void *b)
                                   : (x->at > y->at) - (x->at < y->at);
 }
 
-/* Returns true if an SSTable is shorter than the manifest records. LevelDB detects missing SSTables at open, but a
- * truncated one only when it reads the missing part. */
+/* Returns true if an SSTable is shorter than the size recorded in the manifest. LevelDB detects missing SSTables at
+ * open, but a truncated one only when it reads the missing part. */
 static bool find_cut_table(const char *path, char *why, size_t why_size)
 {
     manifest m;

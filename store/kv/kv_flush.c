@@ -1,12 +1,12 @@
 /* The flush thread, which writes buffered rows (everything except Raft log entries) to LevelDB.
  *
- * Each part is written as one synced batch in key order, which is the fastest order for LevelDB. A part waits until the
- * log entries queued before its rows are durable, so that the rows on disk are never ahead of the log.
+ * Each write buffer (kv_part) is written as one synced batch in key order, which is the fastest order for LevelDB. A
+ * buffer is written only after the log entries queued before its rows are durable, so that the rows on disk are
+ * never ahead of the log.
  *
  * Every LevelDB write is synced, because LevelDB does not sync a write-ahead log when it rotates to the next one. An
- * unsynced write could be lost while later rows survive.
- *
- * After a failed write the thread stops, and no later ticket becomes durable. */
+ * unsynced write could be lost while later rows survive. After a failed write the thread stops, and no later batch
+ * becomes durable. */
 #include <errno.h>
 #include <time.h>
 

@@ -27,7 +27,7 @@ struct store_kv_iter {
     mesh_buf past;   /* the smallest key above all keys with the iterator's prefix; empty if there is none */
     mesh_buf turned; /* the key at which the direction changed */
     bool backward;
-    unsigned at; /* the source of the current row */
+    unsigned at; /* which of the four sources holds the current row */
 };
 
 /* ---- the log's cursor ---- */
@@ -165,8 +165,8 @@ static void settle(store_kv_iter *it)
     }
 }
 
-/* Moves all cursors to the first key >= key, or to the last key <= key when moving backward. With beyond, skips key
- * itself. */
+/* Moves all cursors to the first key >= key, or to the last key <= key when moving backward. If `beyond` is set,
+ * skips a row that has exactly this key. */
 static void place(store_kv_iter *it, mesh_slice key, bool backward, bool beyond)
 {
     it->backward = backward;

@@ -24,7 +24,7 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
 
 typedef struct kv_pending { /* one queued batch */
     struct kv_pending *next;
-    mesh_buf rows; /* owns the keys and values that the maps and kv_log_places point to */
+    mesh_buf rows; /* the batch's encoded rows; the write buffers and the log index point into these bytes */
     uint64_t ticket;
     /* used only for batches of Raft log entries: */
     uint64_t from;        /* index of the first entry written or truncated */
@@ -34,16 +34,16 @@ typedef struct kv_pending { /* one queued batch */
     size_t places_cap;
 } kv_pending;
 
-/* A write buffer whose rows are flushed to LevelDB together. The loop thread fills a part; it is immutable after
- * that. */
+/* A write buffer (a "part") whose rows are flushed to LevelDB together. The event loop thread fills it, and it is
+ * immutable once the flush starts. */
 typedef struct kv_part {
     struct kv_part *next;
     store_omap *map;      /* the latest version of each row */
     kv_pending *batches;  /* the batches that own the rows in the map */
     size_t bytes;         /* total size of these batches */
-    uint64_t first, last; /* range of tickets; 0 if the part is empty */
-    uint64_t after;       /* log entries up to this ticket must be durable before the part is flushed */
-    uint64_t log_file;    /* log files below this number can be deleted after the flush; 0 if unchanged */
+    uint64_t first, last; /* write tickets of its first and last batch; 0 if the buffer is empty */
+    uint64_t after;       /* the buffer is flushed only after log entries up to this write ticket are durable */
+    uint64_t log_file;    /* Raft log files below this number can be deleted after the flush; 0 if there are none */
 } kv_part;
 
 #define KV_COMPACT_PREFIX 3                  /* length of a key prefix: table and slot */
@@ -69,13 +69,15 @@ typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
 struct store_kv {
     /* used by the loop thread only */
     char *path;
-    kv_database base;      /* the flush thread also uses its write options */
-    kv_part *filling;      /* receives new rows; reads check it first */
-    kv_part *leaving;      /* the part being flushed, or NULL; reads check it after `filling` */
-    kv_part *left;         /* flushed parts that an iterator may still reference */
-    kv_part *spare_part;   /* an empty part for reuse, or NULL */
+    kv_database base;      /* the open LevelDB database; the flush thread also uses its write options */
+    kv_part *filling;      /* the write buffer that receives new rows; reads check it first */
+    kv_part *leaving;      /* the write buffer being flushed, or NULL; reads check it after `filling` */
+    kv_part *left;         /* flushed write buffers that an iterator may still reference */
+    kv_part *spare_part;   /* an empty write buffer for reuse, or NULL */
     kv_log_places *places; /* index of the Raft log */
-    uint64_t log_file;     /* first log file still needed; 0 if entries are LevelDB rows (kv_log_begin.c) */
+    /* Number of the first Raft log file that is still needed. 0 if the log is still stored as LevelDB rows
+     * (kv_log_begin.c). */
+    uint64_t log_file;
     bool new_file;         /* the next entry goes into a new file */
     kv_slots purge_slots;  /* slots with deleted text to purge (kv_purge.c) */
     uint64_t purge_ticket; /* ticket of the last batch that deleted message text */
@@ -84,8 +86,10 @@ struct store_kv {
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
     unsigned iterators, views;
-    uint64_t viewed, merge_viewed; /* total number of views created so far, and that total when the purge started */
-    uint64_t merge_ms;             /* time budget of the purge */
+    /* Number of views created so far, and the same number when the purge started. If they differ, a new view may
+     * have kept deleted text alive. */
+    uint64_t viewed, merge_viewed;
+    uint64_t merge_ms; /* time budget of the purge */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */
     store_kv_counts counts; /* all counters except syncs */
@@ -101,10 +105,10 @@ struct store_kv {
     pthread_cond_t wake;     /* wakes the writer thread: entries are queued */
     pthread_cond_t flush;    /* wakes the flush thread: rows are queued, or the entries before them are durable */
     pthread_cond_t progress; /* wakes the loop thread: a sync or flush has completed or failed */
-    kv_pending *todo;        /* first batch that the writer has not started */
-    uint64_t synced;         /* last ticket that the writer has synced */
-    uint64_t queued;         /* last ticket queued for the writer */
-    kv_part *to_flush;       /* the `leaving` part, until it is durable */
+    kv_pending *todo;        /* first batch that the writer thread has not started to write */
+    uint64_t synced;         /* ticket of the last batch that the writer thread has synced */
+    uint64_t queued;         /* ticket of the last batch queued for the writer thread */
+    kv_part *to_flush;       /* the write buffer for the flush thread to write; NULL once it is durable */
     uint64_t held_since;     /* when the oldest buffered row was queued, in microseconds; 0 if none */
     bool flush_due;          /* buffered rows have waited for STORE_KV_HOLD_MS */
     bool closing;
@@ -123,7 +127,8 @@ MESH_MUST mesh_err store_kv_database_open(kv_database *base, const char *path, c
 void store_kv_database_close(kv_database *base);
 /* Converts a LevelDB error message to an error code and frees the message. Returns MESH_OK for NULL. */
 MESH_MUST mesh_err store_kv_leveldb_error(char *message);
-/* Completes or rolls back an interrupted switch (store/kv/kv_plan.h). Errors: MESH_IO, with the reason in why. */
+/* Completes or rolls back a database replacement (store_kv_switch) that a crash interrupted; see store/kv/kv_plan.h.
+ * Errors: MESH_IO, with the reason in why. */
 MESH_MUST mesh_err store_kv_settle(const char *path, char *why, size_t why_size);
 /* Marks <path>/incoming as finished. Errors: MESH_IO. */
 MESH_MUST mesh_err store_kv_mark_finished(const char *path);
@@ -135,10 +140,11 @@ void store_kv_fail(store_kv *kv, mesh_err err);
 /* ---- background threads ---- */
 
 MESH_MUST mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
-void store_kv_stop_threads(store_kv *kv);                /* they finish their current writes, then exit */
-void *store_kv_flush_main(void *kv);                     /* kv_flush.c */
-void *store_kv_compact_main(void *kv);                   /* kv_compact.c */
-void store_kv_wake_loop(store_kv *kv);                   /* wakes the loop thread; call with the lock held */
+/* Stops the background threads after they finish their current writes. */
+void store_kv_stop_threads(store_kv *kv);
+void *store_kv_flush_main(void *kv);   /* kv_flush.c */
+void *store_kv_compact_main(void *kv); /* kv_compact.c */
+void store_kv_wake_loop(store_kv *kv); /* wakes the loop thread; call with the lock held */
 
 /* ---- kv_compact.c ---- */
 
@@ -153,8 +159,8 @@ MESH_MUST mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size)
 /* If the batch deletes message text, marks the affected slots for purging. The updated list of slots is added to the
  * batch, so that it survives a crash. */
 void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
-/* Returns the compaction rate, in bytes per second, that purges `bytes` in time. If within_ms is 0, returns the default
- * background rate. */
+/* Returns the compaction rate, in bytes per second, that is needed to purge `bytes` within within_ms. If within_ms
+ * is 0, returns the default background rate. */
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms);
 void store_kv_purge_compact(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
 

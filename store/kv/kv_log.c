@@ -127,7 +127,7 @@ static mesh_err make_file(const kv_log *log, uint64_t number)
     return fd >= 0 && close(fd) == 0 ? mesh_file_sync(log->dir) : mesh_file_error();
 }
 
-/* Opens the current file for writing, after first creating its empty successor. */
+/* Opens the current log file for writing. First creates the next file, empty, so that a lost file can be detected. */
 static mesh_err begin_file(kv_log *log)
 {
     mesh_err err = make_file(log, log->number + 1);
@@ -192,9 +192,9 @@ mesh_err kv_log_sync(kv_log *log)
     return err;
 }
 
-/* Prepares to append the entry with this index. If the index does not directly follow the frame being built, syncs that
- * frame and starts a new one. Two frames are never written with one sync, because a crash could leave the second
- * complete and the first torn. */
+/* Prepares to append the entry with this index. A frame holds consecutive entries, so if the index does not continue
+ * the frame being built, that frame is synced and a new one is started. Each frame needs its own sync, because a
+ * crash could otherwise leave a torn frame followed by a complete one. */
 static mesh_err continue_at(kv_log *log, uint64_t index)
 {
     if (log->frame.size > 0 && index != log->head.index + log->head.count) {

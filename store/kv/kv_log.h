@@ -41,7 +41,7 @@ typedef struct kv_log_places kv_log_places;
 typedef struct kv_log_place {
     const uint8_t *bytes; /* borrowed payload of an entry that is not on disk yet; NULL once it is in a file */
     uint64_t file;        /* file number; 0 if not in a file yet */
-    uint32_t at, size;    /* offset of the entry header; payload size */
+    uint32_t at, size;    /* at: file offset of the entry's header. size: size of its payload. */
 } kv_log_place;
 
 /* Verifies all existing log files. An open calls this before LevelDB modifies anything. Missing files are detected
@@ -83,8 +83,8 @@ uint64_t kv_log_places_last(const kv_log_places *places);
 /* Records the position of an entry, replacing any entries with the same or a higher index. An index that leaves a gap
  * after the last entry starts a new log. */
 void kv_log_places_put(kv_log_places *places, uint64_t index, kv_log_place place);
-/* Records that an entry is now on disk. Does nothing if the entry at index was replaced and no longer points to
- * bytes. */
+/* Records that the entry at index is now on disk, at `place`. `bytes` is the in-memory payload that was written.
+ * Does nothing if the entry has since been replaced by one with another payload. */
 void kv_log_places_settle(kv_log_places *places, uint64_t index, const uint8_t *bytes, kv_log_place place);
 void kv_log_places_cut_tail(kv_log_places *places, uint64_t from);
 void kv_log_places_cut_head(kv_log_places *places, uint64_t first);

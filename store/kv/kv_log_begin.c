@@ -68,7 +68,8 @@ static mesh_err move_entry(conversion *m, uint64_t index, mesh_slice value)
     return kv_log_sync(m->kv->log);
 }
 
-/* Copies the entries that an older version stored in LevelDB to the log files, and adds their deletion to kv->group. */
+/* Copies the log entries that an older version stored in LevelDB to the log files. Adds deletions of the old rows to
+ * the LevelDB batch kv->group. */
 static mesh_err move_old_entries(conversion *m)
 {
     static const uint8_t prefix[2] = { 0, KV_LOG_KEY_SECOND };

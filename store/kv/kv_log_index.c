@@ -17,7 +17,7 @@
 struct kv_log_places {
     char *dir;
     store_kv_crc crc;
-    kv_log_place *items; /* entry first + i is at items[gone + i] */
+    kv_log_place *items; /* position of each entry: entry `first` + i is at items[gone + i] */
     uint64_t first;
     size_t gone, n, cap;
     uint64_t file; /* number of the file that is open for reading; 0 if none */

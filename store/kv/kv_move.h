@@ -18,10 +18,12 @@
 kv_moving store_kv_move_state(const char *path);
 /* Moves all files from path to <path>/outgoing. The state becomes KV_LEAVING. */
 MESH_MUST mesh_err store_kv_move_out(const char *path);
-/* Changes the state from KV_LEAVING to KV_ARRIVING. Call it after all old files have been moved out. */
+/* Renames the marker file to record that files now move in (KV_ARRIVING) instead of out (KV_LEAVING). Call it after
+ * all old files have been moved out. */
 MESH_MUST mesh_err store_kv_move_turn(const char *path);
-/* Moves all files from <path><from> to path. The state becomes KV_STILL. If no move is in progress, path must not
- * contain data. Also returns MESH_CORRUPT if path has data files but no CURRENT. */
+/* Moves all files from the subdirectory `from` of path into path, and deletes the marker file (state KV_STILL). path
+ * must be empty of data unless this call resumes an interrupted move. Also returns MESH_CORRUPT if path has data
+ * files but no CURRENT. */
 MESH_MUST mesh_err store_kv_move_in(const char *path, const char *from);
 MESH_MUST mesh_err store_kv_move_stop(const char *path); /* deletes the marker files */
 

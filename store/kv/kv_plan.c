@@ -5,12 +5,15 @@
 static kv_step next_while_moving(const kv_places *places, bool finished)
 {
     if (places->db) {
-        return KV_STOP_MOVING; /* CURRENT moves out first and in last, so the move has not begun or is complete */
+        /* The file CURRENT is moved out first and moved in last. It is present, so the move has not begun or is
+         * complete. */
+        return KV_STOP_MOVING;
     }
     if (places->moving == KV_ARRIVING) {
         return KV_MOVE_IN;
     }
-    return finished ? KV_MOVE_OUT : KV_MOVE_BACK; /* without a finished replacement, this was a quarantine */
+    /* If there is no finished incoming database, the interrupted move was a quarantine, which is rolled back. */
+    return finished ? KV_MOVE_OUT : KV_MOVE_BACK;
 }
 
 kv_step store_kv_plan_next(const kv_places *places)

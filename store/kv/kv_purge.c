@@ -24,10 +24,12 @@
 
 /* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-format.md). */
 #define TEXT_TABLES "HXYchikmopqxz"
-/* These tables are compacted for all slots. Trimming an inbox deletes copies without a purge, and they are in the slots
- * of their chats. When the inbox later moves away or expires, the batch no longer touches those slots. */
+/* The tables with copies of other shards' entries. They are compacted for all slots, because it is unknown which
+ * slots hold deleted copies. A copy is stored in its chat's slot, and trimming an inbox deletes it without
+ * requesting a purge. A later batch that moves or expires the inbox no longer touches that slot. */
 #define COPY_TABLES "XY"
-#define OUTBOX 'o' /* outbox keys have no slot; their prefix looks like slot 0 */
+/* Key prefix of the outbox table. Its keys have no slot, but start with zero bytes, so they are treated as slot 0. */
+#define OUTBOX 'o'
 
 /* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
  * deadline. */

@@ -23,8 +23,8 @@
 #define QUARANTINE "quarantine-"
 #define SAME_STAMP_MAX 10
 
-/* Counts the directory entries that start with prefix. Names ending in ".old" are not counted: they hold the leftovers
- * of an unfinished switch that were quarantined together with a database. */
+/* Counts the directory entries that start with prefix. Names that end in ".old" are skipped. They hold leftovers of
+ * an unfinished database switch and belong to a quarantine that is already counted. */
 static size_t count_names(const char *dir_name, const char *prefix)
 {
     size_t n = 0;

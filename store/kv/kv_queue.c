@@ -76,7 +76,7 @@ static void part_free(kv_part *part)
     free(part);
 }
 
-/* Recycles a flushed part. No iterator may reference its rows. */
+/* Recycles a flushed write buffer. No iterator may still reference its rows. */
 static void part_release(store_kv *kv, kv_part *part)
 {
     part_empty(kv, part);
@@ -248,9 +248,10 @@ mesh_err store_kv_wait(store_kv *kv, uint64_t ticket)
 
 /* The effect of a batch on the Raft log. New entries replace all existing entries from the first new index onward. */
 typedef struct log_change {
-    uint64_t put, gone, gone_last; /* first index written, and range of indexes deleted; 0 if none */
-    size_t entries;                /* number of entries written */
-    bool rows;                     /* the batch also has rows that are not log entries */
+    /* put: first index written. gone, gone_last: first and last index deleted. Each is 0 if there is none. */
+    uint64_t put, gone, gone_last;
+    size_t entries; /* number of entries written */
+    bool rows;      /* the batch also has rows that are not log entries */
 } log_change;
 
 static log_change inspect_log_change(const store_kv *kv, const store_kv_batch *batch)
@@ -342,7 +343,8 @@ static void put_rows(store_kv *kv, kv_pending *p)
     }
 }
 
-/* Drops the entries before first. Their files are deleted once the row with the new first file number is durable. */
+/* Drops the log entries before index `first`. Adds a row to batch with the number of the first log file that is
+ * still needed. Earlier files are deleted once that row is durable. */
 static void cut_head(store_kv *kv, store_kv_batch *batch, uint64_t first)
 {
     uint64_t file = kv_log_places_file(kv->places, first);
@@ -396,7 +398,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     batch->rows = rows;
     batch->count = 0;
     if (c.entries > 0 || (cut && !front)) {
-        assert(!c.rows); /* other rows would become durable later than the log change */
+        /* Such a batch must contain no other rows, because they would become durable later than the log change. */
+        assert(!c.rows);
         put_entries(kv, p, &c);
     } else {
         put_rows(kv, p);
@@ -407,7 +410,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
         }
     }
     if (clear) {
-        /* the change must be durable before new entries; see store_kv_error for errors */
+        /* Wait, because the log change must be durable before new entries are written. store_kv_error reports any
+         * failure. */
         (void)!store_kv_wait(kv, p->ticket);
     }
     return kv->next_ticket - 1;

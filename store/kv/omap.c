@@ -11,8 +11,10 @@
 #include "mesh/rand.h"
 
 #define SLAB_NODES 256
-#define SERIES 1024 /* size of the cache that holds the last node of each key series (see omap.h); a power of two */
-#define NUMBER 8    /* keys form a series if they differ only in this many trailing bytes */
+/* Size of the cache of insertion points; a power of two. It holds the last node of each series of keys that differ
+ * only in their trailing number. */
+#define SERIES 1024
+#define NUMBER 8 /* keys form a series if they differ only in this many trailing bytes */
 
 typedef struct slab {
     struct slab *next;
@@ -264,13 +266,13 @@ static store_omap_node **last_of_series(store_omap *map, mesh_slice key)
     return &map->last[h % SERIES];
 }
 
-typedef struct spot {        /* the position of a key in the tree */
-    store_omap_node *parent; /* the key's own node if link is NULL */
-    store_omap_node **link;  /* the empty child link, or root link, at which to insert the key */
+typedef struct spot {        /* the result of a key lookup: the key's node, or the place to insert it */
+    store_omap_node *parent; /* the parent for the new node or, if `link` is NULL, the node that has the key */
+    store_omap_node **link;  /* the empty child pointer or root pointer at which to insert the key */
 } spot;
 
-/* Tries to locate key without searching the tree. Succeeds if key equals, or belongs immediately after, `last`: the
- * cached node whose key differs from it only in the trailing number. */
+/* Fast path for a lookup. `last` is the cached node whose key differs from `key` only in its trailing number. If
+ * `key` equals that node's key or belongs directly after it, fills *at and returns true. */
 static bool find_behind(store_omap_node *last, uint64_t begin, mesh_slice key, spot *at)
 {
     if (last == NULL || key.size <= NUMBER || last->key.size != key.size || last->begin != begin) {

@@ -18,7 +18,7 @@
 typedef struct store_omap store_omap;
 
 typedef struct store_omap_node {
-    mesh_slice key; /* borrowed; may be replaced by a copy of the same bytes */
+    mesh_slice key; /* borrowed; the caller may point it at another copy of the same bytes */
     /* the caller sets the next four fields; the map does not read them */
     mesh_slice value; /* borrowed */
     uint64_t tag;

@@ -24,7 +24,7 @@
 typedef struct store_backup_shard {
     bool present;   /* the shard is in the backup */
     uint64_t index; /* the applied index of its rows */
-    uint64_t era;   /* the shard's era at the time of the backup */
+    uint64_t era;   /* the shard's history ID (era) at the time of the backup */
     uint64_t rows, bytes;
     uint8_t digest[STORE_BACKUP_DIGEST]; /* BLAKE2b of all rows in key order, encoded as in store/kv/kv_rows.h */
 } store_backup_shard;

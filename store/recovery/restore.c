@@ -107,7 +107,8 @@ static mesh_err open_all(restore *r)
 
 static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *in)
 {
-    static const uint8_t note[1] = { 'R' }; /* not a valid progress note, so a store will not resume this copy */
+    /* An invalid progress note, so that a store does not mistake this database for a snapshot transfer to resume. */
+    static const uint8_t note[1] = { 'R' };
     store_kv_view *view = store_kv_view_new(shard->kv);
     mesh_buf rows = { 0 }, last = { 0 };
     bool end = false;

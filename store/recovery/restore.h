@@ -27,7 +27,7 @@
 typedef struct store_restore_counts {
     uint64_t rows;          /* total over all shards */
     uint64_t rewound;       /* inbox positions rewound */
-    uint64_t chats_removed; /* rewinds that removed a chat from a member's list */
+    uint64_t chats_removed; /* chats removed from a member's list because no readable entry was restored */
     uint64_t redelivered;   /* entries added to the outbox again */
 } store_restore_counts;
 

@@ -16,7 +16,8 @@ static mesh_err unpack(repairer *m, const ProtobufCMessageDescriptor *desc, mesh
     return mesh_wire_unpack(desc, value, m->arena, row_p) == MESH_OK ? MESH_OK : MESH_CORRUPT;
 }
 
-/* Leaves the entry's bytes in m->value. *entry_p is NULL if there is no such row. */
+/* Reads and decodes the chat entry at `key`, and leaves its raw bytes in m->value. Sets *entry_p to NULL if there is
+ * no such row. */
 static mesh_err get_entry(repairer *m, const restore_shard *shard, const store_key *key, ProtobufCMessage **entry_p)
 {
     *entry_p = NULL;
@@ -47,7 +48,8 @@ static mesh_err repair_copy(repairer *m, const store_key *key, const char *chat,
         return err;
     }
     row->entry = (ProtobufCBinaryData){ 0 };
-    row->is_long = original != NULL; /* an entry of any size may have its own row */
+    /* Store the content in the separate row for long entries, which is valid for an entry of any size. */
+    row->is_long = original != NULL;
     if (row->is_long) {
         store_kv_batch_put(m->shard->extra, store_key_slice(&long_key), mesh_buf_slice(&m->value));
     } else {

@@ -7,8 +7,9 @@
 
 #include "store/recovery/restore_repair.h"
 
-/* Adds rows to shards[at].extra that replace each copy that differs from its original, or that empty the copy if there
- * is no original. The reference counts stay. Errors: MESH_CORRUPT, MESH_IO. */
+/* Checks each copy of a chat entry on shard `at` against its original on the chat's shard, and adds corrections to
+ * shards[at].extra. A copy that differs is replaced, and a copy without an original is emptied. Reference counts are
+ * unchanged. Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err restore_copies_repair(const mesh_ring *ring, restore_shard *shards, size_t at);
 
 #endif

@@ -26,18 +26,22 @@
 typedef struct repairer {
     const mesh_ring *ring;
     restore_shard *shards;
-    size_t n, at; /* at is the shard being scanned */
+    size_t n, at; /* n: number of shards. at: index of the shard being scanned. */
     store_restore_counts *counts;
     mesh_arena *arena; /* for one row */
     mesh_buf value, key;
     /* first pass: the current user */
     mesh_buf user;
-    uint64_t left;            /* chats removed from this user's list */
-    uint32_t answered, asked; /* counts of the removed chats, by conversation state (store/apply/user/blocks.h) */
+    uint64_t left; /* chats removed from this user's list */
+    /* How many of the removed chats were in the states STORE_STANDING_ANSWERED and STORE_STANDING_ASKED. The user's
+     * row counts both (store/apply/user/blocks.h). */
+    uint32_t answered, asked;
     /* second pass: the current chat */
     mesh_buf chat;
     uint64_t head_count;
-    uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
+    /* head: the chat's last seq. ends: for each member whose inbox is behind, the last seq that it lacks; sorted and
+     * without duplicates. */
+    uint64_t head, *ends;
     size_t n_ends, cap_ends;
     /* entries to redeliver that are not in an outbox row yet */
     mesh_arena *redelivery_arena;
@@ -65,7 +69,8 @@ void restore_put_row(restore_shard *shard, const store_key *key, const void *row
     mesh_buf_fini(&value);
 }
 
-/* Reads the seq and count of the chat's last entry. Errors: MESH_NOT_FOUND if it has none. */
+/* Reads the seq and the running message count of the chat's last entry. Errors: MESH_NOT_FOUND if the chat has no
+ * entries. */
 static mesh_err last_entry(repairer *m, const restore_shard *shard, const char *chat, uint64_t *seq_p,
                            uint64_t *count_p)
 {
@@ -226,8 +231,9 @@ static mesh_err recount_deleted(repairer *m, const char *user, const char *chat,
     return err;
 }
 
-/* Lowers the positions in the row to the restored chat. *count_p is the chat's last count. It is lowered to the highest
- * read_count that the state feed may keep. */
+/* Lowers the seq and the message counts in the user's row for a chat, so that they do not exceed the restored chat.
+ * On entry, *count_p is the restored chat's message count. On return, it is the highest read_count that the user's
+ * state feed may keep. */
 static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t *count_p,
                            Store__UserChatRow *row)
 {
@@ -361,7 +367,7 @@ static void add_end(repairer *m, uint64_t end)
     m->n_ends++;
 }
 
-/* Queues the notice that reports the member's read position to the user's shard, as a `read` request does. */
+/* Queues an outbox update that reports the member's read position to the user's shard, as a `read` request does. */
 static void queue_read_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -380,8 +386,9 @@ static void queue_read_notice(repairer *m, const char *chat, const char *user, c
     item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
 }
 
-/* Raises the member's row to a read position from the state feed. Expiry also moves that position, so a position among
- * expired messages is ignored: it must not become a read receipt. */
+/* Advances the read position in the chat's member row to `seq`, which comes from the user's state feed. Does nothing
+ * if seq is among expired messages: expiry also advances the position in the state feed, and that must not become a
+ * read receipt. */
 static mesh_err raise_member(repairer *m, const char *chat, const char *user, Store__MemberRow member, uint64_t seq,
                              uint64_t count)
 {

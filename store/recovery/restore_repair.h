@@ -11,10 +11,11 @@ typedef struct restore_shard {
     store_kv *kv;          /* the backup's database; read-only */
     store_kv_batch *extra; /* rows to add to, or replace in, the restored copy */
     uint32_t level;
-    uint64_t index, term, last_id; /* values for the restored applied row; each added outbox row increments index */
+    /* Values for the restored row that records the applied index. Each added outbox row increments `index`. */
+    uint64_t index, term, last_id;
 } restore_shard;
 
-/* packs the message `row` into extra */
+/* Serializes the protobuf message `row` and adds it to shard->extra. */
 void restore_put_row(restore_shard *shard, const store_key *key, const void *row);
 /* Adds the rows that reconcile the n shards to their `extra` batches. ring maps slots to shards. Errors: MESH_CORRUPT,
  * MESH_IO. */

@@ -70,7 +70,8 @@ static mesh_err load_shard(restore *r, size_t i)
     return err;
 }
 
-/* Raises *epoch to the highest epoch among the shard's fences. */
+/* Raises *epoch to the highest ring epoch stored in the shard's fence rows, which hold each slot's lowest accepted
+ * epoch. */
 static mesh_err fences_epoch(restore *r, size_t i, uint64_t *epoch)
 {
     store_key prefix;
@@ -205,7 +206,8 @@ static void put_applied(restore_shard *shard)
     restore_put_row(shard, &key, &row);
 }
 
-/* Adds the era, the ring, the applied index and a new single-voter group to the shard's extra rows. */
+/* Adds the rows that every restored shard gets anew to shards[i].extra: a new history ID (era), the ring, the
+ * applied index and a new single-voter Raft group. */
 static mesh_err put_own(restore *r, size_t i, uint64_t epoch)
 {
     restore_shard *shard = &r->shards[i];

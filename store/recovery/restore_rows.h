@@ -14,7 +14,7 @@ typedef struct restore {
     restore_shard *shards; /* the n shards of the backup, with their databases open */
     mesh_ring *ring;       /* shard 0's ring; its epoch is 0 if the cluster never had one */
     mesh_arena *arena;
-    mesh_rand rand; /* for the eras and Raft IDs of the new groups */
+    mesh_rand rand; /* generates the history IDs (eras) and Raft IDs of the restored shards */
     store_restore_counts *counts;
     char *why;
     size_t why_size;

@@ -17,10 +17,11 @@ typedef mesh_err store_salvage_replay(void *arg, const char *path, char *why, si
 /* Describes the replica from which the copy was made. */
 typedef struct store_salvage_replica {
     const mesh_conf *conf; /* the cluster's config; borrowed */
-    const char *node;      /* the store's name; if NULL, it is derived from the copy or else from `from` */
-    const char *from;      /* a path whose last component starts with the store's name; may be NULL */
-    bool cut;              /* discard possibly uncommitted entries instead of applying them */
-    FILE *report;          /* receives one line per finding and action; may be NULL */
+    /* The store's name. If NULL, it is read from the copy or, failing that, derived from the path `from`. */
+    const char *node;
+    const char *from; /* a path whose last component starts with the store's name; may be NULL */
+    bool cut;         /* discard possibly uncommitted entries instead of applying them */
+    FILE *report;     /* receives one line per finding and action; may be NULL */
 } store_salvage_replica;
 
 /* A store_salvage_replay whose arg is a store_salvage_replica. It does the following:
@@ -53,8 +54,8 @@ MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *
 MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_salvage_replay *replay, void *arg,
                                      FILE *acks, FILE *report);
 
-/* The amount by which salvage raises the epoch. It must exceed the number of rings that a copy can be missing. Each
- * router change and each slot move creates one ring. */
+/* The amount by which salvage raises the ring epoch. It must exceed the number of ring changes that an old copy can
+ * have missed. Each router change and each slot move is one ring change. */
 #define STORE_SALVAGE_EPOCHS 1000000
 
 /* Raises the epochs in a copy that will replace a store's data while routers, edges and other shards keep running. This
@@ -68,14 +69,17 @@ MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_sal
  * kv. */
 MESH_MUST mesh_err store_salvage_raise_epoch(store_kv *kv, uint32_t shard, bool whole, uint64_t *epoch_p);
 
-/* Assigns a new era to the database in path, which must not be open. Use it on any copy that replaces a store's data:
- * clients may have cursors beyond the end of the copy, and the new era makes them resync. A salvaged copy already has a
- * new era. Errors: MESH_NOT_FOUND if path has no store database; others as store_kv_open. why contains the reason. */
+/* Gives the database in path a new history ID (era), which invalidates all client cursors. The database must not be
+ * open. Use it on any copy that replaces a store's data: clients may have cursors beyond the end of the copy, and
+ * must resync. A salvaged copy already has a new era. Errors: MESH_NOT_FOUND if path has no store database; others
+ * as store_kv_open. why contains the reason. */
 MESH_MUST mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char *why, size_t why_size);
-/* Sets the era of an open database. Errors: MESH_NOT_FOUND, MESH_CORRUPT, the error that failed the kv. */
+/* Sets the history ID (era) of an open database. Errors: MESH_NOT_FOUND, MESH_CORRUPT, or store_kv_error if the
+ * database has failed. */
 MESH_MUST mesh_err store_salvage_put_era(store_kv *kv, uint64_t era);
-/* Adds the rows that set a new era to batch, which is meant for a database with the same rows as kv. cluster is the new
- * cluster name, or NULL to keep it. Errors: MESH_NOT_FOUND if kv is not a store database; MESH_CORRUPT. */
+/* Adds to batch the rows that set a new history ID (era). The batch must be written to a database that has the same
+ * rows as kv. cluster is the new cluster name, or NULL to keep it. Errors: MESH_NOT_FOUND if kv is not a store
+ * database; MESH_CORRUPT. */
 MESH_MUST mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, store_kv_batch *batch);
 
 #endif

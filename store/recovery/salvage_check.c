@@ -28,7 +28,7 @@ typedef struct checker {
     FILE *report;
     mesh_arena *arena;
     mesh_table *reported;    /* the report lines already written */
-    mesh_table *chats;       /* maps the ID of each chat with a row or an entry here to its `noted` struct */
+    mesh_table *chats;       /* maps a chat ID to its `noted` struct, for each chat that has data on this shard */
     bool moving[MESH_SLOTS]; /* slots in migration, some of whose rows are on another shard */
     salvage_totals *totals;
     char *why;
@@ -287,7 +287,8 @@ static mesh_err check_state(checker *c, const row_key *at, const ProtobufCMessag
 
 static mesh_err note_chat(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
-    if (!is_here(c, at->id)) { /* the chat row is scanned before its entries */
+    /* Record each chat only once. Its own row is scanned first, and its entries follow. */
+    if (!is_here(c, at->id)) {
         size_t size = strlen(at->id) + 1;
         noted *n = mesh_alloc(sizeof *n + size);
         n->slot = at->slot;
@@ -303,7 +304,8 @@ static mesh_err check_outbox(checker *c, const row_key *at, const ProtobufCMessa
     (void)at;
     const Store__OutboxRow *o = (const Store__OutboxRow *)row;
     for (size_t i = 0; i < o->n_items; i++) {
-        if (is_here(c, o->items[i]->chat)) { /* if its slot has moved away, another shard delivers the entry */
+        /* If the chat's slot has moved away, another shard delivers the entry and it need not exist here. */
+        if (is_here(c, o->items[i]->chat)) {
             need_entry(c, o->items[i]->chat, o->items[i]->seq);
         }
     }

@@ -1,4 +1,4 @@
-/* Assigns a new era to a database, for salvage, restore and `parley store new-era`.
+/* Assigns a new history ID (era) to a database, for salvage, restore and `parley store new-era`.
  *
  * A copy that replaces a database may be missing entries that clients have already received. New entries would reuse
  * their sequence numbers, and clients would skip them. A new era invalidates all cursors, so every client resyncs. */
@@ -24,8 +24,9 @@ static mesh_err read_row(store_kv *kv, mesh_slice key, const ProtobufCMessageDes
     return err;
 }
 
-/* Reads the row that holds the shard's era. If it does not exist because the Genesis entry is not applied yet,
- * initializes *row for the caller to write. The store then keeps that row and ignores the era in the Genesis entry. */
+/* Reads the row that holds the shard's history ID (era). The row is missing if the shard's first log entry (Genesis)
+ * is not applied yet. In that case, initializes *row for the caller to write. When the store later applies Genesis,
+ * it keeps the existing row. */
 static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
 {
     ProtobufCMessage *stored;
@@ -44,8 +45,8 @@ static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
     return err;
 }
 
-/* Adds rows to batch that clear the per-slot eras, so that the shard's new era applies to all slots. A slot has its own
- * era if it was received from another shard. */
+/* Adds rows to batch that clear each slot's own history ID (era), so that the shard's new one applies to all slots.
+ * A slot has its own era if it was received from another shard. */
 static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch *batch)
 {
     store_key prefix;

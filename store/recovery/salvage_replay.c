@@ -1,9 +1,11 @@
-/* Applies the rest of a salvaged copy's log, whose last entries can be on disk without their rows.
+/* Applies the remaining log entries of a salvaged copy. The last entries can be in the log although their rows were
+ * never written.
  *
- * A core does this at every start, but a copy of one of several replicas would wait indefinitely for its peers.
- * store/recovery/salvage_single.c therefore first turns the copy into a single-voter group, which elects itself. A copy
- * that was already the only voter is converted too, because salvage gives its rows an era and an epoch that are not in
- * its log. A replica that joins later must therefore receive a snapshot instead of replaying that log. */
+ * A store's core does this at every start, but a replica of a larger group would wait indefinitely for its peers.
+ * store/recovery/salvage_single.c therefore first turns the copy into a single-voter group, which elects itself.
+ *
+ * This is done even if the copy was already the only voter. Salvage changes rows (the era and the ring epoch)
+ * without log entries, so a replica that joins later must receive a snapshot instead of replaying the old log. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>

@@ -86,10 +86,9 @@ static mesh_err apply(store_fsm *fsm, const store_raft_summary *remains, bool cu
     return err;
 }
 
-/* Writes the rows of the new group in one batch.
- *
- * The group starts from the highest term that the old replica knew. Otherwise a returning old replica could have a
- * higher term and would ignore the new leader's notice that it is no longer a member. */
+/* Writes the rows of the new group in one batch. The group starts from the highest term that the old replica knew.
+ * Otherwise another replica of the old group could return with a higher term, and would ignore the new leader's
+ * message that it is no longer a member. */
 static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *remains, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];

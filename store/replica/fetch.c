@@ -331,7 +331,8 @@ static void on_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_tim
         fetch->counts.rows_bad++;
         next_peer(fetch, now, out);
     } else if (chunk->index < fetch->wanted) {
-        fetch->session = chunk->session; /* next_peer ends this session at the peer */
+        /* Record the session ID, so that next_peer can close the session at the peer. */
+        fetch->session = chunk->session;
         next_peer(fetch, now, out);
     } else {
         memcpy(fetch->digest, digest, sizeof digest);

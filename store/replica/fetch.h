@@ -39,7 +39,7 @@ typedef struct store_fetch_counts {
     uint64_t rows_bad;      /* invalid chunks */
     uint64_t requests;      /* requests sent */
     uint64_t begun;         /* times that the fetch started from the first chunk */
-    uint64_t resumed;       /* 1 if resumed from the note of an earlier process */
+    uint64_t resumed;       /* 1 if this fetch resumed the transfer of an earlier process */
 } store_fetch_counts;
 
 /* Starts a fetch, or resumes the one that an earlier process left. A partial snapshot that cannot be resumed is

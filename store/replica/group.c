@@ -88,7 +88,8 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     r->low_space = msg->low_space;
     r->wants_status = r->wants_status || msg->asks;
     if (has_no_data(msg->state) && group->sent_state == MESH__REPLICA_STATE__REPLICA_MEMBER) {
-        group->sent = false; /* the peer restarted, possibly on the same link, and needs our status again */
+        /* The peer has restarted, even if its link stayed up, so it needs this replica's status again. */
+        group->sent = false;
     }
     return MESH_OK;
 }
@@ -105,7 +106,7 @@ store_group_choice store_group_decide(const store_group *group)
             (r->state == MESH__REPLICA_STATE__REPLICA_MEMBER || r->state == MESH__REPLICA_STATE__REPLICA_FORMER)) {
             return STORE_GROUP_JOIN;
         }
-        /* a joining store does not count as empty: it has found a peer with data */
+        /* A joining store does not count as empty, because it has found a peer with data and so a group exists. */
         all_empty = all_empty && r->known && !r->lost && r->state == MESH__REPLICA_STATE__REPLICA_EMPTY;
     }
     return all_empty && group->peers[0] == group->self ? STORE_GROUP_FOUND : STORE_GROUP_WAIT;
@@ -180,8 +181,9 @@ static store_replica_role *find_member(store_replica_role *list, size_t n, const
     return NULL;
 }
 
-/* Returns true if an operator removed the node. A removed node has a spare member and no voter. A spare alone does not
- * prove a removal, because a node's old replica is also a spare while a new voter on the same node replaces it. */
+/* Returns true if an operator removed the node. A removed node is listed in the Raft configuration with a spare (a
+ * member without vote or log) and no voter. Both conditions are needed: while a new replica replaces an old one on
+ * the same node, the old one is also a spare. */
 static bool is_removed(store_replica_role *list, size_t n, const char *node)
 {
     return find_member(list, n, node, STORE_SPARE) != NULL && find_member(list, n, node, STORE_VOTER) == NULL;
@@ -194,7 +196,8 @@ bool store_group_removed(const store_consensus *cons, const char *node)
     return is_removed(list, n, node);
 }
 
-/* Removes the standby of a node that was removed while it was joining. Returns false if it has none. */
+/* Removes the non-voting replica (standby) of a node that an operator removed while it was joining. Returns false if
+ * the node has none. */
 static bool remove_standby(store_consensus *cons, const char *node, mesh_time now)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
@@ -207,8 +210,8 @@ static bool remove_standby(store_consensus *cons, const char *node, mesh_time no
     return standby != NULL;
 }
 
-/* Performs the next step toward making replica `id` of this node a voter. Returns false if the replica is already a
- * voter, or if it is not a member and should not be added. */
+/* Submits the next step toward making the node's replica `id` a voter. Returns false if there is no step to take:
+ * the replica is already a voter, or it is neither a member nor waiting to join. */
 static bool advance_join(store_consensus *cons, const char *node, uint64_t id, bool joining, mesh_time now)
 {
     char address[STORE_GROUP_ADDRESS];
@@ -239,8 +242,8 @@ static bool advance_join(store_consensus *cons, const char *node, uint64_t id, b
     return true;
 }
 
-/* Removes the node's previous replica now that `id` is its voter, by first demoting and then deleting it. Returns false
- * if there is none. */
+/* Removes the node's previous replica, now that replica `id` has replaced it as the voter. The previous replica is
+ * first demoted and then deleted. Returns false if there is none. */
 static bool remove_others(store_consensus *cons, const char *node, uint64_t id, mesh_time now)
 {
     store_replica_role list[STORE_MEMBERS_MAX];

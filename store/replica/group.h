@@ -102,11 +102,11 @@ store_group_choice store_group_decide(const store_group *group);
 /* Sends this replica's status to its peers if it is due. cons is NULL if the replica has no data. Returns the next
  * deadline. */
 mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
-/* Leader only: submits the next membership change, with the goal that every store whose status is known is a voter and
- * is its node's only member. */
+/* Leader only: submits the next membership change. The goal is that every store that has reported its status is a
+ * voter, and that no older replica of its node remains a member. */
 void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
-/* Call after store_group_receive, in any role. Merges the peer's confirmed indexes, and notifies the peer if its log is
- * missing entries that it had confirmed. */
+/* Call after store_group_receive, on leaders and followers. Records the peer's list of how far each replica has
+ * stored the log (store_confirmed). If the peer's own log is missing entries that it once stored, notifies the peer. */
 void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
                             mesh_out *out);
 /* Call after store_group_check_peer. Returns true if msg proves that this replica's own data is stale and must be
@@ -115,9 +115,11 @@ bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg)
 
 /* ---- votes ---- */
 
-/* Starts the initial wait before voting. Call it once, after opening consensus on existing data. */
+/* Starts the period after startup in which this replica does not vote, so that its peers can tell it if its data is
+ * stale. Call it once, after opening consensus on existing data. */
 void store_group_started(store_group *group, const store_consensus *cons);
-bool store_group_waits(store_group *group, const store_consensus *cons); /* true while the initial wait lasts */
+/* Returns true while this replica must not vote yet after startup; see store_group_started. */
+bool store_group_waits(store_group *group, const store_consensus *cons);
 /* These two functions filter incoming and outgoing Raft messages. They return false if the message could help elect a
  * leader while this replica or the peer may have stale data. Dropping the message is safe, because Raft tolerates
  * message loss. */
@@ -138,9 +140,9 @@ uint32_t store_group_level(const store_group *group, const store_consensus *cons
 
 /* Returns true if an operator has removed this node. */
 bool store_group_removed(const store_consensus *cons, const char *node);
-/* Demotes the node's replica to a spare, which has no vote. Returns MESH_OK if the change was submitted or is not
- * needed. Errors: MESH_NOT_FOUND if the node has no member; MESH_DENIED if it is the leader (transfer leadership first)
- * or the last voter; MESH_AGAIN and MESH_STALE as store_consensus_change. */
+/* Demotes the node's replica to a spare, which neither votes nor receives the log. Returns MESH_OK if the change was
+ * submitted or is not needed. Errors: MESH_NOT_FOUND if the node has no member; MESH_DENIED if it is the leader
+ * (transfer leadership first) or the last voter; MESH_AGAIN and MESH_STALE as store_consensus_change. */
 MESH_MUST mesh_err store_group_remove(store_consensus *cons, const char *node, mesh_time now);
 /* Allows a removed node to rejoin. Returns MESH_OK if the change was submitted or the node is not removed. Errors: as
  * store_consensus_change. */

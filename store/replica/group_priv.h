@@ -29,13 +29,14 @@ struct store_group {
     /* sending this replica's status */
     bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;
-    uint64_t sent_learnt; /* leader only: store_consensus_learnt at the last send */
+    uint64_t sent_learnt; /* leader only: store_consensus_confirmed_version at the last send */
     mesh_ms next_send_at;
     /* votes */
     mesh_ms ran_ms;  /* running time of this process, excluding time while suspended */
     mesh_ms ran_at;  /* when ran_ms was last updated */
     bool vote_waits; /* this replica started with data and must not vote yet */
-    bool no_vote;    /* a leader reported this replica as a spare, and no leader has sent entries since */
+    /* A leader has told this replica that it may not vote. Cleared when a leader sends it entries again. */
+    bool no_vote;
     /* waiting for data */
     mesh_ms silent_since; /* since when this replica has been waiting for data; 0 if it is not */
     bool silence_logged;

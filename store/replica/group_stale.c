@@ -48,8 +48,8 @@ static void describe(const store_group *group, const store_consensus *cons, stat
     }
 }
 
-/* Returns the Raft ID of peer `at` if it is a spare. Returns 0 if it is not, or if that is uncertain because this
- * replica is not the leader or a membership change is uncommitted. */
+/* Returns the Raft ID of peer `at` if that peer is certainly a spare (a member without vote or log), and otherwise
+ * 0. Only a leader without an uncommitted membership change can be certain. */
 static uint64_t spare_of(const store_group *group, const store_consensus *cons, size_t at)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
@@ -82,15 +82,18 @@ static bool learnt_more(const store_group *group, store_consensus *cons)
     return store_consensus_learnt(cons) != group->sent_learnt;
 }
 
-/* Returns true if the link to r is new and the wait for its status has not timed out. */
+/* Returns true if this replica is still waiting for the first status of peer r on a new link, and the wait has not
+ * timed out. */
 static bool is_awaited(const store_group *group, const replica *r)
 {
     return !r->known && group->ran_ms < r->up_at + STORE_GROUP_VOTE_WAIT_MS;
 }
 
-/* Sends this replica's status to all peers if `all` is set. Otherwise sends it only to the peers that need it and, if
- * `due` is set, to the peers that have not sent their own status yet. Returns true if this replica is still waiting for
- * any peer's status. */
+/* Sends this replica's status to some or all peers:
+ * - to all of them, if `all` is set;
+ * - to those for which `wants_status` is set;
+ * - to those that have not sent their own status yet, if `due` is set.
+ * Returns true if this replica is still waiting for any peer's status. */
 static bool send_to_peers(store_group *group, const store_consensus *cons, bool all, bool due, mesh_out *out)
 {
     bool awaits = false;
@@ -110,8 +113,8 @@ static bool send_to_peers(store_group *group, const store_consensus *cons, bool 
     return awaits;
 }
 
-/* Advances ran_ms, the clock for the waits before voting. Each turn adds at most STORE_GROUP_SEND_MS, because a longer
- * gap means that the process was suspended or slow to start and could not receive messages. */
+/* Advances ran_ms, the clock that times the waits before voting. Each call adds at most STORE_GROUP_SEND_MS. A
+ * longer gap means that the process was suspended or slow to start, and could not receive messages in that time. */
 static void count_time(store_group *group, mesh_time now)
 {
     mesh_ms passed = group->ran_at > 0 ? now.mono - group->ran_at : 1;
@@ -193,7 +196,8 @@ void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer
         msg->last_index < store_consensus_match(cons, msg->raft_id)) {
         report_stale(group, cons, peer, msg, out);
     } else if (msg->last_index < store_consensus_confirmed(cons, msg->raft_id)) {
-        /* our status includes the peer's confirmed index, from which the peer learns that its data is stale */
+        /* Send the peer our status. It says how far the peer once stored the log, which shows the peer that its data
+         * is stale. */
         find(group, peer)->wants_status = true;
     }
 }
@@ -250,7 +254,8 @@ bool store_group_may_receive(store_group *group, const store_consensus *cons, me
         return may_vote_with(group, cons, from);
     case MESH__RAFT_KIND__RAFT_APPEND:
     case MESH__RAFT_KIND__RAFT_INSTALL:
-        group->no_vote = false; /* a leader sends no entries or snapshots to a spare */
+        /* A leader sends entries and snapshots only to active members, so this replica is no longer a spare. */
+        group->no_vote = false;
         return true;
     default:
         return true;
@@ -295,7 +300,8 @@ static bool is_silent(const store_group *group, const store_consensus *cons)
 {
     bool nothing =
         cons == NULL || (store_consensus_last_index(cons) == 0 && store_consensus_role(cons) != STORE_NEEDS_SNAPSHOT);
-    return nothing && !store_group_all_lost(group, cons); /* store/core.c logs the all-lost case */
+    /* If all replicas have lost their data, store/core.c logs an error instead. */
+    return nothing && !store_group_all_lost(group, cons);
 }
 
 static void log_silence(store_group *group, const store_consensus *cons, mesh_time now)

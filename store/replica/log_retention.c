@@ -1,5 +1,6 @@
-/* Sends this replica's log hold (the index after which it still needs entries) to the other stores, and tracks their
- * holds. store/snapshot.c uses the holds to limit log compaction. */
+/* A lagging replica asks the other stores to keep their log entries after some index. Such a request is called a
+ * hold. This module sends this replica's hold and tracks those of the other stores. store/snapshot.c uses them to
+ * limit log compaction. */
 #include "store/replica/log_retention.h"
 
 #include <stdlib.h>
@@ -18,7 +19,7 @@ struct store_log_retention {
     size_t n;
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one */
     need needs[MESH_REPLICAS_MAX];      /* parallel to peers */
-    /* the last hold that this replica sent */
+    /* the last request to keep the log that this replica sent */
     uint64_t sent_index; /* 0 if none was sent or it was released */
     bool sent_copies;
     mesh_ms next_send_at;

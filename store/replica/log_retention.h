@@ -32,17 +32,18 @@ void store_log_retention_destroy(store_log_retention **retain_p);
 
 /* ---- on the lagging replica ---- */
 
-/* Sends this replica's hold to the other stores if it is due. The replica needs the log after index, or none if index
- * is 0. copies is true if a snapshot will be installed at index; a change of this flag is sent immediately. up is
- * indexed by peer and is 0 for a link that is down. Returns the next deadline. */
+/* Asks the other stores to keep their log entries after `index`, if such a request is due. Index 0 withdraws the
+ * request. `copies` is true if this replica is fetching a snapshot that will be installed at that index; a change of
+ * this flag is sent immediately. `up` is indexed by peer and is 0 for a link that is down. Returns the next
+ * deadline. */
 mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bool copies, const uint64_t *up,
                                  mesh_time now, mesh_out *out);
 
 /* ---- on the other stores ---- */
 
-/* Records a peer's request to retain the log after some index (a hold). first is the lowest index from which a replica
- * can catch up using this store's log. Errors: MESH_MALFORMED if peer is not another store of this shard or the message
- * is for another shard. */
+/* Records a peer's request to keep the log entries after some index. `first` is the lowest index from which a
+ * replica can still catch up using this store's log. Errors: MESH_MALFORMED if peer is not another store of this
+ * shard or the message is for another shard. */
 MESH_MUST mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer, const Mesh__StateHold *msg,
                                                uint64_t first, mesh_time now);
 /* Returns true if a log of this size may be retained for lagging replicas. limit is in bytes. */

@@ -27,7 +27,7 @@ typedef struct session {
     uint64_t chunk; /* its number; 0 if none was sent */
     bool last;      /* it is the final chunk */
     mesh_buf rows;
-    mesh_buf key; /* its last table key, after which reading continues */
+    mesh_buf key; /* the last key in that chunk; the next chunk starts after it */
     uint8_t sum[STORE_TRANSFER_SUM], digest[STORE_TRANSFER_SUM];
     /* the pending request */
     /* asked: the requested chunk number, which is `chunk` or `chunk` + 1; 0 if no request is pending. corr: the
@@ -41,7 +41,7 @@ struct store_transfer {
     store_transfer_conf conf;
     store_kv *kv;
     session sessions[STORE_TRANSFER_SESSIONS];
-    uint64_t opened, orders; /* counters of sessions opened and requests queued */
+    uint64_t opened, orders; /* number of sessions opened, and number of chunk requests queued so far */
     mesh_ms free_at;         /* rate limit: earliest time of the next chunk */
     /* completed transfers whose receivers still need the log */
     uint64_t given; /* their lowest applied index; STORE_TRANSFER_NONE if there are none */
@@ -281,8 +281,8 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
 
 /* ---- sending chunks ---- */
 
-/* Reads the rows of the next chunk. The first chunk starts with the applied row. The tables follow; their keys sort
- * after all keys that start with 0x00. */
+/* Reads the rows of the next chunk. The first chunk starts with the row that holds the applied index. All other rows
+ * whose key starts with 0x00 are skipped, and the table rows follow. */
 static mesh_err read_rows(session *s)
 {
     static const uint8_t before_tables[2] = { 0, 0xff };

@@ -80,10 +80,10 @@ store_transfer_counts store_transfer_counted(const store_transfer *transfer);
 void store_transfer_sum(const Mesh__StateChunk *chunk, uint8_t sum[STORE_TRANSFER_SUM]);
 /* Folds a chunk's checksum into the digest, which starts as all zeros. */
 void store_transfer_chain(uint8_t digest[STORE_TRANSFER_SUM], const uint8_t sum[STORE_TRANSFER_SUM]);
-/* Returns true if this row is part of a snapshot: any table row or the applied row, but no other key that starts with
- * 0x00. */
+/* Returns true if the row with this key belongs in a snapshot. That applies to all table rows and to the row with
+ * the applied index. Other rows whose key starts with 0x00 are local to a replica. */
 bool store_transfer_copies(mesh_slice key);
-/* Decodes the index from a value of the applied row. Errors: MESH_MALFORMED. */
+/* Decodes the applied index from the value of the row that stores it (\0A). Errors: MESH_MALFORMED. */
 MESH_MUST mesh_err store_transfer_applied(mesh_slice value, uint64_t *index_p);
 /* Returns true if peer is another store of self's shard. */
 bool store_transfer_is_replica(const mesh_conf *conf, mesh_peer self, mesh_peer peer);
