@@ -288,10 +288,10 @@ presence_waiting presence_core_waiting(const presence_core *core)
     return user == NULL ? PRESENCE_WAITING_NONE : user->urgent ? PRESENCE_WAITING_URGENT : PRESENCE_WAITING_SOME;
 }
 
-presence_user *presence_core_take(presence_core *core, bool hurried)
+presence_user *presence_core_take(presence_core *core, bool urgent)
 {
     presence_user *user = TAILQ_FIRST(&core->changes);
-    if (user == NULL || (hurried && !user->urgent)) {
+    if (user == NULL || (urgent && !user->urgent)) {
         return NULL;
     }
     TAILQ_REMOVE(&core->changes, user, change);

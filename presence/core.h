@@ -100,7 +100,7 @@ typedef enum presence_waiting {
 presence_waiting presence_core_waiting(const presence_core *core); /* whether presence_core_take has changes */
 /* Dequeues a user whose state has changed, or returns NULL. If `urgent` is set, returns only users marked as urgent by
  * presence_core_queue_urgent. */
-presence_user *presence_core_take(presence_core *core, bool hurried);
+presence_user *presence_core_take(presence_core *core, bool urgent);
 void presence_core_queue_urgent(presence_core *core,
                                 presence_user *user); /* moves the user to the front, even if unchanged */
 /* Dequeues a user who went offline, or returns NULL. Each transition to offline is returned at most once. A user is not

@@ -44,11 +44,11 @@ bool router_daily_quota_next(const router_core *core, Mesh__Msg *request, Mesh__
         spend->amount = 1;
         spend->limit = begin->chats;
         begin->chats = 0;
-    } else if (begin != NULL && begin->people > 0 && people > 0) {
+    } else if (begin != NULL && begin->invitations > 0 && people > 0) {
         spend->kind = MESH__SPEND_KIND__SPEND_PEOPLE;
         spend->amount = people;
-        spend->limit = begin->people;
-        begin->people = 0;
+        spend->limit = begin->invitations;
+        begin->invitations = 0;
     } else {
         return false;
     }

@@ -44,17 +44,17 @@ router_open_chat *router_focus_find_chat(const router_core *core, const char *ch
     return mesh_table_get(core->focuses->open_chats, mesh_table_str(chat));
 }
 
-router_focus *router_focus_find(const router_core *core, const router_open_chat *shown, uint64_t session)
+router_focus *router_focus_find(const router_core *core, const router_open_chat *open_chat, uint64_t session)
 {
-    router_focus wanted = { .key = { session, shown->number } };
+    router_focus wanted = { .key = { session, open_chat->number } };
     return mesh_table_get(core->focuses->focuses, key_of(&wanted));
 }
 
-void router_focus_changed(router_core *core, router_open_chat *shown)
+void router_focus_changed(router_core *core, router_open_chat *open_chat)
 {
-    if (!shown->changed) {
-        shown->changed = true;
-        TAILQ_INSERT_TAIL(&core->focuses->changes, shown, changes);
+    if (!open_chat->changed) {
+        open_chat->changed = true;
+        TAILQ_INSERT_TAIL(&core->focuses->changes, open_chat, changes);
     }
 }
 
@@ -70,68 +70,68 @@ void router_focus_stop_typing(router_core *core, router_focus *f)
 
 void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
 {
-    router_open_chat *shown = read_by != NULL ? router_focus_find_chat(core, read_by->chat) : NULL;
-    if (shown == NULL || read_by->seq < shown->read_seq ||
-        (read_by->seq == shown->read_seq && read_by->count == shown->read_count)) {
+    router_open_chat *open_chat = read_by != NULL ? router_focus_find_chat(core, read_by->chat) : NULL;
+    if (open_chat == NULL || read_by->seq < open_chat->read_seq ||
+        (read_by->seq == open_chat->read_seq && read_by->count == open_chat->read_count)) {
         return;
     }
     /* Clients assume that a new message has a read count of 0, so that count need not be published. */
-    bool news = read_by->count > 0 || read_by->seq == shown->read_seq;
-    shown->read_seq = read_by->seq;
-    shown->read_count = read_by->count;
+    bool news = read_by->count > 0 || read_by->seq == open_chat->read_seq;
+    open_chat->read_seq = read_by->seq;
+    open_chat->read_count = read_by->count;
     if (news) {
-        shown->read_version++;
-        router_focus_changed(core, shown);
+        open_chat->read_version++;
+        router_focus_changed(core, open_chat);
     }
 }
 
 /* ---- adding and removing ---- */
 
-static router_open_chat *add_shown(router_core *core, const char *chat)
+static router_open_chat *add_open_chat(router_core *core, const char *chat)
 {
     size_t size = strlen(chat) + 1;
-    router_open_chat *shown = mesh_alloc(sizeof *shown + size);
-    memcpy(shown->chat, chat, size);
-    shown->number = ++core->focuses->last_number;
-    shown->slot = mesh_ring_slot(core->ring, chat);
-    shown->typing_version = 1;
-    TAILQ_INIT(&shown->focuses);
-    mesh_table_put(core->focuses->open_chats, mesh_table_str(shown->chat), shown);
-    return shown;
+    router_open_chat *open_chat = mesh_alloc(sizeof *open_chat + size);
+    memcpy(open_chat->chat, chat, size);
+    open_chat->number = ++core->focuses->last_number;
+    open_chat->slot = mesh_ring_slot(core->ring, chat);
+    open_chat->typing_version = 1;
+    TAILQ_INIT(&open_chat->focuses);
+    mesh_table_put(core->focuses->open_chats, mesh_table_str(open_chat->chat), open_chat);
+    return open_chat;
 }
 
-static router_focus *add_focus(router_core *core, router_open_chat *shown, mesh_peer edge, const Mesh__Focus *from)
+static router_focus *add_focus(router_core *core, router_open_chat *open_chat, mesh_peer edge, const Mesh__Focus *from)
 {
     size_t size = strlen(from->user) + 1;
     router_focus *f = mesh_alloc(sizeof *f + size);
     memcpy(f->user, from->user, size);
     f->key.session = from->session;
-    f->key.chat = shown->number;
-    f->open_chat = shown;
+    f->key.chat = open_chat->number;
+    f->open_chat = open_chat;
     f->edge = edge;
     core->focuses->of_edge[edge]++;
-    TAILQ_INSERT_TAIL(&shown->focuses, f, of_chat);
-    shown->n_focuses++;
+    TAILQ_INSERT_TAIL(&open_chat->focuses, f, of_chat);
+    open_chat->n_focuses++;
     mesh_table_put(core->focuses->focuses, key_of(f), f);
     return f;
 }
 
 void router_focus_drop(router_core *core, router_focus *f)
 {
-    router_open_chat *shown = f->open_chat;
+    router_open_chat *open_chat = f->open_chat;
     router_focus_stop_typing(core, f);
     router_focus_suspend(core, f);
     core->focuses->of_edge[f->edge]--;
-    TAILQ_REMOVE(&shown->focuses, f, of_chat);
-    shown->n_focuses--;
+    TAILQ_REMOVE(&open_chat->focuses, f, of_chat);
+    open_chat->n_focuses--;
     mesh_table_remove(core->focuses->focuses, key_of(f));
     free(f);
-    if (TAILQ_EMPTY(&shown->focuses)) {
-        if (shown->changed) {
-            TAILQ_REMOVE(&core->focuses->changes, shown, changes);
+    if (TAILQ_EMPTY(&open_chat->focuses)) {
+        if (open_chat->changed) {
+            TAILQ_REMOVE(&core->focuses->changes, open_chat, changes);
         }
-        mesh_table_remove(core->focuses->open_chats, mesh_table_str(shown->chat));
-        free(shown);
+        mesh_table_remove(core->focuses->open_chats, mesh_table_str(open_chat->chat));
+        free(open_chat);
     }
 }
 
@@ -149,19 +149,19 @@ void router_focus_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
-    router_open_chat *shown = router_focus_find_chat(core, focus->chat);
-    router_focus *f = shown != NULL ? router_focus_find(core, shown, focus->session) : NULL;
+    router_open_chat *open_chat = router_focus_find_chat(core, focus->chat);
+    router_focus *f = open_chat != NULL ? router_focus_find(core, open_chat, focus->session) : NULL;
     if (f != NULL && (focus->off || f->edge != from || strcmp(f->user, focus->user) != 0)) {
         router_focus_drop(core, f); /* also frees the chat if no other session has it open */
         f = NULL;
-        shown = router_focus_find_chat(core, focus->chat);
+        open_chat = router_focus_find_chat(core, focus->chat);
     }
     if (focus->off || !may_own(core, msg) ||
         (f == NULL && mesh_table_size(core->focuses->focuses) >= ROUTER_FOCUS_MAX)) {
         return;
     }
     if (f == NULL) {
-        f = add_focus(core, shown != NULL ? shown : add_shown(core, focus->chat), from, focus);
+        f = add_focus(core, open_chat != NULL ? open_chat : add_open_chat(core, focus->chat), from, focus);
         router_focus_queue(core, f);
     }
     f->typing_sent = f->read_sent = 0; /* resend the state: the edge may have missed an update */

@@ -102,11 +102,11 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 /* ---- shared with router/focus_check.c and router/hints.c ---- */
 router_open_chat *router_focus_find_chat(const router_core *core, const char *chat); /* NULL if not open anywhere */
 /* Returns NULL if the session does not have the chat open. */
-router_focus *router_focus_find(const router_core *core, const router_open_chat *shown, uint64_t session);
+router_focus *router_focus_find(const router_core *core, const router_open_chat *open_chat, uint64_t session);
 /* Frees the focus. Also frees its chat if no other session has the chat open. */
 void router_focus_drop(router_core *core, router_focus *f);
 /* Queues the chat, so that its typing state and read count are sent to the sessions that have it open. */
-void router_focus_changed(router_core *core, router_open_chat *shown);
+void router_focus_changed(router_core *core, router_open_chat *open_chat);
 void router_focus_stop_typing(router_core *core, router_focus *f);
 void router_focus_queue(router_core *core, router_focus *f); /* queues a membership check */
 /* Stops sending the chat's updates to this session until its membership has been checked again. */

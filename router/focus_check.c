@@ -147,8 +147,9 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
                          edit->op != MESH__EDIT_OP__EDIT_DECLINE)) {
         return false;
     }
-    router_open_chat *shown = router_focus_find_chat(core, edit->chat);
-    for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
+    router_open_chat *open_chat = router_focus_find_chat(core, edit->chat);
+    for (router_focus *f = open_chat != NULL ? TAILQ_FIRST(&open_chat->focuses) : NULL; f != NULL;
+         f = TAILQ_NEXT(f, of_chat)) {
         if (is_removed(edit, f->user)) {
             router_focus_stop_typing(core, f);
             router_focus_suspend(core, f);
@@ -162,8 +163,9 @@ void router_focus_edited(router_core *core, const char *chat)
     /* Check the membership of every user who has the chat open, not only of those being removed when the request was
      * sent. A user may have opened the chat while the removal was in flight, and passed the membership check just
      * before being removed. */
-    router_open_chat *shown = router_focus_find_chat(core, chat);
-    for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
+    router_open_chat *open_chat = router_focus_find_chat(core, chat);
+    for (router_focus *f = open_chat != NULL ? TAILQ_FIRST(&open_chat->focuses) : NULL; f != NULL;
+         f = TAILQ_NEXT(f, of_chat)) {
         router_focus_queue(core, f);
     }
 }

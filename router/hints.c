@@ -60,8 +60,8 @@ void router_hints_skip(router_core *core, mesh_peer edge)
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__Typing *typing = msg->typing;
-    const router_open_chat *shown = router_focus_find_chat(core, typing->chat);
-    router_focus *f = shown != NULL ? router_focus_find(core, shown, typing->session) : NULL;
+    const router_open_chat *open_chat = router_focus_find_chat(core, typing->chat);
+    router_focus *f = open_chat != NULL ? router_focus_find(core, open_chat, typing->session) : NULL;
     if (f == NULL || strcmp(f->user, typing->user) != 0) {
         return; /* the session must have the chat open */
     }
@@ -90,8 +90,9 @@ void router_hints_sent(router_core *core, const Mesh__Send *send)
     if (TAILQ_EMPTY(&core->focuses->typing)) {
         return;
     }
-    const router_open_chat *shown = router_focus_find_chat(core, send->chat);
-    for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
+    const router_open_chat *open_chat = router_focus_find_chat(core, send->chat);
+    for (router_focus *f = open_chat != NULL ? TAILQ_FIRST(&open_chat->focuses) : NULL; f != NULL;
+         f = TAILQ_NEXT(f, of_chat)) {
         if (f->typing_until != 0 && strcmp(f->user, send->user) == 0) {
             router_focus_stop_typing(core, f);
         }
@@ -165,12 +166,12 @@ static int by_edge(const void *a, const void *b)
 /* Finds the sessions that have the chat open but have not been sent its latest state. That state is the typing
  * indicators if `typing` is true, and otherwise the read count. Stores the sessions in *list_p, sorted by edge, and
  * returns their number. */
-static size_t pick(const mesh_turn *turn, const router_open_chat *shown, bool typing, router_focus ***list_p)
+static size_t pick(const mesh_turn *turn, const router_open_chat *open_chat, bool typing, router_focus ***list_p)
 {
     size_t n = 0;
-    router_focus **list = mesh_arena_alloc_uninit(turn->arena, shown->n_focuses * sizeof(router_focus *));
-    for (router_focus *f = TAILQ_FIRST(&shown->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
-        bool told = typing ? f->typing_sent == shown->typing_version : f->read_sent == shown->read_version;
+    router_focus **list = mesh_arena_alloc_uninit(turn->arena, open_chat->n_focuses * sizeof(router_focus *));
+    for (router_focus *f = TAILQ_FIRST(&open_chat->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
+        bool told = typing ? f->typing_sent == open_chat->typing_version : f->read_sent == open_chat->read_version;
         if (f->member && !told && !(typing && f->silent)) {
             list[n++] = f;
         }
@@ -181,16 +182,16 @@ static size_t pick(const mesh_turn *turn, const router_open_chat *shown, bool ty
 }
 
 /* Lists the typing users of a chat: at most ROUTER_TYPING_SHOWN, and none in a large group. */
-static void list_typing(const mesh_turn *turn, const router_open_chat *shown, Mesh__TypingNow *now)
+static void list_typing(const mesh_turn *turn, const router_open_chat *open_chat, Mesh__TypingNow *now)
 {
     mesh__typing_now__init(now);
-    now->chat = (char *)(uintptr_t)shown->chat;
+    now->chat = (char *)(uintptr_t)open_chat->chat;
     now->users = mesh_arena_alloc_uninit(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->users);
     now->sessions = mesh_arena_alloc_uninit(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->sessions);
-    if (shown->members == 0 || shown->members > MESH_HINT_SOCKET_MEMBERS_MAX) {
+    if (open_chat->members == 0 || open_chat->members > MESH_HINT_SOCKET_MEMBERS_MAX) {
         return;
     }
-    for (router_focus *f = TAILQ_FIRST(&shown->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
+    for (router_focus *f = TAILQ_FIRST(&open_chat->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         if (f->member && f->typing_until != 0 && now->n_users < ROUTER_TYPING_SHOWN) {
             now->sessions[now->n_users] = f->key.session;
             now->users[now->n_users++] = f->user;
@@ -208,13 +209,14 @@ static void add_typing(const mesh_turn *turn, frame *to, const Mesh__TypingNow *
     to->hints.typing[to->hints.n_typing++] = item;
 }
 
-static void add_read_by(const mesh_turn *turn, frame *to, const router_open_chat *shown, uint64_t *sessions, size_t n)
+static void add_read_by(const mesh_turn *turn, frame *to, const router_open_chat *open_chat, uint64_t *sessions,
+                        size_t n)
 {
     Mesh__ReadBy *item = mesh_arena_alloc_uninit(turn->arena, sizeof *item);
     mesh__read_by__init(item);
-    item->chat = (char *)(uintptr_t)shown->chat;
-    item->seq = shown->read_seq;
-    item->count = shown->read_count;
+    item->chat = (char *)(uintptr_t)open_chat->chat;
+    item->seq = open_chat->read_seq;
+    item->count = open_chat->read_count;
     item->to = sessions;
     item->n_to = n;
     to->hints.read_by[to->hints.n_read_by++] = item;
@@ -223,7 +225,7 @@ static void add_read_by(const mesh_turn *turn, frame *to, const router_open_chat
 /* Adds one update about the chat to an edge's hint frame, addressed to the first n sessions in `list`, which must all
  * be on that edge. The update is `typing`, or the chat's read count if `typing` is NULL. Returns the number of sessions
  * that fit into the frame. */
-static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const router_open_chat *shown,
+static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const router_open_chat *open_chat,
                               const Mesh__TypingNow *typing, router_focus **list, size_t n)
 {
     frame *to = frame_of(turn, core, list[0]->edge);
@@ -239,31 +241,31 @@ static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const ro
     for (size_t i = 0; i < n; i++) {
         sessions[i] = list[i]->key.session;
         *(typing != NULL ? &list[i]->typing_sent : &list[i]->read_sent) =
-            typing != NULL ? shown->typing_version : shown->read_version;
+            typing != NULL ? open_chat->typing_version : open_chat->read_version;
     }
     if (typing != NULL) {
         add_typing(turn, to, typing, sessions, n);
     } else {
-        add_read_by(turn, to, shown, sessions, n);
+        add_read_by(turn, to, open_chat, sessions, n);
     }
     return n;
 }
 
 /* Sends the chat's typing state, or its read count if `typing` is false, to every session that has the chat open and
  * lacks the latest version. Returns false if some sessions did not fit into their edge's frame. */
-static bool publish_to_all(const mesh_turn *turn, router_core *core, const router_open_chat *shown, bool typing)
+static bool publish_to_all(const mesh_turn *turn, router_core *core, const router_open_chat *open_chat, bool typing)
 {
     Mesh__TypingNow now;
     router_focus **list;
-    size_t n = pick(turn, shown, typing, &list);
+    size_t n = pick(turn, open_chat, typing, &list);
     bool all = true;
     if (typing && n > 0) {
-        list_typing(turn, shown, &now);
+        list_typing(turn, open_chat, &now);
     }
     for (size_t i = 0, same; i < n; i += same) {
         for (same = 1; i + same < n && list[i + same]->edge == list[i]->edge; same++) {
         }
-        all = publish_to_edge(turn, core, shown, typing ? &now : NULL, list + i, same) == same && all;
+        all = publish_to_edge(turn, core, open_chat, typing ? &now : NULL, list + i, same) == same && all;
     }
     return all;
 }
@@ -272,14 +274,14 @@ static void fill_frames(const mesh_turn *turn, router_core *core)
 {
     struct router_open_chat_list *changes = &core->focuses->changes;
     struct router_open_chat_list left = TAILQ_HEAD_INITIALIZER(left);
-    router_open_chat *shown;
-    for (unsigned n = 0; n < ROUTER_HINTS_CHATS && (shown = TAILQ_FIRST(changes)) != NULL; n++) {
-        TAILQ_REMOVE(changes, shown, changes);
-        bool typing = publish_to_all(turn, core, shown, true);
-        bool read = publish_to_all(turn, core, shown, false);
-        shown->changed = !typing || !read;
-        if (shown->changed) {
-            TAILQ_INSERT_TAIL(&left, shown, changes);
+    router_open_chat *open_chat;
+    for (unsigned n = 0; n < ROUTER_HINTS_CHATS && (open_chat = TAILQ_FIRST(changes)) != NULL; n++) {
+        TAILQ_REMOVE(changes, open_chat, changes);
+        bool typing = publish_to_all(turn, core, open_chat, true);
+        bool read = publish_to_all(turn, core, open_chat, false);
+        open_chat->changed = !typing || !read;
+        if (open_chat->changed) {
+            TAILQ_INSERT_TAIL(&left, open_chat, changes);
         }
     }
     TAILQ_CONCAT(changes, &left, changes);

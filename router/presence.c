@@ -6,12 +6,12 @@
 
 #include "mesh/alloc.h"
 
-#define LOOKS_STEP 8  /* subscriptions added per realloc: 16 bytes, the granularity of malloc */
-#define LOOKS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
+#define SUBSCRIPTIONS_STEP 8  /* subscriptions added per realloc: 16 bytes, the granularity of malloc */
+#define SUBSCRIPTIONS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
 
 static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
-static_assert((offsetof(router_watched, subscriptions) + LOOKS_FIRST * sizeof(router_subscription)) % 16 == 8,
-              "see LOOKS_FIRST");
+static_assert((offsetof(router_watched, subscriptions) + SUBSCRIPTIONS_FIRST * sizeof(router_subscription)) % 16 == 8,
+              "see SUBSCRIPTIONS_FIRST");
 
 void router_presence_new(router_core *core, mesh_time now)
 {
@@ -45,14 +45,14 @@ static void drop_status(router_core *core, router_watched *watched)
     watched->status = NULL;
 }
 
-bool router_presence_is_stale(const router_core *core, const router_subscription *look)
+bool router_presence_is_stale(const router_core *core, const router_subscription *subscription)
 {
-    return look->link_generation != core->presence->templates[look->edge].link_generation;
+    return subscription->link_generation != core->presence->templates[subscription->edge].link_generation;
 }
 
-static void uncount(router_core *core, const router_subscription *look)
+static void uncount(router_core *core, const router_subscription *subscription)
 {
-    core->presence->of_edge[look->edge] -= router_presence_is_stale(core, look) ? 0 : 1;
+    core->presence->of_edge[subscription->edge] -= router_presence_is_stale(core, subscription) ? 0 : 1;
 }
 
 /* Drops all subscriptions to the user. */
@@ -99,7 +99,7 @@ static size_t watched_size(size_t looks)
 router_watched *router_presence_watch(router_core *core, presence_user *user)
 {
     if (user->watched == NULL) {
-        user->watched = mesh_alloc(watched_size(LOOKS_FIRST));
+        user->watched = mesh_alloc(watched_size(SUBSCRIPTIONS_FIRST));
         user->watched->version = ++core->presence->last_version;
         user->watched->published_state = user->state;
     }
@@ -119,8 +119,8 @@ static router_subscription *find_subscription(const router_core *core, router_wa
 static router_subscription *add_subscription(router_core *core, presence_user *user, mesh_peer edge)
 {
     router_watched *watched = router_presence_watch(core, user);
-    if (watched->n_subscriptions % LOOKS_STEP == LOOKS_FIRST) { /* the array may be full */
-        watched = mesh_realloc(watched, watched_size(watched->n_subscriptions + LOOKS_STEP));
+    if (watched->n_subscriptions % SUBSCRIPTIONS_STEP == SUBSCRIPTIONS_FIRST) { /* the array may be full */
+        watched = mesh_realloc(watched, watched_size(watched->n_subscriptions + SUBSCRIPTIONS_STEP));
         user->watched = watched;
     }
     core->presence->of_edge[edge]++;
@@ -130,13 +130,13 @@ static router_subscription *add_subscription(router_core *core, presence_user *u
 
 void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell)
 {
-    router_subscription *look = find_subscription(core, user->watched, edge);
-    if (look == NULL) {
-        look = add_subscription(core, user, edge);
+    router_subscription *subscription = find_subscription(core, user->watched, edge);
+    if (subscription == NULL) {
+        subscription = add_subscription(core, user, edge);
     }
-    if (may != 0 && (tell || (look->permissions | may) != look->permissions)) {
-        look->permissions = (look->permissions | may) & PRESENCE_MAY_ALL;
-        look->due |= ROUTER_DUE_NOW;
+    if (may != 0 && (tell || (subscription->permissions | may) != subscription->permissions)) {
+        subscription->permissions = (subscription->permissions | may) & PRESENCE_MAY_ALL;
+        subscription->due |= ROUTER_DUE_NOW;
         presence_core_queue_urgent(core->presence->core, user);
     }
 }
@@ -148,21 +148,21 @@ void router_presence_release_unused(router_core *core, presence_user *user)
     }
 }
 
-static void drop_subscription(router_core *core, presence_user *user, router_subscription *look)
+static void drop_subscription(router_core *core, presence_user *user, router_subscription *subscription)
 {
     router_watched *watched = user->watched;
-    uncount(core, look);
-    *look = watched->subscriptions[--watched->n_subscriptions];
+    uncount(core, subscription);
+    *subscription = watched->subscriptions[--watched->n_subscriptions];
     router_presence_release_unused(core, user);
 }
 
 void router_presence_restrict(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody)
 {
-    router_subscription *look = find_subscription(core, user->watched, edge);
-    if (look != NULL && nobody) {
-        drop_subscription(core, user, look);
-    } else if (look != NULL) {
-        look->permissions = look->permissions & may & PRESENCE_MAY_ALL;
+    router_subscription *subscription = find_subscription(core, user->watched, edge);
+    if (subscription != NULL && nobody) {
+        drop_subscription(core, user, subscription);
+    } else if (subscription != NULL) {
+        subscription->permissions = subscription->permissions & may & PRESENCE_MAY_ALL;
     }
 }
 

@@ -34,7 +34,7 @@ typedef struct router_subscription { /* one edge's subscription to a user; packe
     uint16_t permissions : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
     uint16_t due : 2;         /* pending notifications (ROUTER_DUE_*) */
 } router_subscription;
-#define ROUTER_RUNS 16 /* link_generation wraps around at this value */
+#define ROUTER_LINK_GENERATIONS 16 /* link_generation wraps around at this value */
 /* Flags for what an edge must be sent. NOW: the user's state. AGAIN: a request to subscribe again. */
 enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 };
 
@@ -128,7 +128,7 @@ bool router_presence_is_watched(const router_core *core, mesh_peer edge);
 
 /* ---- shared with router/presence_publish.c ---- */
 /* Checks whether the subscription predates the edge's last link failure. */
-bool router_presence_is_stale(const router_core *core, const router_subscription *look);
+bool router_presence_is_stale(const router_core *core, const router_subscription *subscription);
 bool router_presence_sweep(router_core *core);        /* scans one batch; returns false when done */
 void router_presence_notify_all(presence_user *user); /* queues an update for each permitted edge */
 void router_presence_end_statuses(router_core *core); /* clears expired statuses */

@@ -75,13 +75,13 @@ static bool publish_resubscribe(const mesh_turn *turn, router_core *core, const 
 }
 
 static bool publish_state(const mesh_turn *turn, router_core *core, const presence_user *user,
-                          const router_subscription *look)
+                          const router_subscription *subscription)
 {
     const router_status *status = user->watched->status;
     size_t bytes = strlen(user->id) + (status != NULL ? strlen(status->text) : 0);
-    Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1 + bytes / ROUTER_HINTS_ELEMENT_BYTES);
+    Mesh__Hints *frame = router_hints_frame(turn, core, subscription->edge, 1 + bytes / ROUTER_HINTS_ELEMENT_BYTES);
     if (frame != NULL) {
-        frame->people[frame->n_people++] = person_now(turn, core, user, look->permissions);
+        frame->people[frame->n_people++] = person_now(turn, core, user, subscription->permissions);
         mesh_stats_add(core->stats, ROUTER_STAT_PRESENCE_UPDATES, 1);
     }
     return frame != NULL;
@@ -109,32 +109,32 @@ static bool publish_user(const mesh_turn *turn, router_core *core, presence_user
     }
     bool all = true;
     for (unsigned i = 0; i < watched->n_subscriptions; i++) {
-        router_subscription *look = &watched->subscriptions[i];
-        if (router_presence_is_stale(core, look)) {
+        router_subscription *subscription = &watched->subscriptions[i];
+        if (router_presence_is_stale(core, subscription)) {
             continue;
         }
-        if ((look->due & ROUTER_DUE_AGAIN) != 0 && !publish_resubscribe(turn, core, user, look->edge)) {
+        if ((subscription->due & ROUTER_DUE_AGAIN) != 0 && !publish_resubscribe(turn, core, user, subscription->edge)) {
             all = false;
             continue;
         }
-        look->due = look->due & ROUTER_DUE_NOW;
-        if (look->due != 0 && look->permissions != 0 && user->state != PRESENCE_UNKNOWN) {
-            bool told = publish_state(turn, core, user, look);
-            look->due = told ? 0 : look->due;
+        subscription->due = subscription->due & ROUTER_DUE_NOW;
+        if (subscription->due != 0 && subscription->permissions != 0 && user->state != PRESENCE_UNKNOWN) {
+            bool told = publish_state(turn, core, user, subscription);
+            subscription->due = told ? 0 : subscription->due;
             all = all && told;
         }
     }
     return all;
 }
 
-static void publish_changes(const mesh_turn *turn, router_core *core, bool hurried)
+static void publish_changes(const mesh_turn *turn, router_core *core, bool urgent)
 {
     presence_core *people = core->presence->core;
     presence_user *user;
     /* A user whose update does not fit into an edge's frame goes back to the end of the queue. `full` is the first
      * such user. If that user's update fails to fit again, the loop has been through the whole queue and stops. */
     presence_user *full = NULL;
-    for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, hurried)) != NULL; n++) {
+    for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, urgent)) != NULL; n++) {
         if (user->watched == NULL) {
             presence_core_release(people, user);
         } else if (!publish_user(turn, core, user)) {

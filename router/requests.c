@@ -123,7 +123,7 @@ router_request *router_requests_add(router_requests *requests, router_request_ki
     return req;
 }
 
-void router_requests_rename(router_requests *requests, router_request *req)
+void router_requests_new_corr(router_requests *requests, router_request *req)
 {
     mesh_table_remove(requests->by_corr, mesh_table_u64(&req->corr));
     req->corr = next_corr(requests);

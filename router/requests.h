@@ -79,7 +79,7 @@ void router_requests_destroy(router_requests **requests_p);
 router_request *router_requests_add(router_requests *requests, router_request_kind kind, uint32_t shard,
                                     mesh_ms deadline, size_t kept_size);
 /* Gives the request a new correlation ID, so that a response to the old one is ignored. */
-void router_requests_rename(router_requests *requests, router_request *req);
+void router_requests_new_corr(router_requests *requests, router_request *req);
 router_request *router_requests_find(const router_requests *requests, uint64_t corr); /* NULL if absent */
 void router_requests_remove(router_requests *requests, router_request *req);          /* also frees req->held */
 router_request *router_requests_oldest(const router_requests *requests);              /* earliest deadline */

@@ -27,7 +27,7 @@ static void rename_request(router_core *core, router_request *req)
 {
     router_session *s = router_registry_find(core->registry, req->session);
     uint64_t old = req->corr;
-    router_requests_rename(core->requests, req);
+    router_requests_new_corr(core->requests, req);
     if (s && s->attach_corr == old) {
         s->attach_corr = req->corr;
     }

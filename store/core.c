@@ -99,7 +99,7 @@ static void trim_log(store_core *core)
      * compact further than this store. If one of them then became the leader, a snapshot fetched from this store
      * would end before the leader's log starts. The receiver would need a second snapshot. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
-        store_kv_want(core->kv, core->sample_ticket);
+        store_kv_request_flush(core->kv, core->sample_ticket);
     }
     uint64_t kept = store_snapshot_retain(core);
     uint64_t upto = core->safe_applied < kept ? core->safe_applied : kept;

@@ -15,15 +15,15 @@
 #include "store/apply/user/push.h"
 #include "store/core_state.h"
 
-#define TELL_AGAIN_MS 100 /* minimum interval between leader announcements to an outdated router */
+#define REANNOUNCE_MS 100 /* minimum interval between leader announcements to an outdated router */
 
 /* Returns the highest feature level that all voters are known to support. It is the higher of two values: the lowest
  * level that the voters report now, and the level recorded in the log. A voter that is down therefore cannot lower a
  * recorded level. */
 static uint32_t known_level(const store_core *core)
 {
-    uint32_t said = store_group_level(core->group, core->cons);
-    return said > core->fsm->level ? said : core->fsm->level;
+    uint32_t reported = store_group_level(core->group, core->cons);
+    return reported > core->fsm->level ? reported : core->fsm->level;
 }
 
 static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
@@ -86,7 +86,7 @@ static void refuse_elsewhere(store_core *core, mesh_peer from, const Mesh__Msg *
 }
 
 /* Returns true for a slot move to a shard that is not in the config. */
-static bool goes_nowhere(const store_core *core, const Mesh__Msg *msg)
+static bool has_unknown_target_shard(const store_core *core, const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_SLOT_MOVE && msg->slot_move->shard >= mesh_conf_shards(core->conf);
 }
@@ -180,7 +180,7 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
 /* Returns true if the message carries a ring epoch that is implausibly far ahead of this store's ring. An attach
  * makes its epoch the lowest one that the store accepts for the user's slot. Such an epoch would therefore lock out
  * every legitimate router. */
-static bool is_leap(const store_core *core, const Mesh__Msg *msg)
+static bool has_implausible_epoch(const store_core *core, const Mesh__Msg *msg)
 {
     const mesh_ring *ring = core->fsm->ring;
     return (msg->body_case == MESH__MSG__BODY_ATTACH && mesh_ring_is_epoch_jump(ring, msg->epoch)) ||
@@ -194,7 +194,7 @@ static bool is_leap(const store_core *core, const Mesh__Msg *msg)
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);
-    if (core->now.mono >= core->announced_at[from] + TELL_AGAIN_MS) {
+    if (core->now.mono >= core->announced_at[from] + REANNOUNCE_MS) {
         core->announced_at[from] = core->now.mono;
         store_core_notify_router(core, from);
     }
@@ -204,7 +204,7 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
 {
     store_kind kind = store_message_type_of(msg)->kind;
     if (kind == STORE_KIND_UNKNOWN || packed.size > STORE_MSG_MAX || !store_message_type_check_fields(msg) ||
-        is_leap(core, msg)) {
+        has_implausible_epoch(core, msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else if (kind == STORE_KIND_RESPONSE) {
@@ -219,7 +219,7 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
         on_late(core, from);
     } else if (stored_elsewhere(core, kind, msg)) {
         refuse_elsewhere(core, from, msg);
-    } else if (goes_nowhere(core, msg)) {
+    } else if (has_unknown_target_shard(core, msg)) {
         store_core_refuse(core, from, msg, FAULT_INVALID);
     } else if (kind == STORE_KIND_READ) {
         on_read(core, from, msg, packed);
@@ -285,7 +285,7 @@ static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
     store_reports_read(core->fsm, core->arena, msg->reports_read, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
-    store_leader_check(core); /* Serving the read may have hit unreadable rows, which ends the leadership. */
+    store_leader_check(core); /* the read may have hit unreadable rows */
 }
 
 static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)

@@ -13,8 +13,8 @@ static void log_hooks(store_core *core)
         (mesh_conf_webhooks(core->conf) == 0 && core->fsm->n_hooks == 0)) {
         return;
     }
-    uint32_t said = store_group_level(core->group, core->cons);
-    uint32_t level = said > core->fsm->level ? said : core->fsm->level;
+    uint32_t reported = store_group_level(core->group, core->cons);
+    uint32_t level = reported > core->fsm->level ? reported : core->fsm->level;
     mesh_arena_reset(core->arena);
     if (core->hooks_logged >= level ||
         !store_webhooks_differ(core->hooks, level >= STORE_GROUP_LEVEL_APPS, core->arena, &hooks) ||

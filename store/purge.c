@@ -24,7 +24,7 @@ static mesh_ms renew(store_core *core, mesh_ms step)
         store_leader_log_noop(core);
         return RETRY_MS;
     }
-    f->first = log ? store_consensus_renew(core->cons, core->fsm->purge_index) : 0;
+    f->first = log ? store_consensus_rewrite_last(core->cons, core->fsm->purge_index) : 0;
     if (!log || f->first != 0) {
         f->merging = true;
         return step;

@@ -17,7 +17,7 @@
 static void take_account(struct edge_login_request *in, const Mesh__Account *account)
 {
     in->exists = account->password[0] != '\0';
-    in->revoked_ms = (mesh_ms)account->voided_ms;
+    in->revoked_ms = (mesh_ms)account->revoked_ms;
     if (in->exists) {
         free(in->name);
         in->name = mesh_strdup(mesh_content_name(account->name, MESH_USER_NAME_MAX) ? account->name : "");

@@ -86,7 +86,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     blocks.user = s->user;
     blocks.limit = 1;
     blocks.token = &about;
-    blocks.came = edge_revocation_check_registers_users(core);
+    blocks.check_registered = edge_revocation_check_registers_users(core);
     MESH_MSG(msg, BLOCKS, blocks, &blocks);
     if (core->held_bytes + call->body.size > EDGE_REVOCATION_CHECK_HELD_MAX) {
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, NULL);
@@ -114,7 +114,7 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     }
     const char *name = answer->block_list->name;
     s->web->held->user_name = name[0] != '\0' ? mesh_strdup(name) : NULL;
-    if (!edge_revocation_check_registers_users(core) || answer->block_list->came) {
+    if (!edge_revocation_check_registers_users(core) || answer->block_list->registered) {
         return false;
     }
     if (s->web->as_other && (mesh_conf_int(core->conf, "cluster.users") != 0 || ends_account(s->web->held))) {

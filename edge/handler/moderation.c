@@ -180,14 +180,14 @@ static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
+        send.request_hash = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
     } else {
         Mesh__ChatCreate said = *msg->chat_create;
         said.user_name = none;
         send.user = said.user;
         send.chat = said.chat;
         send.client_msg_id = said.client_msg_id;
-        send.said = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
+        send.request_hash = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
     }
     return pass_refused(ctx, &send);
 }
@@ -207,19 +207,19 @@ static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, cons
             send.user = msg->send->user;
             send.chat = msg->send->chat;
             send.client_msg_id = msg->send->client_msg_id;
-            send.said = said;
+            send.request_hash = said;
             return pass_refused(ctx, &send);
         }
         send = *msg->send;
         send.body = text;
-        send.said = said;
+        send.request_hash = said;
         MESH_MSG(judged, SEND_JUDGED, send_judged, &send);
         judged.begin = msg->begin;
         return pass(ctx, &judged);
     }
     Mesh__Change change = *msg->change;
     change.body = text;
-    change.said = said;
+    change.request_hash = said;
     change.refused = body == NULL;
     MESH_MSG(judged, CHANGE_JUDGED, change_judged, &change);
     return pass(ctx, &judged);

@@ -48,7 +48,7 @@ void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const 
     Mesh__Begin begin = MESH__BEGIN__INIT;
     size_t n = 0;
     begin.chats = chat ? edge_daily_quota_limit(s, MESH_TENANT_CHATS) : 0;
-    begin.people = people ? edge_daily_quota_limit(s, MESH_TENANT_INVITATIONS) : 0;
+    begin.invitations = people ? edge_daily_quota_limit(s, MESH_TENANT_INVITATIONS) : 0;
     if (core->api_keys.n > 0) {
         char **others = added_users(msg, &n);
         add_app(turn, core, s->user, &begin);
@@ -56,7 +56,7 @@ void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const 
             add_app(turn, core, others[i], &begin);
         }
     }
-    if (begin.chats > 0 || begin.people > 0 || begin.n_apps > 0) {
+    if (begin.chats > 0 || begin.invitations > 0 || begin.n_apps > 0) {
         msg->begin = mesh_arena_alloc(turn->arena, sizeof *msg->begin);
         *msg->begin = begin;
     }

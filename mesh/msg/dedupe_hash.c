@@ -44,9 +44,9 @@ uint64_t mesh_dedupe_hash(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
 {
     switch (msg->body_case) {
     case MESH__MSG__BODY_SEND_JUDGED:
-        return msg->send_judged->said;
+        return msg->send_judged->request_hash;
     case MESH__MSG__BODY_CHANGE_JUDGED:
-        return msg->change_judged->said;
+        return msg->change_judged->request_hash;
     case MESH__MSG__BODY_CHANGE: {
         Mesh__Change content = *msg->change;
         content.user_name = empty;

@@ -10,7 +10,7 @@ static bool name_or_none(const char *name, size_t max)
 
 static bool is_moderated(const Mesh__Send *m)
 {
-    return m->said != 0 || m->refused;
+    return m->request_hash != 0 || m->refused;
 }
 
 /* A plain `send` must not use fields that were added later, because replicas running an older release would ignore
@@ -124,7 +124,7 @@ mesh_fault store_validate_content_state_set(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_change(const Mesh__Msg *msg)
 {
-    return msg->change->said == 0 && !msg->change->refused ? change_content(msg->change) : FAULT_INVALID;
+    return msg->change->request_hash == 0 && !msg->change->refused ? change_content(msg->change) : FAULT_INVALID;
 }
 
 mesh_fault store_validate_content_change_judged(const Mesh__Msg *msg)

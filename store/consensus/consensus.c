@@ -194,7 +194,7 @@ void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now
     cut_log(cons, cut, applied);
 }
 
-uint64_t store_consensus_renew(store_consensus *cons, uint64_t above)
+uint64_t store_consensus_rewrite_last(store_consensus *cons, uint64_t above)
 {
     uint64_t last = cons->log.last;
     if (stopped(cons) || last <= above || last <= cons->snapshot.index || last < cons->log.first ||

@@ -123,7 +123,7 @@ void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now
 /* First of two steps that purge deleted text from the log (store/purge.h). Writes the last entry again, at the start
  * of a new log file, and returns its index. store_consensus_cut can then delete all earlier files. Returns 0 and
  * changes nothing if the log has no suitable entry after index `above` yet. */
-uint64_t store_consensus_renew(store_consensus *cons, uint64_t above);
+uint64_t store_consensus_rewrite_last(store_consensus *cons, uint64_t above);
 /* Second of two steps that purge deleted text from the log, after store_consensus_rewrite_last. Deletes all entries
  * before index `first`, even those that are normally kept for lagging replicas. `applied` is an index whose rows are
  * durable. Returns false if the log cannot be compacted yet, or not at this index. */
@@ -194,7 +194,8 @@ size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirme
 void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t index);
 void store_consensus_update_confirmed(
     store_consensus *cons); /* leader only: updates the confirmed index of every member */
-uint64_t store_consensus_learnt(const store_consensus *cons); /* increases whenever a confirmed index changes */
+uint64_t
+store_consensus_confirmed_version(const store_consensus *cons); /* increases whenever a confirmed index changes */
 /* Returns true if this replica's log is missing committed entries that it is known to have stored before. It must
  * then neither vote nor acknowledge entries. */
 bool store_consensus_lost_entries(const store_consensus *cons);
@@ -280,7 +281,7 @@ typedef struct store_raft_summary {
 /* Reads the Raft state of a stopped replica. applied is the applied index of its rows. Errors: MESH_CORRUPT if the log
  * has a gap, the rows are inconsistent, or this is not a store database; MESH_UNSUPPORTED for another format;
  * MESH_IO. */
-MESH_MUST mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *remains, char *why,
+MESH_MUST mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *summary, char *why,
                                            size_t why_size);
 
 #endif

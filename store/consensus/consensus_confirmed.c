@@ -38,7 +38,7 @@ size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirme
     return cons->n_confirmed;
 }
 
-uint64_t store_consensus_learnt(const store_consensus *cons)
+uint64_t store_consensus_confirmed_version(const store_consensus *cons)
 {
     return cons->confirmed_version;
 }

@@ -352,7 +352,7 @@ mesh_err store_consensus_transfer(store_consensus *cons, uint64_t raft_id, mesh_
 
 /* ---- snapshot install ---- */
 
-void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *metadata)
+void consensus_record_snapshot_offer(store_consensus *cons, struct raft_snapshot_metadata *metadata)
 {
     raft_id id = 0;
     const char *address = NULL;

@@ -130,6 +130,6 @@ const struct raft_server *consensus_member(const store_consensus *cons, uint64_t
 /* Returns the encoded initial configuration of a group. Free it with raft_free. */
 struct raft_buffer consensus_conf_first(const store_consensus_conf *conf);
 /* Records the metadata of a snapshot offer that libraft has accepted. Frees the configuration in metadata. */
-void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *metadata);
+void consensus_record_snapshot_offer(store_consensus *cons, struct raft_snapshot_metadata *metadata);
 
 #endif

@@ -26,7 +26,7 @@ void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index,
 
 /* ---- inspecting a stopped replica ---- */
 
-static void read_members(const consensus_log *log, const consensus_snapshot *snapshot, store_raft_summary *remains)
+static void read_members(const consensus_log *log, const consensus_snapshot *snapshot, store_raft_summary *summary)
 {
     struct raft_configuration c;
     if (!consensus_conf_decode(consensus_log_last_change(log, snapshot), &c)) {
@@ -34,14 +34,14 @@ static void read_members(const consensus_log *log, const consensus_snapshot *sna
     }
     bool votes = false;
     for (unsigned i = 0; i < c.n; i++) {
-        bool self = c.servers[i].id == remains->raft_id;
-        remains->voters += c.servers[i].role == RAFT_VOTER;
+        bool self = c.servers[i].id == summary->raft_id;
+        summary->voters += c.servers[i].role == RAFT_VOTER;
         votes = votes || (self && c.servers[i].role == RAFT_VOTER);
         if (self) {
-            snprintf(remains->address, sizeof remains->address, "%s", c.servers[i].address);
+            snprintf(summary->address, sizeof summary->address, "%s", c.servers[i].address);
         }
     }
-    remains->alone = votes && remains->voters == 1;
+    summary->alone = votes && summary->voters == 1;
     raft_configuration_close(&c);
 }
 
@@ -53,7 +53,7 @@ static uint64_t proven_by_log(const consensus_log *log)
     return changes->n > 1 ? changes->items[changes->n - 2].index : log->first == 1 && log->last > 0 ? 1 : 0;
 }
 
-static mesh_err read_log(store_kv *kv, uint64_t applied, store_raft_summary *remains, char *why, size_t why_size)
+static mesh_err read_log(store_kv *kv, uint64_t applied, store_raft_summary *summary, char *why, size_t why_size)
 {
     consensus_log log;
     consensus_snapshot snapshot = { 0 };
@@ -69,28 +69,28 @@ static mesh_err read_log(store_kv *kv, uint64_t applied, store_raft_summary *rem
     }
     if (err == MESH_OK) {
         uint64_t proven = proven_by_log(&log);
-        read_members(&log, &snapshot, remains);
-        remains->last = mesh_max(applied, log.last);
-        remains->proven = remains->alone ? remains->last : mesh_max(applied, proven);
+        read_members(&log, &snapshot, summary);
+        summary->last = mesh_max(applied, log.last);
+        summary->proven = summary->alone ? summary->last : mesh_max(applied, proven);
     }
     consensus_log_fini(&log);
     mesh_buf_fini(&snapshot.conf);
     return err;
 }
 
-mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *remains, char *why,
+mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *summary, char *why,
                                  size_t why_size)
 {
     consensus_hard hard = { 0 };
     char *cluster = NULL;
-    *remains = (store_raft_summary){ 0 };
+    *summary = (store_raft_summary){ 0 };
     mesh_err err = consensus_hard_get(kv, &hard, &cluster, why, why_size);
     free(cluster);
     if (err == MESH_NOT_FOUND) {
         snprintf(why, why_size, "no hard state: this is not a store's database, or all its data is lost");
         return MESH_CORRUPT;
     }
-    remains->raft_id = hard.raft_id;
-    remains->term = hard.term;
-    return err == MESH_OK ? read_log(kv, applied, remains, why, why_size) : err;
+    summary->raft_id = hard.raft_id;
+    summary->term = hard.term;
+    return err == MESH_OK ? read_log(kv, applied, summary, why, why_size) : err;
 }

@@ -103,7 +103,7 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     }
     note_role(cons);
     if (asks(cons, RAFT_UPDATE_SNAPSHOT)) {
-        consensus_want_state(cons, &cons->update.snapshot.metadata);
+        consensus_record_snapshot_offer(cons, &cons->update.snapshot.metadata);
     }
     return err != MESH_OK ? err : rc == 0 ? MESH_OK : MESH_STALE;
 }

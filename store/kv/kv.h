@@ -97,7 +97,7 @@ void store_kv_batch_needs_purge(store_kv_batch *batch);
  * onward. */
 uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync);
 /* Starts flushing the batch for which store_kv_write returned this ticket, as if it had been written with sync. */
-void store_kv_want(store_kv *kv, uint64_t ticket);
+void store_kv_request_flush(store_kv *kv, uint64_t ticket);
 /* Returns the highest ticket such that its batch and all earlier batches are synced to disk. */
 uint64_t store_kv_durable(store_kv *kv);
 /* Returns the highest ticket up to which all Raft log entries are on disk. Other rows of these batches may not be

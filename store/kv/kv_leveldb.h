@@ -88,7 +88,7 @@ struct store_kv {
     unsigned iterators, views;
     /* Number of views created so far, and the same number when the purge started. If they differ, a new view may
      * have kept deleted text alive. */
-    uint64_t viewed, merge_viewed;
+    uint64_t viewed, viewed_at_purge_start;
     uint64_t merge_ms; /* time budget of the purge */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */

@@ -54,7 +54,7 @@ mesh_err store_kv_move_stop(const char *path)
     return err == MESH_OK ? mesh_file_sync(path) : err;
 }
 
-mesh_err store_kv_move_turn(const char *path)
+mesh_err store_kv_move_reverse(const char *path)
 {
     char leaving[STORE_KV_PATH], arriving[STORE_KV_PATH];
     store_kv_path_concat(leaving, path, LEAVING);

@@ -20,7 +20,7 @@ kv_moving store_kv_move_state(const char *path);
 MESH_MUST mesh_err store_kv_move_out(const char *path);
 /* Renames the marker file to record that files now move in (KV_ARRIVING) instead of out (KV_LEAVING). Call it after
  * all old files have been moved out. */
-MESH_MUST mesh_err store_kv_move_turn(const char *path);
+MESH_MUST mesh_err store_kv_move_reverse(const char *path);
 /* Moves all files from the subdirectory `from` of path into path, and deletes the marker file (state KV_STILL). path
  * must be empty of data unless this call resumes an interrupted move. Also returns MESH_CORRUPT if path has data
  * files but no CURRENT. */

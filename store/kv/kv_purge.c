@@ -148,7 +148,7 @@ static void end_merge(store_kv *kv)
 bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     kv_merge state = merge_state(kv);
-    if (state == KV_MERGE_DONE && kv->viewed == kv->merge_viewed) {
+    if (state == KV_MERGE_DONE && kv->viewed == kv->viewed_at_purge_start) {
         end_merge(kv);
         return true;
     }
@@ -160,7 +160,7 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
             kv->merging.bits[i] |= kv->purge_slots.bits[i];
         }
         memset(&kv->purge_slots, 0, sizeof kv->purge_slots);
-        kv->merge_viewed = kv->viewed;
+        kv->viewed_at_purge_start = kv->viewed;
         kv->merge_ms = within_ms;
         set_merge(kv, KV_MERGE_RUNS);
     }

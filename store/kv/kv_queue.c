@@ -222,7 +222,7 @@ static void wait_for_progress(store_kv *kv)
     pthread_mutex_unlock(&kv->lock);
 }
 
-void store_kv_want(store_kv *kv, uint64_t ticket)
+void store_kv_request_flush(store_kv *kv, uint64_t ticket)
 {
     assert(ticket < kv->next_ticket);
     kv->wanted = mesh_max(kv->wanted, ticket);
@@ -231,7 +231,7 @@ void store_kv_want(store_kv *kv, uint64_t ticket)
 
 mesh_err store_kv_wait(store_kv *kv, uint64_t ticket)
 {
-    store_kv_want(kv, ticket);
+    store_kv_request_flush(kv, ticket);
     for (;;) {
         if (store_kv_durable(kv) >= ticket) {
             return MESH_OK;
@@ -404,7 +404,7 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     } else {
         put_rows(kv, p);
         if (sync) {
-            store_kv_want(kv, p->ticket);
+            store_kv_request_flush(kv, p->ticket);
         } else {
             send_if_due(kv, false);
         }

@@ -143,7 +143,7 @@ static mesh_err take_step(const char *path, kv_step step)
         return store_kv_incoming_discard(path);
     case KV_MOVE_OUT:
         err = store_kv_move_out(path);
-        return err == MESH_OK ? store_kv_move_turn(path) : err;
+        return err == MESH_OK ? store_kv_move_reverse(path) : err;
     case KV_MOVE_IN:
         return store_kv_move_in(path, KV_INCOMING);
     case KV_MOVE_BACK:

@@ -67,11 +67,11 @@ static mesh_peer store_of_path(const mesh_conf *conf, const char *path)
     return find_store(conf, name);
 }
 
-static mesh_err find_self(const store_salvage_replica *r, const store_raft_summary *remains, mesh_peer *self_p,
+static mesh_err find_self(const store_salvage_replica *r, const store_raft_summary *summary, mesh_peer *self_p,
                           char *why, size_t why_size)
 {
     char name[MESH_NODE_NAME_MAX + 1];
-    mesh_peer named = find_store(r->conf, store_group_node(remains->address, name));
+    mesh_peer named = find_store(r->conf, store_group_node(summary->address, name));
     mesh_peer self = r->node != NULL ? find_store(r->conf, r->node) : named;
     if (r->node != NULL && self == MESH_NO_PEER) {
         snprintf(why, why_size, "the config has no store %s", r->node);
@@ -162,14 +162,14 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
                                  .block_cache = (uint64_t)mesh_conf_int(conf, "store.block_cache_mib") * MIB,
                                  .max_open_files = (int)mesh_conf_int(conf, "store.max_open_files") };
     store_kv *kv = NULL;
-    store_raft_summary remains = { 0 };
+    store_raft_summary summary = { 0 };
     mesh_peer self = MESH_NO_PEER;
     mesh_err err = store_kv_open(path, &options, &kv, why, why_size);
-    err = err == MESH_OK ? store_salvage_inspect(kv, &remains, why, why_size) : err;
-    err = err == MESH_OK ? find_self(r, &remains, &self, why, why_size) : err;
-    err = err == MESH_OK ? store_salvage_single(r, self, &remains, kv, why, why_size) : err;
+    err = err == MESH_OK ? store_salvage_inspect(kv, &summary, why, why_size) : err;
+    err = err == MESH_OK ? find_self(r, &summary, &self, why, why_size) : err;
+    err = err == MESH_OK ? store_salvage_single(r, self, &summary, kv, why, why_size) : err;
     err = err == MESH_OK ? lead(conf, self, kv, why, why_size) : err;
-    err = err == MESH_OK ? raise_epoch(r, mesh_conf_node(conf, self)->shard, remains.alone, kv, why, why_size) : err;
+    err = err == MESH_OK ? raise_epoch(r, mesh_conf_node(conf, self)->shard, summary.alone, kv, why, why_size) : err;
     store_kv_close(&kv);
     return err;
 }

@@ -20,7 +20,7 @@
 
 #define ENTRY_COMMAND 1 /* TYPE_COMMAND in store/consensus/consensus_log.c; other types have nothing to apply */
 
-mesh_err store_salvage_inspect(store_kv *kv, store_raft_summary *remains, char *why, size_t why_size)
+mesh_err store_salvage_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size)
 {
     mesh_buf value = { 0 };
     mesh_arena *arena = mesh_arena_new();
@@ -39,7 +39,7 @@ mesh_err store_salvage_inspect(store_kv *kv, store_raft_summary *remains, char *
     if (err != MESH_OK) {
         snprintf(why, why_size, "the applied index cannot be read");
     } else {
-        err = store_consensus_inspect(kv, applied, remains, why, why_size);
+        err = store_consensus_inspect(kv, applied, summary, why, why_size);
     }
     mesh_arena_destroy(&arena);
     mesh_buf_fini(&value);
@@ -59,16 +59,16 @@ static void no_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
 }
 
 /* Applies the log, waiting for each entry to be durable so that the write queue stays small. */
-static mesh_err apply(store_fsm *fsm, const store_raft_summary *remains, bool cut, replayed *n, char *why,
+static mesh_err apply(store_fsm *fsm, const store_raft_summary *summary, bool cut, replayed *n, char *why,
                       size_t why_size)
 {
     mesh_buf row = { 0 };
     mesh_err err = MESH_OK;
-    for (uint64_t index = fsm->applied + 1; index <= remains->last && err == MESH_OK; index++) {
+    for (uint64_t index = fsm->applied + 1; index <= summary->last && err == MESH_OK; index++) {
         consensus_entry entry;
         err = consensus_log_read(fsm->kv, index, &row, &entry);
         if (err == MESH_OK && entry.type == ENTRY_COMMAND) {
-            bool proven = index <= remains->proven;
+            bool proven = index <= summary->proven;
             n->proven += proven;
             n->unproven += !proven;
             if (proven || !cut) {
@@ -78,7 +78,7 @@ static mesh_err apply(store_fsm *fsm, const store_raft_summary *remains, bool cu
         }
         if (err != MESH_OK) {
             snprintf(why, why_size, "entry %" PRIu64 " of the log, up to %" PRIu64 ", cannot be applied: %s", index,
-                     remains->last, mesh_err_name(err));
+                     summary->last, mesh_err_name(err));
             err = err == MESH_NOT_FOUND ? MESH_CORRUPT : err;
         }
     }
@@ -89,7 +89,7 @@ static mesh_err apply(store_fsm *fsm, const store_raft_summary *remains, bool cu
 /* Writes the rows of the new group in one batch. The group starts from the highest term that the old replica knew.
  * Otherwise another replica of the old group could return with a higher term, and would ignore the new leader's
  * message that it is no longer a member. */
-static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *remains, store_fsm *fsm)
+static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *summary, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];
     uint64_t index = mesh_max(fsm->applied, 1); /* if nothing was applied, use entry 1, the configuration */
@@ -100,7 +100,7 @@ static mesh_err put_group(const mesh_conf *conf, const char *node, const store_r
     mesh_buf value = { 0 };
     store_key key;
     applied.index = index;
-    applied.term = remains->term;
+    applied.term = summary->term;
     applied.last_id = fsm->last_id;
     applied.level = fsm->level;
     store_key_applied(&key);
@@ -108,7 +108,7 @@ static mesh_err put_group(const mesh_conf *conf, const char *node, const store_r
     store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&value));
     consensus_log_clear(fsm->kv, batch);
     consensus_ahead_put(batch, false);
-    store_consensus_found_put(&founder, index, remains->term, batch);
+    store_consensus_found_put(&founder, index, summary->term, batch);
     mesh_err err = store_kv_wait(fsm->kv, store_kv_write(fsm->kv, batch, true));
     mesh_buf_fini(&value);
     store_kv_batch_destroy(&batch);
@@ -116,14 +116,14 @@ static mesh_err put_group(const mesh_conf *conf, const char *node, const store_r
 }
 
 static void report_all(const store_salvage_replica *r, const char *node, uint32_t shard,
-                       const store_raft_summary *remains, const replayed *n, uint64_t index)
+                       const store_raft_summary *summary, const replayed *n, uint64_t index)
 {
     FILE *out = r->report;
     if (out == NULL) {
         return;
     }
-    fprintf(out, "replica: %s, one of %u voters of shard %u; its log goes up to %" PRIu64 "\n", node, remains->voters,
-            shard, remains->last);
+    fprintf(out, "replica: %s, one of %u voters of shard %u; its log goes up to %" PRIu64 "\n", node, summary->voters,
+            shard, summary->last);
     if (n->proven > 0) {
         fprintf(out, "applied: %" PRIu64 " committed log entries that had not been applied yet\n", n->proven);
     }
@@ -137,26 +137,26 @@ static void report_all(const store_salvage_replica *r, const char *node, uint32_
             node, index, node, shard);
 }
 
-mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_raft_summary *remains,
+mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_raft_summary *summary,
                               store_kv *kv, char *why, size_t why_size)
 {
     const mesh_node_conf *node = mesh_conf_node(r->conf, self);
     mesh_stats *stats = store_metrics_new();
     store_fsm *fsm = NULL;
     replayed n = { 0 };
-    if (remains->last == 0) {
+    if (summary->last == 0) {
         snprintf(why, why_size, "this replica had just joined its group and had not received any data yet");
         mesh_stats_destroy(&stats);
         return MESH_CORRUPT;
     }
     mesh_err err = store_fsm_new(r->conf, node->shard, kv, stats, &fsm, why, why_size);
-    err = err == MESH_OK ? apply(fsm, remains, r->cut, &n, why, why_size) : err;
+    err = err == MESH_OK ? apply(fsm, summary, r->cut, &n, why, why_size) : err;
     if (err == MESH_OK) {
-        err = put_group(r->conf, node->name, remains, fsm);
+        err = put_group(r->conf, node->name, summary, fsm);
         if (err != MESH_OK) {
             snprintf(why, why_size, "the new group cannot be written: %s", mesh_err_name(err));
-        } else if (!remains->alone) {
-            report_all(r, node->name, node->shard, remains, &n, fsm->applied);
+        } else if (!summary->alone) {
+            report_all(r, node->name, node->shard, summary, &n, fsm->applied);
         }
     }
     if (fsm != NULL) {

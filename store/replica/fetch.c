@@ -265,7 +265,7 @@ static bool rows_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk)
     while ((err = store_kv_rows_next(&rest, &key, &value)) == MESH_OK) {
         uint64_t index = 0;
         bool applied = key.data[0] == 0;
-        if (!store_transfer_copies(key) || applied != lead ||
+        if (!store_transfer_includes(key) || applied != lead ||
             (applied && (store_transfer_applied(value, &index) != MESH_OK || index != chunk->index))) {
             return false;
         }

@@ -43,10 +43,10 @@
  * during which this process was suspended does not count.
  *
  * During its term, a leader also knows which uncommitted entries a replica has acknowledged and which Raft IDs have
- * left the configuration. It names the Raft ID that must quarantine its data in Replica.unfit. The replica obeys if the
- * leader's term is at least its own. A deposed leader could name a replica wrongly only if the replica's log has since
- * been truncated or its ID added. Both happen in a later term, which the replica then knows, so it ignores the deposed
- * leader.
+ * left the configuration. It names the Raft ID that must quarantine its data in Replica.stale_id. The replica obeys if
+ * the leader's term is at least its own. A deposed leader could name a replica wrongly only if the replica's log has
+ * since been truncated or its ID added. Both happen in a later term, which the replica then knows, so it ignores the
+ * deposed leader.
  *
  * Two cases are not detected:
  *   - A stale replica reaches no better-informed peer within STORE_GROUP_VOTE_WAIT_MS and then votes for a replica

@@ -29,7 +29,7 @@ struct store_group {
     /* sending this replica's status */
     bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;
-    uint64_t sent_learnt; /* leader only: store_consensus_confirmed_version at the last send */
+    uint64_t sent_confirmed_version; /* leader only: store_consensus_confirmed_version at the last send */
     mesh_ms next_send_at;
     /* votes */
     mesh_ms ran_ms;  /* running time of this process, excluding time while suspended */

@@ -65,7 +65,7 @@ void group_send_status(const store_group *group, const store_consensus *cons, si
 {
     status s;
     describe(group, cons, &s);
-    s.replica.unfit = stale;
+    s.replica.stale_id = stale;
     s.replica.asks = !group->replicas[at].known;
     s.replica.no_vote = spare_of(group, cons, at);
     MESH_MSG(msg, REPLICA, replica, &s.replica);
@@ -73,13 +73,13 @@ void group_send_status(const store_group *group, const store_consensus *cons, si
 }
 
 /* Returns true if this replica is the leader and a confirmed index has grown since the last status was sent. */
-static bool learnt_more(const store_group *group, store_consensus *cons)
+static bool has_new_confirmations(const store_group *group, store_consensus *cons)
 {
     if (cons == NULL || !store_consensus_leader(cons)) {
         return false;
     }
     store_consensus_update_confirmed(cons);
-    return store_consensus_learnt(cons) != group->sent_learnt;
+    return store_consensus_confirmed_version(cons) != group->sent_confirmed_version;
 }
 
 /* Returns true if this replica is still waiting for the first status of peer r on a new link, and the wait has not
@@ -135,13 +135,14 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
     }
     Mesh__ReplicaState state = state_of(cons, group->lost);
     bool settled = state == MESH__REPLICA_STATE__REPLICA_MEMBER;
-    bool learnt = learnt_more(group, cons), due = now.mono >= group->next_send_at;
+    bool learnt = has_new_confirmations(group, cons), due = now.mono >= group->next_send_at;
     bool all = !group->sent || state != group->sent_state || (due && (learnt || !settled));
     bool awaits = send_to_peers(group, cons, all, due, out);
     if (all) {
         group->sent = true;
         group->sent_state = state;
-        group->sent_learnt = learnt ? store_consensus_learnt(cons) : group->sent_learnt;
+        group->sent_confirmed_version =
+            learnt ? store_consensus_confirmed_version(cons) : group->sent_confirmed_version;
         learnt = false;
     }
     if (all || (due && awaits)) {
@@ -205,7 +206,7 @@ void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer
 bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg)
 {
     return cons != NULL && (store_consensus_lost_entries(cons) ||
-                            (msg->unfit != 0 && msg->unfit == store_consensus_id(cons) &&
+                            (msg->stale_id != 0 && msg->stale_id == store_consensus_id(cons) &&
                              msg->term >= store_consensus_term(cons) && !store_consensus_leader(cons)));
 }
 

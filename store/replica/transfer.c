@@ -73,7 +73,7 @@ void store_transfer_chain(uint8_t digest[STORE_TRANSFER_SUM], const uint8_t sum[
     (void)crypto_generichash(digest, STORE_TRANSFER_SUM, both, sizeof both, NULL, 0);
 }
 
-bool store_transfer_copies(mesh_slice key)
+bool store_transfer_includes(mesh_slice key)
 {
     return key.size > 0 && (key.data[0] != 0 || (key.size == 2 && key.data[1] == 'A'));
 }

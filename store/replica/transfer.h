@@ -82,7 +82,7 @@ void store_transfer_sum(const Mesh__StateChunk *chunk, uint8_t sum[STORE_TRANSFE
 void store_transfer_chain(uint8_t digest[STORE_TRANSFER_SUM], const uint8_t sum[STORE_TRANSFER_SUM]);
 /* Returns true if the row with this key belongs in a snapshot. That applies to all table rows and to the row with
  * the applied index. Other rows whose key starts with 0x00 are local to a replica. */
-bool store_transfer_copies(mesh_slice key);
+bool store_transfer_includes(mesh_slice key);
 /* Decodes the applied index from the value of the row that stores it (\0A). Errors: MESH_MALFORMED. */
 MESH_MUST mesh_err store_transfer_applied(mesh_slice value, uint64_t *index_p);
 /* Returns true if peer is another store of self's shard. */

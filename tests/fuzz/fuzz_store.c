@@ -51,7 +51,7 @@ static void fix_raft_ids(const store_core *core, Mesh__Msg *msg)
         msg->raft->to = msg->raft->to == 1 ? self : msg->raft->to;
     } else if (msg->body_case == MESH__MSG__BODY_REPLICA) {
         Mesh__Replica *word = msg->replica;
-        word->unfit = word->unfit == 1 ? self : word->unfit;
+        word->stale_id = word->stale_id == 1 ? self : word->stale_id;
         word->no_vote = word->no_vote == 1 ? self : word->no_vote;
         for (size_t i = 0; i < word->n_confirmed; i++) {
             uint64_t id = word->confirmed[i]->raft_id;

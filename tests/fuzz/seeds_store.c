@@ -109,7 +109,7 @@ void seeds_followers(mesh_buf *out)
     seeds_chunk_msg(out, "\101", &msg);
     seeds_put(out->data, out->size);
     word.no_vote = 0;
-    word.unfit = 1;
+    word.stale_id = 1;
     word.term = 5;
     chunk_replica(out, "\101", &word);
     seeds_put_buf(out);

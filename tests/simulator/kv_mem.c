@@ -72,7 +72,7 @@ struct sim_disk {
 struct store_kv {
     sim_disk *disk; /* NULL after a crash */
     uint64_t next_ticket, logged, durable;
-    uint64_t wanted; /* highest ticket passed to store_kv_want */
+    uint64_t wanted; /* highest ticket passed to store_kv_request_flush */
     mesh_err error;
     unsigned iterators, views;
     store_kv_counts counts;
@@ -408,7 +408,7 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     return ticket;
 }
 
-void store_kv_want(store_kv *kv, uint64_t ticket)
+void store_kv_request_flush(store_kv *kv, uint64_t ticket)
 {
     if (kv->disk == NULL || ticket <= kv->wanted) {
         return;

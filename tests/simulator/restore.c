@@ -59,7 +59,7 @@ static mesh_err take_rows(store_kv *kv, store_kv_batch *batch)
         err = store_kv_view_read(view, mesh_buf_slice(&last), READ_BYTES, &rows, &end);
         mesh_slice rest = mesh_buf_slice(&rows), key = { NULL, 0 }, value;
         while (!err && store_kv_rows_next(&rest, &key, &value) == MESH_OK) {
-            if (store_transfer_copies(key)) {
+            if (store_transfer_includes(key)) {
                 store_kv_batch_put(batch, key, value);
             }
         }

@@ -322,7 +322,8 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     store_user *user;
     bool came = false;
     if ((ask_for->token != NULL && store_users_get(fsm->users, ask_for->user, &user) != MESH_OK) ||
-        (ask_for->token != NULL && ask_for->came && store_account_is_registered(fsm, arena, user, &came) != MESH_OK)) {
+        (ask_for->token != NULL && ask_for->check_registered &&
+         store_account_is_registered(fsm, arena, user, &came) != MESH_OK)) {
         store_entry_respond_corrupt(fsm, arena, answer_p);
         return;
     }
@@ -333,7 +334,7 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     store_kv_iter *it = store_state_feed_iter_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__block_list__init(list);
-    list->came = came;
+    list->registered = came;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;
     size_t limit = mesh_min(ask_for->limit == 0 ? STORE_PAGE_ROWS : ask_for->limit, STORE_PAGE_ROWS);
     mesh_err err = read_page(it, arena, limit, list);

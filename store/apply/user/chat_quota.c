@@ -68,8 +68,8 @@ static mesh_fault charge_quotas(store_fsm *fsm, const char *by, const char *cons
     if (fsm->quotas->chats > 0) {
         fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->quotas->chats);
     }
-    if (fault == FAULT_NONE && fsm->quotas->people > 0 && people > 0) {
-        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->quotas->people);
+    if (fault == FAULT_NONE && fsm->quotas->invitations > 0 && people > 0) {
+        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->quotas->invitations);
     }
     return fault;
 }
@@ -79,7 +79,7 @@ mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *co
     bool asks = fsm->quota_check == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     list_remote_users(fsm, users, n);
     bool counts =
-        fsm->quotas != NULL && (!fsm->quotas->apps_known || fsm->quotas->chats > 0 || fsm->quotas->people > 0);
+        fsm->quotas != NULL && (!fsm->quotas->apps_known || fsm->quotas->chats > 0 || fsm->quotas->invitations > 0);
     mesh_fault fault = counts && n > 0 ? charge_quotas(fsm, by, users, n, group, asks) : FAULT_NONE;
     for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
         if (!store_fsm_owns_id(fsm, users[i]) || store_chat_quota_is_app(fsm, users[i])) {

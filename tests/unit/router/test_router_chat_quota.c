@@ -145,7 +145,7 @@ TEST_WITH(daily_quota_is_counted_before_the_chat_limit_check, shards_fixture_set
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.chats = 5;
-    begin.people = 40;
+    begin.invitations = 40;
     people p = create_within(f, &begin);
     refuse(f, p.others, 3);
     expect_spend(f, &p, MESH__SPEND_KIND__SPEND_CHATS, 1, 5);
@@ -186,7 +186,7 @@ TEST_WITH(retried_request_has_the_same_quota_request_id, shards_fixture_setup, r
     uint64_t said[3];
     for (size_t i = 0; i < 3; i++) {
         Mesh__Begin begin = MESH__BEGIN__INIT;
-        begin.people = 40;
+        begin.invitations = 40;
         people p = create_with(f, &begin, i < 2 ? 3 : 2);
         refuse(f, p.others, 2);
         said[i] = router_only(f, S0A, MESH__MSG__BODY_SPEND)->spend->request;
@@ -203,7 +203,7 @@ TEST_WITH(quota_checks_pass_if_the_store_does_not_support_them, shards_fixture_s
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
-    begin.people = 40;
+    begin.invitations = 40;
     people p = create_within(f, &begin);
     refuse(f, p.others, 3);
     answer_spend(f, FAULT_MALFORMED);
@@ -216,7 +216,7 @@ TEST_WITH(exhausted_daily_quota_fails_the_request, shards_fixture_setup, router_
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
-    begin.people = 2;
+    begin.invitations = 2;
     people p = create_within(f, &begin);
     refuse(f, p.others, 0); /* no chat limit check is needed for any member */
     expect_spend(f, &p, MESH__SPEND_KIND__SPEND_PEOPLE, 3, 2);

@@ -450,13 +450,13 @@ TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
     router_collect(f);
 }
 
-/* The router counts the connections of each edge, and the counter wraps around after ROUTER_RUNS reconnects. Old
- * subscriptions that were not cleaned up in between must not become valid again. */
+/* The router counts the connections of each edge, and the counter wraps around after ROUTER_LINK_GENERATIONS
+ * reconnects. Old subscriptions that were not cleaned up in between must not become valid again. */
 TEST_WITH(edge_must_resubscribe_after_its_run_counter_wraps, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
-    for (int i = 0; i < ROUTER_RUNS; i++) {
+    for (int i = 0; i < ROUTER_LINK_GENERATIONS; i++) {
         down(f, EDGE2);
         up(f, EDGE2);
     }

@@ -174,12 +174,12 @@ EDGE_TEST(new_token_is_issued_after_the_revocation_time)
     enable_accounts(w);
     Mesh__Account account = MESH__ACCOUNT__INIT;
     account.password = (char *)(uintptr_t) "a hash";
-    account.voided_ms = (uint64_t)w->now.wall + 700;
+    account.revoked_ms = (uint64_t)w->now.wall + 700;
     MESH_MSG(msg, ACCOUNT, account, &account);
     log_in(w, 1, "alice");
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
     finish_job(w, edge_login_next(w->core), true);
-    assert_true(claims_of(w, 1).issued_ms > (mesh_ms)account.voided_ms);
+    assert_true(claims_of(w, 1).issued_ms > (mesh_ms)account.revoked_ms);
 }
 
 EDGE_TEST(concurrent_logins_are_limited)
@@ -257,7 +257,7 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
     edge_api_request c = { .caller = caller, .name = text(type), .body = text(body), .token = text(secret) };
     assert_int_equal(edge_api_request_take(w->core, &c, w->now, w->out), MESH_OK);
     Mesh__BlockList list = MESH__BLOCK_LIST__INIT;
-    list.came = came;
+    list.registered = came;
     MESH_MSG(msg, BLOCK_LIST, block_list, &list);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
 }

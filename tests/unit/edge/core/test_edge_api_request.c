@@ -246,7 +246,7 @@ EDGE_TEST(first_request_registers_its_user)
     assert_int_equal(mesh_conf_set(w->conf, "cluster.users", "known"), MESH_OK);
     call(w, 1, "ping", "", w->token);
     const Mesh__Msg *ask = asked_about_token(w);
-    assert_true(ask->blocks->came);
+    assert_true(ask->blocks->check_registered);
     answer(w, ROUTER1, ask->corr, &msg);
     const Mesh__Msg *add = edge_only(w, ROUTER1, MESH__MSG__BODY_USER_ADD);
     assert_string_equal(add->user_add->user, "default/alice");
@@ -254,7 +254,7 @@ EDGE_TEST(first_request_registers_its_user)
     expect_reply(w, 1, 200, "\"pong\"");
     advance_clock(w, EDGE_REVOCATION_CHECK_MS);
     edge_collect(w);
-    list.came = true;
+    list.registered = true;
     call(w, 2, "ping", "", w->token);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
     expect_reply(w, 2, 200, "\"pong\"");

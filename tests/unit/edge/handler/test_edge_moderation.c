@@ -65,7 +65,7 @@ TEST_WITH(message_waits_for_the_verdict, setup, world_teardown)
     respond(w, next_call(w, "hi"), EDGE_VERDICT_ALLOW, "");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND); /* the same message type as without a webhook */
     assert_string_equal(msg->key, "default/room");
-    assert_true(msg->send->said == 0 && !msg->send->refused);
+    assert_true(msg->send->request_hash == 0 && !msg->send->refused);
     assert_string_equal(read_output(w, id), "");
 }
 
@@ -105,7 +105,7 @@ TEST_WITH(webhook_can_replace_the_text, setup, world_teardown)
     respond(w, next_call(w, "damn"), EDGE_VERDICT_CHANGE, "d***");
     const Mesh__Send *send_judged = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED)->send_judged;
     assert_memory_equal(send_judged->body.data, "d***", 4);
-    assert_true(send_judged->said == said && !send_judged->refused);
+    assert_true(send_judged->request_hash == said && !send_judged->refused);
     mesh_buf_fini(&scratch);
 }
 
@@ -116,7 +116,7 @@ TEST_WITH(webhook_can_reject_with_a_reason, setup, world_teardown)
     send(w, id, 1, "spam");
     respond(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "No advertising, please.");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED);
-    assert_true(msg->send->refused && msg->send->body.len == 0 && msg->send->said != 0);
+    assert_true(msg->send->refused && msg->send->body.len == 0 && msg->send->request_hash != 0);
     fault(w, ROUTER1, msg->corr, FAULT_REFUSED); /* the store has no earlier copy of the message */
     const char *output = read_output(w, id);
     assert_non_null(strstr(output, "\"code\":206,\"name\":\"refused\",\"message\":\"No advertising, please.\""));
@@ -312,7 +312,7 @@ static void assert_refused(world *w, Mesh__Msg__BodyCase kind, const void *said)
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED);
     assert_true(msg->send->refused);
     assert_string_equal(msg->send->user, "default/alice");
-    assert_true(msg->send->said == mesh_dedupe_hash_all(mesh_conf_hash_key(w->conf), kind, said, &scratch));
+    assert_true(msg->send->request_hash == mesh_dedupe_hash_all(mesh_conf_hash_key(w->conf), kind, said, &scratch));
     mesh_buf_fini(&scratch);
     fault(w, ROUTER1, msg->corr, FAULT_REFUSED);
 }

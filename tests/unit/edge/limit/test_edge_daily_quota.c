@@ -73,7 +73,7 @@ static void expect_begin(world *w, edge_session_id id, const char *request, uint
     assert_int_equal(edge_collect(w), 1);
     const Mesh__Begin *begin = w->sent[0].msg->begin;
     assert_int_equal(begin != NULL ? begin->chats : 0, chats);
-    assert_int_equal(begin != NULL ? begin->people : 0, people);
+    assert_int_equal(begin != NULL ? begin->invitations : 0, people);
 }
 
 EDGE_TEST(requests_that_may_create_a_chat_include_the_quotas)

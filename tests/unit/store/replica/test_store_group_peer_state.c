@@ -19,20 +19,20 @@ TEST(confirmed_indexes_are_persisted)
         }
     }
     store_consensus *cons = g->r[s.other].cons;
-    uint64_t known = store_consensus_confirmed(cons, g->r[s.old].id), learnt = store_consensus_learnt(cons);
+    uint64_t known = store_consensus_confirmed(cons, g->r[s.old].id), learnt = store_consensus_confirmed_version(cons);
     store_consensus_learn(cons, g->r[s.old].id, known - 1); /* outdated */
     store_consensus_learn(cons, 4711, 5);                   /* not a member */
-    assert_int_equal(store_consensus_learnt(cons), learnt);
+    assert_int_equal(store_consensus_confirmed_version(cons), learnt);
     assert_int_equal(store_consensus_confirmed(cons, 4711), 0);
     store_consensus_learn(cons, g->r[s.old].id, known + 1);
-    assert_int_equal(store_consensus_learnt(cons), learnt + 1);
+    assert_int_equal(store_consensus_confirmed_version(cons), learnt + 1);
     mesh_ms due = store_consensus_deadline(cons);
     assert_true(due <= g->now.mono + STORE_CONFIRMED_SAVE_MS);
     stale_run(s.f, STORE_CONFIRMED_SAVE_MS + 20);
     mesh_buf kept = { 0 };
     mesh_slice key = { (const uint8_t *)"\0C", 2 };
     assert_int_equal(store_kv_get(g->r[s.other].kv, key, &kept), MESH_OK);
-    assert_false(store_transfer_copies(key)); /* this row is excluded from snapshots */
+    assert_false(store_transfer_includes(key)); /* this row is excluded from snapshots */
     mesh_buf_fini(&kept);
     stale_stop(s.f, s.other);
     stale_start(s.f, s.other);

@@ -18,7 +18,7 @@ static Mesh__Msg *moderated_send(harness *r, const char *id, const char *text, c
     Mesh__Send plain = fixture_send_body(r, "ann", chat, "bob", id, text);
     MESH_MSG(original, SEND, send, &plain);
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", id, body != NULL ? body : "");
-    send.said = request_hash(r, &original);
+    send.request_hash = request_hash(r, &original);
     send.refused = body == NULL;
     MESH_MSG(msg, SEND_JUDGED, send_judged, &send);
     msg.key = chat;
@@ -75,7 +75,7 @@ static Mesh__Msg *moderated_edit(harness *r, const char *text, const char *body)
     change.body = (ProtobufCBinaryData){ strlen(text), (uint8_t *)(uintptr_t)text };
     MESH_MSG(plain, CHANGE, change, &change);
     uint64_t hash = request_hash(r, &plain);
-    change.said = hash;
+    change.request_hash = hash;
     change.refused = body == NULL;
     change.body = (ProtobufCBinaryData){ body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
     MESH_MSG(msg, CHANGE_JUDGED, change_judged, &change);
@@ -101,7 +101,7 @@ static Mesh__Msg *rejected_name(harness *r, Mesh__Msg__BodyCase kind, const void
 {
     mesh_buf scratch = { 0 };
     Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, id, "");
-    send.said = mesh_dedupe_hash_all(mesh_conf_hash_key(r->conf), kind, request, &scratch);
+    send.request_hash = mesh_dedupe_hash_all(mesh_conf_hash_key(r->conf), kind, request, &scratch);
     send.refused = true;
     mesh_buf_fini(&scratch);
     MESH_MSG(msg, SEND_JUDGED, send_judged, &send);
@@ -134,7 +134,7 @@ TEST(plain_send_with_moderation_fields_is_invalid)
     harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "m1", "hi");
-    send.said = 1;
+    send.request_hash = 1;
     MESH_MSG(msg, SEND, send, &send);
     msg.key = chat;
     ASSERT_FAULT(fixture_call(r, &msg), FAULT_INVALID);

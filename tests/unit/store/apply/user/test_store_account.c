@@ -71,19 +71,19 @@ TEST(password_change_revokes_all_tokens)
     ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     ASSERT_FAULT(revoke(r, "ann", change("", "two")), FAULT_NOT_FOUND);
     ASSERT_FAULT(revoke(r, "bob", change("else", "two")), FAULT_CONFLICT);
-    assert_int_equal(account(r, "bob", "phone")->voided_ms, 0);
+    assert_int_equal(account(r, "bob", "phone")->revoked_ms, 0);
     ASSERT_KIND(revoke(r, "bob", change("one", "two")), DONE);
     ASSERT_KIND(revoke(r, "bob", change("one", "two")), DONE); /* retry */
     restart(r);
     assert_string_equal(account(r, "bob", "")->password, "two");
-    uint64_t voided = account(r, "bob", "phone")->voided_ms;
+    uint64_t voided = account(r, "bob", "phone")->revoked_ms;
     assert_true(voided >= FIXTURE_WALL);
     fixture_sleep(r, 1000);
     Mesh__Revoke phone = MESH__REVOKE__INIT;
     phone.device = mesh_arena_strdup(r->arena, "phone");
     ASSERT_KIND(revoke(r, "bob", phone), DONE);
-    assert_true(account(r, "bob", "phone")->voided_ms > voided);
-    assert_int_equal(account(r, "bob", "laptop")->voided_ms, voided);
+    assert_true(account(r, "bob", "phone")->revoked_ms > voided);
+    assert_int_equal(account(r, "bob", "laptop")->revoked_ms, voided);
     fixture_destroy(r);
 }
 
@@ -95,7 +95,7 @@ TEST(revocation_reports_an_unknown_user)
     ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     assert_true(revoke(r, "zeo", all)->done->never_came);
     assert_true(revoke(r, "zeo", all)->done->never_came); /* retry */
-    assert_true(account(r, "zeo", "")->voided_ms > 0);
+    assert_true(account(r, "zeo", "")->revoked_ms > 0);
     assert_false(revoke(r, "ann", all)->done->never_came);
     assert_false(revoke(r, "bob", all)->done->never_came);
     fixture_destroy(r);

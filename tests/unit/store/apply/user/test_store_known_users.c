@@ -27,12 +27,12 @@ static bool is_registered(harness *r, const char *user)
     Mesh__Blocks ask = MESH__BLOCKS__INIT;
     ask.user = fixture_qualify(r, user);
     ask.token = &token;
-    ask.came = true;
+    ask.check_registered = true;
     MESH_MSG(msg, BLOCKS, blocks, &ask);
     msg.key = ask.user;
     const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, BLOCK_LIST);
-    return answer->block_list->came;
+    return answer->block_list->registered;
 }
 
 TEST(users_are_registered_by_attaching_or_by_user_add)
