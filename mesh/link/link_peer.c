@@ -2,7 +2,7 @@
  * `up` and `down` handlers.
  *
  *   dialer:   HELLO --response--> UP --timeout, disconnect, full queue--> HELLO, with a new socket and identity
- *   listener: AWAY  --hello-----> UP --timeout, disconnect, full queue--> AWAY, and the identity is discarded
+ *   listener: DOWN  --hello-----> UP --timeout, disconnect, full queue--> DOWN, and the identity is discarded
  *
  * A late frame from an earlier connection must not be mistaken for one from the current connection. Each identity
  * (name.boot.number) is therefore used by only one socket:
