@@ -13,11 +13,12 @@
 typedef struct client_answer {
     mesh_buf body;
     unsigned status; /* HTTP status code; 0 until all headers have been parsed */
-    bool has_frames; /* the body is parley.v1.protobuf; false if a proxy responded instead */
+    bool has_frames; /* true if the body holds protocol frames; false if a proxy responded instead */
     bool keeps;      /* the connection can be reused for another request (HTTP keep-alive) */
     bool complete;
     bool too_big;
-    struct llhttp__internal_s *parser; /* points back to this struct, so do not move it while parsing */
+    /* Holds a pointer back to this struct, so the struct must not be moved while it is parsing. */
+    struct llhttp__internal_s *parser;
     char name[CLIENT_ANSWER_WORD];
     char value[CLIENT_ANSWER_WORD];
 } client_answer;

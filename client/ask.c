@@ -1,5 +1,5 @@
-/* Builds the HTTP request head for connections without TLS. Connections with TLS use only client_ask_token, because
- * libwebsockets builds their request head. */
+/* Builds the request line and headers of an HTTP request without TLS. With TLS, libwebsockets builds them, and only
+ * client_ask_token is used. */
 #include "client/ask.h"
 
 #include <string.h>

@@ -22,8 +22,8 @@
 #define CLIENT_FALLBACK_AGAIN_MAX_MS (30 * 60000)
 
 typedef struct client_fallback { /* zero-initialise */
-    unsigned silent;             /* consecutive WebSockets that received nothing */
-    mesh_ms pause;               /* current backoff between WebSocket trials; 0 before the first */
+    unsigned silent;             /* number of consecutive WebSocket connections that received no data */
+    mesh_ms pause;               /* current delay between attempts to return to WebSocket; 0 before the first */
     mesh_ms try_at;
 } client_fallback;
 
@@ -33,7 +33,7 @@ bool client_fallback_polls(const client_fallback *f); /* true if the next connec
 void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms);
 /* Records the start of a long-polling connection. */
 void client_fallback_begin(client_fallback *f, mesh_ms now);
-/* Records that a WebSocket trial failed during polling. */
+/* Records that an attempt to switch from long polling back to WebSocket has failed. */
 void client_fallback_failed(client_fallback *f, mesh_ms now);
 /* Records that a WebSocket works and now carries the session. */
 void client_fallback_back(client_fallback *f);

@@ -24,8 +24,9 @@ MESH_MUST mesh_err client_frame_last(mesh_slice bytes, mesh_arena *arena, Client
 MESH_MUST mesh_err client_frame_next_request(mesh_slice *rest, mesh_arena *arena, mesh_slice *frame_p,
                                              Client__Request **request_p);
 
-/* Returns the length of the prefix of `bytes` to send as one WebSocket message. The prefix has at most `frames` whole
- * frames and at most `soft` bytes, unless its only frame is larger. `bytes` must be output of client_frame_put. */
+/* Returns how many of the leading bytes to send as one WebSocket message. The message holds whole frames: at most
+ * `frames` of them, and at most `soft` bytes. A first frame that is larger than `soft` is sent alone. `bytes` must
+ * be output of client_frame_put. */
 size_t client_frame_cut(mesh_slice bytes, unsigned frames, size_t soft);
 
 #endif

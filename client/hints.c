@@ -87,8 +87,9 @@ static void forget_watched(client_session *s)
     s->watched = NULL;
 }
 
-/* Sends the watch list. Unlike other hints, a watch request gets a response, so it goes through the request queue. Only
- * the latest list matters, so any earlier pending watch request is cancelled. */
+/* Sends the list of users whose presence the session subscribes to. This is the only request in this file that gets
+ * a response, so it goes through the request queue. Only the latest list matters, so any earlier pending watch
+ * request is cancelled. */
 static void put_watch(client_session *s)
 {
     Client__Watch watch = CLIENT__WATCH__INIT;
@@ -99,7 +100,8 @@ static void put_watch(client_session *s)
     request.watch = &watch;
     client_requests_remove(&s->requests, s->watch_id);
     mesh_err err = client_session_request(s, &request, &s->watch_id);
-    s->watch_id = err == MESH_OK ? s->watch_id : 0; /* on failure, the next list change or reconnect retries */
+    /* If the request could not be queued, the list is sent again when it changes or after a reconnect. */
+    s->watch_id = err == MESH_OK ? s->watch_id : 0;
 }
 
 void client_session_watch(client_session *s, const char *const *users, size_t n)
@@ -154,7 +156,9 @@ void client_session_activity(client_session *s, Client__Activity activity)
 
 void client_session_open_again(client_session *s)
 {
-    if (s->activity_said) { /* `hello` carries the activity too, but only this request suppresses push notifications */
+    /* The hello already reported the activity. Send it again, because the server suppresses push notifications only
+     * in response to a separate request. */
+    if (s->activity_said) {
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {

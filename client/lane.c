@@ -1,5 +1,5 @@
-/* Assigns requests to lanes and decides which may be sent. client/requests.c rebuilds the lane set each time it scans
- * its queue. */
+/* Assigns each request to a lane, which is a group of requests that are sent one at a time, and decides which
+ * requests may be sent. client/requests.c rebuilds the set of occupied lanes each time it scans its queue. */
 #include "client/lane.h"
 
 #include <stdlib.h>
@@ -12,7 +12,8 @@
 
 static client_lane lane(client_lane_kind kind, const char *id)
 {
-    static const mesh_hash_key key; /* a zero hash key is safe: collisions affect only the caller's own chats */
+    /* The hash key is all zeros. It need not be secret, because a collision affects only the caller's own chats. */
+    static const mesh_hash_key key;
     uint64_t hash = mesh_id_hash(&key, id) ^ (kind == CLIENT_LANE_USER);
     return (client_lane){ .kind = kind, .key = hash ? hash : 1 };
 }
@@ -52,7 +53,7 @@ client_lane client_lane_of(const Client__Request *request)
     if (is_read_only(request->body_case)) {
         return (client_lane){ .kind = CLIENT_LANE_NONE };
     }
-    /* The bodies share a union, so `send` gives access to any of them. */
+    /* All request body pointers are members of one union, so the `send` member can be used to read any of them. */
     const ProtobufCMessage *body = &request->send->base;
     const char *chat = string_field(body, "chat");
     if (chat[0]) {

@@ -8,7 +8,7 @@
 #include "mesh/num.h"
 
 struct client_poll {
-    mesh_buf hello; /* the session's packed hello; empty until it is queued */
+    mesh_buf hello; /* the session's serialized hello request; empty until the session sends one */
     char *token;
     uint64_t attempt;
     char *session; /* ID of the server session that sent the last response; NULL if none */
@@ -18,12 +18,12 @@ struct client_poll {
     bool asks;      /* `queue` contains a request that expects a response */
     bool pinged;
     bool waits;     /* a poll is in flight */
-    bool has_asked; /* the last poll expects a prompt response */
+    bool has_asked; /* the last poll contained a request or the first hello, so the server responds promptly */
     bool lost;      /* the previous poll got no response */
     mesh_ms sent_at;
     mesh_ms next_at;
-    unsigned begun; /* consecutive responses that started a new server session */
-    unsigned empty; /* consecutive responses that started a session but had no other events */
+    unsigned begun; /* number of consecutive responses that started a new server session */
+    unsigned empty; /* how many of those, in a row, delivered nothing besides the session start */
 };
 
 client_poll *client_poll_new(void)
@@ -153,7 +153,8 @@ void client_poll_next(client_poll *p, client_cursor cursor, mesh_ms now, mesh_ar
     mesh_buf_fini(&p->sent);
     p->sent = p->queue;
     p->queue = (mesh_buf){ 0 };
-    p->attempt += p->attempt > 0; /* each poll's hello gets the next number; 0 means unnumbered */
+    /* Each poll uses the next `hello.attempt` number. A value of 0 means that hellos are not numbered, and stays 0. */
+    p->attempt += p->attempt > 0;
     p->has_asked = p->asks || !p->session;
     p->asks = false;
     p->waits = true;
@@ -194,7 +195,8 @@ bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, 
     mesh_buf_fini(&p->sent);
     mesh_arena_reset(arena);
     if (client_frame_last(frames, arena, &event) != MESH_OK || event->body_case != CLIENT__EVENT__BODY_POLLED) {
-        return true; /* no final `polled` event: the session handles the error or malformed input */
+        /* The response does not end with a `polled` event, so it is an error or malformed. The session handles both. */
+        return true;
     }
     const Client__Polled *polled = event->polled;
     bool begins = !p->session || strcmp(p->session, polled->session) != 0;

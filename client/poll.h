@@ -27,7 +27,8 @@
 #define CLIENT_POLL_ELSEWHERE_MS 250
 #define CLIENT_POLL_PAUSE_MS 1000
 #define CLIENT_POLL_PAUSE_MAX_MS 5000
-#define CLIENT_POLL_BYTES CLIENT_MESSAGE_BYTES /* soft limit on a poll's body size; one message may exceed it */
+/* target size of a poll's body; it can be exceeded by one batch of frames */
+#define CLIENT_POLL_BYTES CLIENT_MESSAGE_BYTES
 
 typedef struct client_poll client_poll;
 

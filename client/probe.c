@@ -14,7 +14,7 @@ typedef struct probe {
     client_session *session;
     mesh_ms until;
     uint64_t send_id;
-    char chat[MESH_ID_MAX + 1]; /* chat of the sent message; empty until its ack arrives */
+    char chat[MESH_ID_MAX + 1]; /* ID of the chat that holds the probe message; empty until the ack arrives */
     uint64_t sent_seq;
     char got_chat[MESH_ID_MAX + 1];
     uint64_t got_seq;
@@ -66,7 +66,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (through(p) || stopped || now.mono >= p->until || mesh_loop_stopping()) {
         mesh_loop_stop(p->loop);
     }
-    /* A callback later in this turn may complete the probe, so check again soon. */
+    /* A callback later in this event loop iteration may complete the probe, so check again soon. */
     return mesh_earlier(p->until, now.mono + 20);
 }
 
@@ -76,7 +76,9 @@ mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms
 {
     probe p = { .until = mesh_clock_now().mono + limit_ms };
     uint64_t seed = mesh_rand_seed();
-    char device[33]; /* a unique device, so that concurrent probes do not replace each other */
+    /* A random device ID. The server allows one connection per device, so probes with the same ID would disconnect
+     * each other. */
+    char device[33];
     snprintf(device, sizeof device, "probe-%016llx", (unsigned long long)seed);
     snprintf(p.body, sizeof p.body, "%016llx", (unsigned long long)mesh_rand_seed());
     p.loop = mesh_loop_new(turn, &p);

@@ -105,7 +105,8 @@ size_t client_requests_rewind(client_requests *q)
 {
     size_t n = q->sent;
     for (client_request *r = q->head; r; r = r->next) {
-        /* A delayed request keeps its due time, because the server requested the delay. */
+        /* Only requests in flight are requeued. A delayed request keeps its retry time, because the server chose
+         * that time. */
         if (r->state == REQUEST_SENT) {
             leave_wire(q, r, REQUEST_QUEUED);
         }
@@ -116,7 +117,7 @@ size_t client_requests_rewind(client_requests *q)
 client_pumped client_requests_pump(client_requests *q, bool in_order, size_t window, mesh_ms now, mesh_buf *out)
 {
     client_pumped pumped = { .next = MESH_NEVER, .oldest = MESH_NEVER };
-    size_t passed = 0; /* requests in flight seen so far */
+    size_t passed = 0; /* number of in-flight requests that the loop below has passed */
     if (in_order) {
         client_lanes_clear(&q->lanes, q->count);
     }

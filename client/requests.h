@@ -18,8 +18,8 @@ typedef struct client_requests { /* zero-initialise */
 } client_requests;
 
 void client_requests_fini(client_requests *q);
-/* Queues a copy of the frame. If client_requests_pump is called with in_order, the request waits for the responses to
- * earlier requests in its lane. */
+/* Queues a copy of the frame. `lane` identifies the earlier requests that this one waits for if the session keeps
+ * requests in order (client/lane.h). */
 void client_requests_add(client_requests *q, uint64_t id, client_lane lane, mesh_slice frame);
 /* Returns the lowest pending ID that is >= from, or UINT64_MAX if there is none. */
 uint64_t client_requests_oldest(const client_requests *q, uint64_t from);

@@ -215,8 +215,8 @@ void client_session_connecting(client_session *s, mesh_ms now)
     client_session_move(s, CLIENT_CONNECTING);
 }
 
-/* Assigns the attempt number of the next hello: attempt_base plus the elapsed milliseconds, and always more than the
- * previous number. If a device has two connections, the server keeps the one with the higher number. */
+/* Chooses the `attempt` number of the next hello. If a device has two connections, the server keeps the one with the
+ * higher number. The number is attempt_base plus the elapsed milliseconds, and always exceeds the previous one. */
 static void count_hello(client_session *s, mesh_ms now)
 {
     if (s->attempt_base > 0) {

@@ -35,13 +35,17 @@
 #define CLIENT_BACKOFF_CAP_MS 10000
 #define CLIENT_ACK_MS 50
 #define CLIENT_ACK_ENTRIES 32
-#define CLIENT_STEP_MS 10000     /* timeout for connecting, for the welcome, and for silence after a request */
-#define CLIENT_ANSWER_MS 30000   /* response timeout; the session then reconnects and retries */
-#define CLIENT_SUSPECT_MS 5000   /* delay before rechecking an inbox head that is ahead of the cursor */
-#define CLIENT_WAIT_MAX_MS 60000 /* an error with a longer after_ms is final and goes to the owner */
+/* Timeout for each of these steps: opening the connection, receiving the welcome, and receiving any data after a
+ * request was sent. */
+#define CLIENT_STEP_MS 10000
+#define CLIENT_ANSWER_MS 30000 /* response timeout; the session then reconnects and retries */
+/* Delay before a second ping, after a pong reported inbox entries that have not arrived yet. */
+#define CLIENT_SUSPECT_MS 5000
+/* If an error asks for a longer retry delay than this, the request fails instead of being retried. */
+#define CLIENT_WAIT_MAX_MS 60000
 #define CLIENT_WINDOW 100        /* maximum requests in flight */
 #define CLIENT_REQUESTS_MAX 8192 /* maximum pending requests */
-#define CLIENT_FOCUS_MAX 8       /* maximum open chats; one more closes the oldest */
+#define CLIENT_FOCUS_MAX 8       /* maximum open chats; opening another closes the oldest */
 #define CLIENT_WATCH_MAX 200     /* maximum watched users */
 #define CLIENT_MESSAGE_FRAMES 200
 #define CLIENT_MESSAGE_BYTES (256u * 1024) /* size limit of a WebSocket message; a single frame may exceed it */
@@ -62,26 +66,31 @@ typedef struct client_cursor {
     bool known;
     uint64_t era;
     uint64_t inbox_seq;
-    uint64_t state_seq; /* last per-user state update received; 0 requests the full state */
+    /* Sequence number of the last update to the user's state (settings, read positions and so on) that was received.
+     * 0 requests the full state. */
+    uint64_t state_seq;
 } client_cursor;
 
-/* Callbacks to the owner; each may be NULL. Arguments are valid only during the call. Callbacks may add requests but
- * must not destroy the session. */
+/* Callbacks to the program that uses the session; each may be NULL. Arguments are valid only during the call.
+ * Callbacks may add requests but must not destroy the session. */
 typedef struct client_handler {
     void (*state)(void *arg, client_state state); /* called after every state change */
     void (*welcome)(void *arg, const Client__Welcome *welcome);
     /* Called once per message, in inbox order. The cursor already includes the message. */
     void (*message)(void *arg, const Client__Message *message);
-    void (*resync)(void *arg, const Client__Resync *resync); /* the cursor is already updated */
+    /* Called when the server cannot resume from the session's cursor. The cursor already holds the new position. */
+    void (*resync)(void *arg, const Client__Resync *resync);
     void (*live)(void *arg, const Client__Live *live);
-    /* Called with updates to the per-user state; needs the feature "state". Each value replaces the previous one, and
-     * the cursor has already advanced past these updates. After a resync, all values are sent again. */
+    /* Called with updates to the user's state, such as settings and read positions. Requires the feature "state".
+     * Each value replaces the previous one. The cursor has already advanced past these updates. After a resync, all
+     * values are sent again. */
     void (*changes)(void *arg, const Client__StateChanges *changes);
     /* Typing indicators and read counts of open chats (client_session_focus). Treat all typing indicators as cleared
      * when the connection is lost. */
     void (*typing)(void *arg, const Client__TypingNow *typing);
     void (*read_by)(void *arg, const Client__ReadBy *read_by);
-    /* The final response to request `id`, which may be an error that is not retried. */
+    /* Called with the final response to request `id`: either its result, or an error that the session will not
+     * retry. */
     void (*answer)(void *arg, uint64_t id, const Client__Event *event);
     /* Presence updates for watched users. Users that are not listed are unchanged; the state of a user that was never
      * listed is unknown. */
@@ -91,15 +100,17 @@ typedef struct client_handler {
 typedef struct client_session_conf {
     const char *token;    /* copied */
     const char *device;   /* copied */
-    const char *software; /* free text for the operator's log, at most 64 bytes; copied */
+    const char *software; /* name of the client program, for the server's log; at most 64 bytes; copied */
     /* NULL-terminated list for `hello.features`, or NULL for none. Borrowed for the session's lifetime. */
     const char *const *features;
     client_cursor cursor; /* position to resume from */
-    uint64_t attempt;     /* base of `hello.attempt`, to which elapsed ms are added; 0 omits the field */
-    uint64_t seed;        /* seeds jitter and client_msg_ids; must differ between a user's sessions */
-    bool in_order;        /* send the requests that modify a chat one at a time (client/lane.h) */
-    /* If true, acks are sent only from client_session_turn, never from client_session_input. The application can then
-     * delay acks by not running a turn until it has processed every message. */
+    /* Start value of `hello.attempt`, by which the server picks the newest connection of a device. The session adds
+     * the elapsed milliseconds to it. 0 omits the field. */
+    uint64_t attempt;
+    uint64_t seed; /* seeds jitter and client_msg_ids; must differ between a user's sessions */
+    bool in_order; /* send the requests that modify a chat one at a time (client/lane.h) */
+    /* If true, acks are sent only from client_session_turn, never from client_session_input. The application can
+     * then hold back acks until it has processed every message, by not calling client_session_turn. */
     bool ack_in_turn;
 } client_session_conf;
 
@@ -113,7 +124,7 @@ client_session *client_session_new(const client_session_conf *conf, const client
                                    mesh_ms now);
 void client_session_destroy(client_session **s_p);
 
-/* ---- API for the owner ---- */
+/* ---- API for the application ---- */
 /* Queues a copy of the request and sets its `id`. If id_p is not NULL, it receives the ID, which identifies the
  * response. Returns MESH_FULL if CLIENT_REQUESTS_MAX requests are pending, or MESH_CLOSED if the session is stopped. */
 MESH_MUST mesh_err client_session_request(client_session *s, Client__Request *request, uint64_t *id_p);
@@ -146,11 +157,13 @@ void client_session_watch(client_session *s, const char *const *users, size_t n)
 void client_session_activity(client_session *s, Client__Activity activity);
 /* Generates a unique client_msg_id. */
 void client_session_msg_id(client_session *s, char out[33]);
-/* Makes subsequent client_msg_ids deterministic, by deriving them from `about`, the device ID and a counter. `about`
- * identifies the work being done. A program that repeats that work after a crash then generates the same IDs, so the
- * server executes each request once. Pass "" to return to random IDs. */
+/* Makes subsequent client_msg_ids deterministic. They are derived from `about`, the device ID and a counter. `about`
+ * is any string that identifies the current task, such as the message being replied to. A program that repeats the
+ * task after a crash then generates the same IDs, so the server executes each request once. Pass "" to return to
+ * random IDs. */
 void client_session_about(client_session *s, const char *about);
-/* Replaces the token. An open connection is refreshed in place, and a stopped session reconnects. */
+/* Replaces the token. If the session is connected, it sends the new token without reconnecting. If it is stopped, it
+ * reconnects. */
 void client_session_set_token(client_session *s, const char *token);
 void client_session_stop(client_session *s, mesh_ms now); /* closes without reconnecting */
 client_state client_session_state(const client_session *s);
@@ -162,7 +175,8 @@ size_t client_session_waiting(const client_session *s); /* number of pending req
 /* Returns the lowest pending request ID that is >= from, or UINT64_MAX if there is none. */
 uint64_t client_session_oldest(const client_session *s, uint64_t from);
 uint64_t client_session_newest(const client_session *s); /* highest request ID assigned so far */
-/* Limits acks to inbox entries up to inbox_seq. For sessions created with ack_in_turn. */
+/* Prevents the session from acknowledging inbox entries after inbox_seq. Use it only if the session was created with
+ * ack_in_turn. */
 void client_session_ack_up_to(client_session *s, uint64_t inbox_seq);
 const char *client_session_why(const client_session *s);    /* why the last connection ended; never NULL */
 uint32_t client_session_stop_code(const client_session *s); /* error or close code; 0 if not stopped */
@@ -170,10 +184,11 @@ const client_counts *client_session_counts(const client_session *s);
 const char *client_state_name(client_state state);
 
 /* ---- API for the transport ---- */
-/* Registers a callback that runs when the owner gives the session new work, so that the transport can schedule a
- * turn. */
+/* Registers a callback that runs when the application gives the session something to send. The transport should then
+ * schedule a call to client_session_turn. */
 void client_session_on_work(client_session *s, void (*work)(void *arg), void *arg);
-/* Runs the timers. Returns the latest time for the next call, or MESH_NEVER if none is needed. */
+/* Runs the session's timers. Returns the time by which this function must be called again, or MESH_NEVER if no call
+ * is needed. */
 mesh_ms client_session_turn(client_session *s, mesh_ms now);
 client_want client_session_want(const client_session *s, mesh_ms now);
 /* Call once the transport has started to connect in response to CLIENT_WANT_CONNECT. */

@@ -1,4 +1,4 @@
-/* Handles events from the server and passes them to the owner's callbacks (client/session.h). */
+/* Handles events from the server and passes them to the application's callbacks (client/session.h). */
 #include <string.h>
 
 #include "client/session_priv.h"
@@ -52,7 +52,8 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
             return;
         }
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
-        again = again && e->after_ms <= CLIENT_WAIT_MAX_MS; /* after a longer delay, do not retry: report the error */
+        /* If the server asks for a very long delay, report the error instead of retrying. */
+        again = again && e->after_ms <= CLIENT_WAIT_MAX_MS;
         if (again && client_requests_delay(&s->requests, event->id, now + retry_delay(s, e->after_ms), e->code)) {
             s->counts.repeats++;
             return;
@@ -81,7 +82,7 @@ static void on_welcome(client_session *s, const Client__Welcome *welcome)
     }
 }
 
-/* Records (chat, seq) as delivered. Returns false if the owner has already received it. */
+/* Records (chat, seq) as delivered. Returns false if the application has already received that message. */
 static bool mark_seen(client_session *s, const char *chat, uint64_t seq)
 {
     if (!s->marks) {
@@ -133,7 +134,9 @@ static void on_message(client_session *s, const Client__Message *m, mesh_ms now)
 static void on_resync(client_session *s, const Client__Resync *resync)
 {
     if (!s->cursor.known || s->cursor.era != resync->era) {
-        client_session_forget(s); /* sequence numbers restart in a new era */
+        /* The era (the generation of the server's data) has changed. Sequence numbers may be reused, so forget which
+         * messages were delivered. */
+        client_session_forget(s);
     }
     s->cursor = (client_cursor){ .known = true, .era = resync->era, .inbox_seq = resync->inbox_seq };
     s->acked = resync->inbox_seq;

@@ -103,7 +103,7 @@ mesh_err client_session_request(client_session *s, Client__Request *request, uin
     client_frame_put(&frame, request);
     client_requests_add(&s->requests, request->id, client_lane_of(request), mesh_buf_slice(&frame));
     mesh_buf_fini(&frame);
-    s->retry_at = 0; /* scan the queue in the next turn */
+    s->retry_at = 0; /* make the next client_session_turn call scan the request queue */
     if (s->work) {
         s->work(s->work_arg);
     }

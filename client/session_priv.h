@@ -8,10 +8,11 @@
 #include "mesh/rand.h"
 #include "mesh/table.h"
 
-#define CLIENT_HEARTBEAT_MS 30000 /* default until welcome provides the interval */
+#define CLIENT_HEARTBEAT_MS 30000 /* ping interval until the server's welcome specifies one */
 #define CLIENT_WHY_MAX 160
 
-typedef struct client_mark { /* highest seq of a chat delivered to the owner in this era */
+/* The highest seq of one chat that was delivered to the application. Used to drop duplicates. */
+typedef struct client_mark {
     uint64_t seq;
     char chat[];
 } client_mark;
@@ -24,7 +25,7 @@ struct client_session {
     char *token;
     bool new_token; /* the token has not been sent on this connection yet */
     char *device;
-    char *about; /* input for deterministic client_msg_ids; NULL for random ones */
+    char *about; /* string from which client_msg_ids are derived; NULL if they are random */
     unsigned n_about;
     char *software;
     const char *const *features;
@@ -40,8 +41,9 @@ struct client_session {
     size_t n_watched;
     uint64_t watch_id; /* ID of the pending watch request; 0 if none */
     Client__Activity activity;
-    bool activity_said; /* the owner has set `activity` */
-    mesh_table *marks;  /* chat -> client_mark; created on the first message */
+    bool activity_said; /* the application has called client_session_activity */
+    /* Maps each chat ID to the highest seq delivered in that chat. Created when the first message arrives. */
+    mesh_table *marks;
     client_requests requests;
     mesh_buf out; /* frames ready to send */
     uint64_t hello_id;
@@ -58,13 +60,17 @@ struct client_session {
     mesh_ms heartbeat;
     mesh_ms last_in;
     mesh_ms last_out;
-    mesh_ms ask_at;       /* send time of the first request since the last input; MESH_NEVER if none */
-    mesh_ms ack_at;       /* when the next ack is due; MESH_NEVER if none */
-    mesh_ms ping_at;      /* time of an early ping to check the inbox head; MESH_NEVER if none */
+    /* When the first request was sent since data last arrived; MESH_NEVER if no request was sent since then. */
+    mesh_ms ask_at;
+    mesh_ms ack_at; /* when the next ack is due; MESH_NEVER if none */
+    /* When to send an extra ping that checks for lost inbox entries; MESH_NEVER if none is planned. */
+    mesh_ms ping_at;
     mesh_ms reconnect_at; /* time of a reconnect that the server requested; MESH_NEVER if none */
     mesh_ms retry_at;     /* when the next delayed request is due */
     mesh_ms oldest_sent;
-    client_cursor suspect; /* value of `cursor` when the server last reported newer inbox entries */
+    /* The value of `cursor` when a pong last reported inbox entries that had not arrived. If `cursor` still has this
+     * value at the next pong, an entry was lost. */
+    client_cursor suspect;
     client_counts counts;
     char why[CLIENT_WHY_MAX];
 };
@@ -76,7 +82,8 @@ void client_session_give_up(client_session *s, const char *why, mesh_ms connect_
 void client_session_forget(client_session *s);                              /* clears `marks` */
 void client_session_end(client_session *s, uint32_t code, const char *why); /* stops without reconnecting */
 mesh_ms client_session_draw(client_session *s, mesh_ms limit);              /* random value in 0..limit */
-mesh_ms client_session_backoff(client_session *s);                          /* counts a failure and returns the delay */
+/* Counts a failed connection and returns the delay before the next attempt. */
+mesh_ms client_session_backoff(client_session *s);
 
 /* session_out.c */
 void client_session_put_hello(client_session *s, mesh_ms now);
@@ -85,9 +92,10 @@ void client_session_put_ping(client_session *s, mesh_ms now);
 void client_session_put_ack(client_session *s, mesh_ms now);
 void client_session_pump(client_session *s, mesh_ms now); /* sends the requests that are ready */
 /* hints.c */
-void client_session_open_again(client_session *s); /* resends focus, watch and activity after welcome */
-/* Returns true if the event is the response to the pending watch request, after passing any presence data to the
- * owner. */
+/* Resends the open chats, presence subscriptions and user activity after a welcome. */
+void client_session_open_again(client_session *s);
+/* Returns true if the event is the response to the pending watch request. In that case it also passes any presence
+ * data in the event to the application. */
 bool client_session_take_watch(client_session *s, const Client__Event *event);
 void client_session_close_hints(client_session *s);
 

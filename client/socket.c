@@ -1,10 +1,9 @@
-/* Drives sessions on a libuv loop.
+/* Drives sessions on a libuv loop. When a connection has work to do, a callback adds it to the `marked` list. Once
+ * per loop iteration (uv_prepare), each connection in that list is serviced: its session decides whether to connect,
+ * close or write, and its transport does so.
  *
- * A connection is marked when it has work. Once per loop iteration (uv_prepare), each marked connection is serviced:
- * its session decides whether to connect, close or write, and its transport does so.
- *
- * Callbacks only mark connections, and the work runs after all callbacks of the iteration. Sessions are therefore never
- * re-entered, and the output of one iteration is batched into one write per socket. */
+ * Because this work is deferred until all callbacks have run, a session is never re-entered, and the output of one
+ * iteration is batched into one write per socket. */
 #include "client/socket.h"
 
 #include <assert.h>
@@ -21,7 +20,7 @@ struct client_conn {
     client_conn *next; /* next connection in the driver's `marked` or `parked` list */
     bool listed;       /* true while the connection is in one of the driver's lists */
     bool shaking;      /* handshake in progress; counted in cs->shaking */
-    bool dead;         /* closed by the owner; freed when its timer handle closes */
+    bool dead;         /* closed by the application; freed once libuv has closed its timer */
     mesh_ms armed;     /* when the timer fires; MESH_NEVER if stopped */
     uv_timer_t timer;
 };
@@ -35,9 +34,9 @@ struct client_socket {
     uv_loop_t *loop;
     client_wires *wires;
     uv_prepare_t prepare;
-    uv_idle_t idle; /* active while connections are marked, so that the loop does not block */
+    uv_idle_t idle; /* Active while any connection waits to be serviced, which keeps the loop from blocking. */
     conn_list marked;
-    conn_list batch;  /* marked connections that are being serviced */
+    conn_list batch;  /* the connections that are being serviced in this loop iteration */
     conn_list parked; /* connections that wait because too many handshakes are in progress */
     unsigned shaking;
     unsigned conns;
@@ -109,7 +108,8 @@ static void on_work(void *arg)
 
 /* ---- turns ---- */
 
-/* Updates the number of handshakes in progress. When one ends, the next parked connection may connect. */
+/* Records whether this connection has a handshake in progress, and updates the total. When a handshake ends, the
+ * next connection that waits in `parked` may connect. */
 static void count(client_conn *conn, bool shaking)
 {
     client_socket *cs = conn->cs;
@@ -132,8 +132,8 @@ static void on_timer(uv_timer_t *timer)
     mark(conn);
 }
 
-/* Sets the connection's timer, but never postpones it. If the timer fires too early, the turn finds nothing to do and
- * sets it again. */
+/* Sets the connection's timer to `next`, unless it is already set to an earlier time. Firing early is harmless: the
+ * connection has nothing to do then, and the timer is set again. */
 static void arm(client_conn *conn, mesh_ms next, mesh_ms now)
 {
     if (next < conn->armed) {

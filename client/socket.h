@@ -20,9 +20,10 @@
 typedef struct client_socket client_socket; /* the driver, which runs all sessions of one loop */
 typedef struct client_conn client_conn;     /* one session and its connection, if any */
 
-/* Creates the driver. `loop` is borrowed for its lifetime. `files` is the expected number of sockets, and RLIMIT_NOFILE
- * is raised accordingly, as far as permitted. Pass 0 for a single session embedded in another program: the limits are
- * then unchanged and nothing is written to standard error. Returns MESH_IO if libwebsockets cannot be initialized. */
+/* Creates the driver. `loop` must outlive it. `files` is the expected number of sockets, and RLIMIT_NOFILE is raised
+ * accordingly, as far as permitted. A library that runs one session inside another program should pass 0. The
+ * process's limits then stay unchanged, and nothing is written to standard error. Returns MESH_IO if libwebsockets
+ * cannot be initialized. */
 MESH_MUST mesh_err client_socket_new(uv_loop_t *loop, unsigned files, client_socket **cs_p);
 /* Destroys the driver. All its connections must already be closed. Runs the loop briefly, so that the driver's libuv
  * handles can close. */

@@ -16,7 +16,8 @@ struct ssl_ctx_st *client_tls_new(void);
 void client_tls_destroy(struct ssl_ctx_st **tls_p);
 
 struct ssl_st;
-/* By default, one write sends at most one TLS record of 16 KiB. Without partial writes, it sends all of its bytes. */
+/* Enables or disables partial writes. With them, which is the default, one write sends at most one TLS record of 16
+ * KiB. Without them, one write sends all of its bytes. */
 void client_tls_allow_partial_writes(struct ssl_st *connection, bool allow);
 
 #endif

@@ -1,11 +1,13 @@
-/* Moves one session's frames over a WebSocket, unchanged, or over long polls built by client/poll.c.
+/* Sends and receives one session's frames, either directly over a WebSocket or in long polls that client/poll.c
+ * builds.
  *
- * Callbacks call `changed` to defer their follow-up work to the next turn. A poll acknowledges everything received so
- * far, so the owner must have processed those events before the next poll is sent.
+ * The network callbacks do not send anything themselves. They call `changed`, which schedules client_transport_turn.
+ * This matters for long polling: a poll acknowledges every event received so far, so the application must have
+ * processed those events before the next poll is sent.
  *
- * When a connection ends, the session is notified once: end_connection() records the outcome for client/fallback.c, and
- * release_connection() frees the connection's state. A single lost poll does not end the connection, because proxies
- * cut long requests. */
+ * When a connection ends, the session is notified once. end_connection() records the outcome for client/fallback.c,
+ * and release_connection() frees the connection's state. A single lost poll does not end the connection, because
+ * proxies often abort long requests. */
 #include "client/transport.h"
 
 #include <stdio.h>
@@ -21,14 +23,14 @@ struct client_transport {
     client_url url;
     client_url poll_url;
     char local[46];
-    bool can_poll;      /* a poll URL could be derived from `url` */
+    bool can_poll;      /* true if long polling is possible, which needs a `url` that ends in /ws */
     client_wire *wire;  /* the WebSocket or the HTTP connection; NULL if none */
     client_poll *poll;  /* NULL unless long polling is in use */
     bool connecting;    /* the WebSocket handshake is in progress */
     bool open;          /* the WebSocket is open */
     bool heard;         /* this connection has received data */
     mesh_ms begun_at;   /* when this connection started */
-    client_wire *trial; /* a WebSocket being tried during polling */
+    client_wire *trial; /* While long polling: a WebSocket opened to test whether WebSocket works again. */
     bool trial_good;    /* `trial` has received a pong */
     mesh_ms trial_at;   /* when `trial` started */
     client_fallback fallback;
@@ -297,7 +299,8 @@ static void on_answered(void *arg, client_wire *wire, const client_answer *answe
     }
     t->heard = true;
     if (answer->status != 200) {
-        client_session_input(t->conf.session, frames, t->conf.arena, now); /* the body contains the error */
+        /* The response body contains an error event, which the session handles. */
+        client_session_input(t->conf.session, frames, t->conf.arena, now);
         fail_connection(t, true, client_poll_close_code(answer->status), NULL);
         return;
     }

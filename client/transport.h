@@ -16,10 +16,11 @@ typedef struct client_transport_conf {
     client_wires *wires;     /* shared context, created with client_transport_handler() as its handler */
     client_session *session; /* borrowed for the transport's lifetime, as are wires, arena and tx */
     mesh_arena *arena;
-    mesh_buf *tx;               /* scratch buffer for building polls; transports may share it */
-    const client_url *url;      /* copied */
-    const char *local;          /* source address, or NULL for any; copied */
-    void (*changed)(void *arg); /* called to request a turn; must not run that turn directly */
+    mesh_buf *tx;          /* scratch buffer for building polls; transports may share it */
+    const client_url *url; /* copied */
+    const char *local;     /* source address, or NULL for any; copied */
+    /* Called to schedule client_transport_turn. It must not call that function directly. */
+    void (*changed)(void *arg);
     void *arg;
 } client_transport_conf;
 
@@ -30,7 +31,7 @@ const client_wire_handler *client_transport_handler(void);
 /* Open or close the connection when client_session_want asks for it. Both report the outcome to the session. */
 void client_transport_connect(client_transport *t, mesh_ms now);
 void client_transport_close(client_transport *t, mesh_ms now);
-/* Sends the session's pending output. Returns the latest time for the next call. */
+/* Sends the session's pending output. Returns the time by which this function must be called again. */
 mesh_ms client_transport_turn(client_transport *t, mesh_ms now);
 /* Checks whether the session is waiting for a WebSocket handshake. */
 bool client_transport_is_connecting(const client_transport *t);

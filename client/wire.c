@@ -23,14 +23,17 @@
 #include "mesh/version.h"
 
 #define GUEST_FILES 16 /* size of the libwebsockets descriptor table when embedded in another program */
-#define PIECE 16384    /* bytes per chunk of an HTTP body; also the size limit of the headers besides the token */
+/* Size in bytes of each chunk of an HTTP body. Also the buffer space for all request headers except the token. */
+#define PIECE 16384
 #define PROTOCOL "parley.v1.protobuf"
 
 struct client_wire {
     client_wires *wires;
     void *arg;
     struct lws *wsi;
-    bool opening; /* inside lws_client_connect_via_info; dial() then reports any failure */
+    /* True while lws_client_connect_via_info runs. A failure during that call is reported by dial(), not by the
+     * `closed` callback. */
+    bool opening;
     bool through;
     bool pings;
     client_wire_closing closing;
@@ -38,7 +41,8 @@ struct client_wire {
     bool is_http;     /* the remaining fields are for HTTP */
     bool waits;       /* a response is pending */
     mesh_buf request; /* LWS_PRE bytes of padding, then the unsent data; empty if none */
-    char *token;      /* set only with TLS, where libwebsockets builds the head */
+    /* The bearer token. Stored only with TLS, where libwebsockets asks for the request headers in a later callback. */
+    char *token;
     client_answer answer;
 };
 
@@ -242,7 +246,7 @@ static int send_request(client_wire *wire)
     return sent ? 0 : -1;
 }
 
-/* Passes the response to the handler, which may drop the wire. */
+/* Passes the HTTP response to the handler. The handler may close the connection and free `wire`. */
 static int on_answer(client_wire *wire)
 {
     client_answer answer = wire->answer;
@@ -296,7 +300,8 @@ static int add_headers(client_wire *wire, uint8_t **at, size_t size)
     if (!wire->token) { /* a WebSocket handshake */
         return 0;
     }
-    /* libwebsockets writes the head only once, and with a long token it needs two TLS records. */
+    /* libwebsockets sends the request headers in a single write and does not retry a partial one. With a long token
+     * they need two TLS records, so disable partial writes. */
     client_tls_allow_partial_writes(lws_get_ssl(wire->wsi), false);
     snprintf(length, sizeof length, "%zu", wire->request.size - LWS_PRE);
     snprintf(bearer, sizeof bearer, "Bearer %s", wire->token);
@@ -322,7 +327,9 @@ static int send_body(client_wire *wire)
     if (lws_write(wire->wsi, out->data + LWS_PRE, n, n == left ? LWS_WRITE_HTTP_FINAL : LWS_WRITE_HTTP) < (int)n) {
         return -1;
     }
-    mesh_buf_shift(out, n); /* the sent bytes become the LWS_PRE padding of the next chunk */
+    /* Discard n bytes. The last LWS_PRE bytes that were sent stay in the buffer, as the padding that libwebsockets
+     * needs before the next chunk. */
+    mesh_buf_shift(out, n);
     lws_client_http_body_pending(wire->wsi, n < left);
     lws_callback_on_writable(wire->wsi);
     return 0;
@@ -355,8 +362,8 @@ static int on_body(client_wire *wire, mesh_slice piece)
 
 /* ---- libwebsockets ---- */
 
-/* Returns true for the callback reasons that occur only on an open connection. If such a callback arrives after the
- * connection's client_wire was dropped, on_lws closes the connection. */
+/* Returns true for the callback reasons that occur only on an open connection. on_lws uses this to close connections
+ * that are still open after client_wire_drop. */
 static bool is_alive(enum lws_callback_reasons reason)
 {
     return reason == LWS_CALLBACK_CLIENT_ESTABLISHED || reason == LWS_CALLBACK_CLIENT_RECEIVE ||
@@ -405,7 +412,8 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
         return send_request(wire);
     case LWS_CALLBACK_RAW_RX:
         return on_piece(wire, (mesh_slice){ in, size });
-    case LWS_CALLBACK_OPENSSL_PERFORM_SERVER_CERT_VERIFICATION: /* size: nonzero if valid; user: X509_STORE_CTX */
+    /* `size` is nonzero if the certificate is valid; `user` points to the X509_STORE_CTX. */
+    case LWS_CALLBACK_OPENSSL_PERFORM_SERVER_CERT_VERIFICATION:
         if (size == 0) {
             wire->closing.refused = client_tls_reason(user);
         }
@@ -464,7 +472,7 @@ mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_han
     info.timeout_secs = CLIENT_WIRE_LIMIT_S;
     info.retry_and_idle_policy = &no_idle_checks;
     info.fd_limit_per_thread = files > 0 ? 0 : GUEST_FILES;
-    info.pt_serv_buf_size = PIECE + CLIENT_ASK_TOKEN_MAX; /* must fit a request head, including the token */
+    info.pt_serv_buf_size = PIECE + CLIENT_ASK_TOKEN_MAX; /* must fit all request headers, including the token */
     info.provided_client_ssl_ctx = wires->tls = client_tls_new();
     if (mesh_lws_open(&wires->lws, loop, &info) != MESH_OK) {
         client_tls_destroy(&wires->tls);

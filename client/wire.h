@@ -19,7 +19,8 @@
 #include "client/url.h"
 #include "mesh/buf.h"
 
-#define CLIENT_WIRE_LIMIT_S 60 /* timeout of each connection step; a poll lasts up to 25 s */
+/* Timeout of each step of a connection, in seconds. It must exceed the 25 s that a long poll can last. */
+#define CLIENT_WIRE_LIMIT_S 60
 
 typedef struct client_wires client_wires; /* the libwebsockets context of one loop */
 typedef struct client_wire client_wire;   /* one connection */
@@ -31,12 +32,14 @@ typedef struct client_wire_closing {
     bool idle;           /* true if it was an HTTP connection with no request pending */
 } client_wire_closing;
 
-/* Connection callbacks. Arguments are valid only during the call. Only `answered` may drop the connection. */
+/* Connection callbacks. Arguments are valid only during the call. Only the `answered` callback may call
+ * client_wire_drop. */
 typedef struct client_wire_handler {
-    void (*opened)(void *arg, client_wire *wire);                                /* the WebSocket is open */
-    void (*came)(void *arg, client_wire *wire, mesh_slice message);              /* a complete message arrived */
-    void (*ponged)(void *arg, client_wire *wire);                                /* response to client_wire_ping */
-    void (*writable)(void *arg, client_wire *wire);                              /* client_wire_begin can be retried */
+    void (*opened)(void *arg, client_wire *wire);                   /* the WebSocket is open */
+    void (*came)(void *arg, client_wire *wire, mesh_slice message); /* a complete message arrived */
+    void (*ponged)(void *arg, client_wire *wire);                   /* response to client_wire_ping */
+    /* the socket is writable again; retry client_wire_begin */
+    void (*writable)(void *arg, client_wire *wire);
     void (*answered)(void *arg, client_wire *wire, const client_answer *answer); /* HTTP response */
     /* The connection has closed. `wire` is freed when this callback returns. */
     void (*closed)(void *arg, client_wire *wire, const client_wire_closing *closing);
@@ -67,7 +70,8 @@ bool client_wire_is_through(const client_wire *wire);
  * share the buffer, so build one message at a time. Returns NULL if the socket is not writable; `writable` is called
  * once it is. */
 mesh_buf *client_wire_begin(client_wire *wire);
-bool client_wire_send(client_wire *wire); /* on false, the caller must drop the connection */
+/* Sends the message. Returns false on failure; the caller must then drop the connection. */
+bool client_wire_send(client_wire *wire);
 void client_wire_ping(client_wire *wire);
 
 #endif

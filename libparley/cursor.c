@@ -1,4 +1,5 @@
-/* The text format of the cursor: era, inbox_seq, state_seq and hello number, in fixed-width fields. */
+/* The text format of the cursor: era, inbox_seq, state_seq and the last `hello.attempt` number, in fixed-width
+ * fields. */
 #include "libparley/cursor.h"
 
 #include <errno.h>
@@ -7,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ATTEMPT_MAX ((1ull << 53) - 1) /* largest hello number that the server accepts */
+#define ATTEMPT_MAX ((1ull << 53) - 1) /* largest `hello.attempt` that the server accepts */
 
 void libparley_cursor_print(const libparley_cursor *place, char out[LIBPARLEY_CURSOR_SIZE])
 {

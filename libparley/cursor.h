@@ -1,4 +1,4 @@
-/* Serializes a device's inbox position and last hello number, as text and in the state file. */
+/* Serializes a device's inbox position and its last `hello.attempt` number, as text and in the state file. */
 #ifndef LIBPARLEY_CURSOR_H
 #define LIBPARLEY_CURSOR_H
 
@@ -6,7 +6,9 @@
 
 #include "client/session.h"
 
-#define LIBPARLEY_CURSOR_SIZE 81 /* bytes of cursor text with its NUL; fixed, so it is rewritten in place */
+/* Size of the cursor text, including its NUL. The size is fixed, so that the cursor can be overwritten in place in
+ * the state file. */
+#define LIBPARLEY_CURSOR_SIZE 81
 
 typedef struct libparley_cursor {
     client_cursor cursor;

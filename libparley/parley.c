@@ -1,10 +1,9 @@
 /* The libparley handle: a client session, its own event loop, and the event queue.
  *
- * parley_next runs the loop. The session callbacks pack incoming events into the queue, and parley_next returns them
- * one by one.
- *
- * The loop runs only when the queue is empty, that is, when the program has handled every event. Since the session
- * sends acks only from its turn (ack_in_turn), it never acknowledges a message that the program has not seen. */
+ * parley_next runs the loop. The session callbacks put incoming events into the queue, and parley_next returns them
+ * one by one. The loop runs only when the queue is empty, that is, when the program has handled every event. The
+ * session is configured to send acks only at the start of a loop iteration (ack_in_turn), so it never acknowledges a
+ * message that the program has not seen. */
 #include "libparley/parley_priv.h"
 
 #include <assert.h>
@@ -91,7 +90,9 @@ static void save(parley *p);
 static void on_state(void *arg, client_state state)
 {
     parley *p = arg;
-    if (state == CLIENT_HELLO) { /* persist the hello's attempt number, so that a restart uses a higher one */
+    /* Save the `hello.attempt` number. After a restart the program must use a higher one, so that the server prefers
+     * its new connection. */
+    if (state == CLIENT_HELLO) {
         p->place.attempt = p->committed.attempt = client_session_attempt(p->session);
         save(p);
     }
@@ -282,8 +283,9 @@ void parley_close(parley *p)
 
 /* ---- events ---- */
 
-/* Writes the inbox position to the state file if it has changed. A write error is stored in p->state_errno.
- * commit_position() then ends the session, because a stale position would cause many duplicates at the next start. */
+/* Writes the inbox position to the state file if it has changed. A write error is stored in p->state_errno, and
+ * makes commit_position() end the session. Continuing without saving would cause many duplicate messages at the next
+ * start. */
 static void save(parley *p)
 {
     char now[LIBPARLEY_CURSOR_SIZE];
@@ -389,7 +391,8 @@ static void on_limit(uv_timer_t *limit)
 static void run(parley *p, int timeout_ms)
 {
     if (timeout_ms == 0) {
-        /* Run several iterations, because one may leave work for the next without making a descriptor readable. */
+        /* Run several loop iterations. One iteration can leave work for the next, and parley_fd would not become
+         * readable for that work. */
         for (int i = 0; i < ROUNDS_MAX && !p->head && !p->woken; i++) {
             uv_run(&p->loop, UV_RUN_NOWAIT);
             if (uv_backend_timeout(&p->loop) != 0) {

@@ -45,8 +45,10 @@ typedef struct parley parley;
 typedef enum parley_type {
     /* Connection changes. The library reconnects automatically, except after PARLEY_ENDED. */
     PARLEY_ONLINE = 1,  /* connected; user and user_name identify you */
-    PARLEY_OFFLINE = 2, /* text is the reason; reported once, however many retries fail */
-    PARLEY_ENDED = 3,   /* no more retries; see text and code. If the token was rejected, call parley_set_token */
+    PARLEY_OFFLINE = 2, /* `text` is the reason; reported once per outage, not for each failed retry */
+    /* The library has stopped reconnecting; `text` and `code` say why. If the token was rejected, call
+     * parley_set_token. */
+    PARLEY_ENDED = 3,
 
     /* Chat events, each delivered once and in order. They set chat, seq, user and time_ms. */
     PARLEY_MESSAGE = 10, /* a message; `text` is "" if deleted or attachment-only; `ref` is its reply target */
@@ -63,7 +65,7 @@ typedef enum parley_type {
 
     /* Responses. Each request gets exactly one of these, with its ID in `request`. */
     PARLEY_DONE = 30,    /* success; `chat` and `seq` identify a sent message; `more` means another page exists */
-    PARLEY_REFUSED = 31, /* failure; see `text` and `code`. Retry only if `text` gives a time to wait */
+    PARLEY_REFUSED = 31, /* failure; see `text` and `code`. A retry helps only if `text` says how long to wait */
 
     /* Results of parley_chats, parley_history and parley_messages, delivered before their PARLEY_DONE. */
     PARLEY_CHAT = 40, /* a chat: `text` is its name, `seq` its last message, `user` the peer if it is direct */
@@ -72,7 +74,7 @@ typedef enum parley_type {
     /* The device cannot resume from its last position, because it is new or was offline for more than 30 days. The
      * current chats follow as PARLEY_CHAT events with request 0. Use parley_history to fetch missed messages. */
     PARLEY_RESYNC = 50,
-    PARLEY_TYPING = 51, /* `people` are typing in chat ("" if none); sent only after you call parley_typing */
+    PARLEY_TYPING = 51, /* `people` lists who is typing in `chat`, or is ""; requires a call to parley_typing */
     PARLEY_OTHER = 60   /* any other protocol event; see `frame` */
 } parley_type;          /* later versions may add types; ignore unknown ones */
 
@@ -98,7 +100,7 @@ typedef struct parley_event {
     /* The raw event: a packed client.Event. client.proto is installed in share/parley. */
     const void *frame;
     size_t frame_size;
-    bool to_me; /* another user's message that is in a direct chat, mentions you or replies to you */
+    bool to_me; /* True for another user's message that is in a direct chat, mentions you or replies to you. */
 } parley_event;
 
 /* ---- open and close ---- */
@@ -107,8 +109,9 @@ typedef struct parley_options { /* only url and token are required; the rest may
     const char *url;            /* ws://host[:port] or wss://host[:port]; wss verifies the certificate for host */
     const char *token;          /* authentication token, issued by your backend or by `parley token USER` */
     const char *device; /* device ID, default "libparley"; a new connection replaces the device's previous one */
-    /* Path of a state file, which lets the next start resume without missing messages. It stores the inbox position and
-     * any messages whose requests stay pending for a long time. */
+    /* Path of a state file, which lets the next start resume without missing messages. It stores the inbox position.
+     * It also stores a received message if the requests that you made while handling it stay pending for a long
+     * time. */
     const char *state;
     const char *cursor;   /* alternative to `state`: a saved result of parley_cursor */
     const char *software; /* program name for the server's log */
@@ -117,22 +120,21 @@ typedef struct parley_options { /* only url and token are required; the rest may
 
 /* Creates a handle. Never returns NULL: invalid options are reported as PARLEY_ENDED, like any other failure. */
 parley *parley_open(const parley_options *options);
-/* Closes the handle and discards pending requests. p may be NULL.
- *
- * If you made a discarded request while handling a message, the next start redelivers that message. This requires the
- * `state` option. Without it, wait for the responses that matter before closing. */
+/* Closes the handle and discards pending requests. p may be NULL. With the `state` option, the next start redelivers
+ * each message that you had answered with a request that is now discarded. Without that option, wait for the
+ * responses that matter before closing. */
 void parley_close(parley *p);
 /* Returns a description of the last error, or "" if there was none. It is valid until the next call with p. */
 const char *parley_error(const parley *p);
 
 /* ---- events ---- */
 
-/* Returns the next event, waiting up to timeout_ms (0 does not wait, -1 waits indefinitely). Returns NULL on timeout,
- * after parley_wake, or once PARLEY_ENDED has been delivered.
+/* Returns the next event, waiting up to timeout_ms (0 does not wait, -1 waits indefinitely). Returns NULL on
+ * timeout, after parley_wake, or once PARLEY_ENDED has been delivered.
  *
- * Each call acknowledges the previous event. A restart can still redeliver that event, until all requests that you made
- * before the call have received their responses. If you then repeat the same requests in the same order, the server
- * deduplicates them. */
+ * Each call marks the previous event as handled. That event is acknowledged only once all requests that you made
+ * before the call have their responses. If the program restarts before then, the event is delivered again. If you
+ * then repeat the same requests in the same order, the server deduplicates them. */
 const parley_event *parley_next(parley *p, int timeout_ms);
 /* Interrupts the current or next wait in parley_next, which then returns NULL. Safe in signal handlers and other
  * threads. */

@@ -37,16 +37,20 @@ struct parley {
     size_t events_returned;  /* number of events of `current` that were already returned */
     mesh_arena *arena;
     parley_event event;
-    libparley_cursor place;        /* position after the last event returned to the program */
-    uint64_t last_request_id;      /* highest request ID assigned before the current event was returned */
+    libparley_cursor place; /* position after the last event returned to the program */
+    /* Highest request ID at the moment the current event was returned. Higher IDs belong to requests that the
+     * program made while handling that event. */
+    uint64_t last_request_id;
     libparley_list pending;        /* handled events whose requests await responses, oldest first */
-    libparley_list saved_messages; /* messages saved in the state file */
+    libparley_list saved_messages; /* messages copied to the state file, to be redelivered after a restart */
     uint64_t filed_number;         /* highest record number in the state file */
-    uv_timer_t late_timer;         /* fires when the oldest event in `pending` may have become late */
-    libparley_cursor committed;    /* position to save; earlier events and their requests are complete */
-    int state_fd;                  /* -1 if there is no state file */
-    size_t state_end;              /* offset after the file's last line */
-    int state_errno;               /* errno of a failed write, or 0 */
+    /* Fires when it is time to check whether the oldest event in `pending` has waited for LIBPARLEY_LATE_MS. */
+    uv_timer_t late_timer;
+    /* The inbox position to save. All events up to it are handled, and the requests made for them have responses. */
+    libparley_cursor committed;
+    int state_fd;     /* -1 if there is no state file */
+    size_t state_end; /* offset after the file's last line */
+    int state_errno;  /* errno of a failed write, or 0 */
     char saved[LIBPARLEY_CURSOR_SIZE];
     bool woken;
     bool timed_out; /* the timeout of parley_next (`limit`) has expired */

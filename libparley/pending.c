@@ -1,4 +1,5 @@
-/* Tracks messages with pending requests, and advances the saved position (p->committed) as those requests complete. */
+/* Tracks the received messages for which the program made requests that are still pending. Advances the saved inbox
+ * position (p->committed) as those requests complete. */
 #include "libparley/pending.h"
 
 #include <errno.h>
@@ -247,7 +248,8 @@ static uint64_t wait_ms(const parley *p)
         return 0;
     }
     uint64_t now = uv_now(&p->loop), due = p->pending.first->since + LIBPARLEY_LATE_MS;
-    return due > now ? due - now : LIBPARLEY_LATE_MS; /* overdue but could not be skipped yet, so check again later */
+    /* If the event is already overdue, skip_late() could not skip it. Check it again after another full interval. */
+    return due > now ? due - now : LIBPARLEY_LATE_MS;
 }
 
 uint64_t libparley_pending_settle(parley *p)

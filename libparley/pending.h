@@ -1,13 +1,14 @@
 /* Tracks the messages that must be redelivered after a restart, because a request made while handling them is still
  * pending.
  *
- * The saved position stays before the first such message, and later entries are not acknowledged. The server stops
- * after 256 unacknowledged entries, so one chat that is unavailable for hours could block all others. To prevent that,
- * a message that has been pending for LIBPARLEY_LATE_MS is copied into the state file, and the position moves past it.
+ * The saved inbox position stays before the first such message, and later inbox entries are not acknowledged. The
+ * server stops sending after 256 unacknowledged entries, so one chat that is unavailable for hours could block all
+ * others. To prevent that, a message that has been pending for LIBPARLEY_LATE_MS is copied into the state file, and
+ * the position moves past it.
  *
- * The state file has the position (libparley/cursor.h) followed by one record per line. `+NUMBER HEX` saves a message
- * as a packed client.Event, and `-NUMBER` marks its requests as complete. Older versions read and write only the
- * position. */
+ * The state file has the position (libparley/cursor.h) followed by one record per line. `+NUMBER HEX` saves a
+ * message as a packed client.Event, and `-NUMBER` marks its requests as complete. Older versions read and write only
+ * the position. */
 #ifndef LIBPARLEY_PENDING_H
 #define LIBPARLEY_PENDING_H
 
@@ -17,7 +18,9 @@
 
 #include "libparley/cursor.h"
 
-#define LIBPARLEY_HELD 128             /* unacknowledged entries (of 256 allowed) at which late messages are saved */
+/* Late messages are copied to the state file only once this many inbox entries are unacknowledged. The server allows
+ * 256. */
+#define LIBPARLEY_HELD 128
 #define LIBPARLEY_LATE_MS 30000        /* a message counts as late after being pending this long */
 #define LIBPARLEY_LATE_MAX (16u << 20) /* state file size limit; at the limit, no more late messages are saved */
 
@@ -26,10 +29,12 @@ struct libparley_item;
 
 typedef struct libparley_pending {
     struct libparley_pending *next;
-    uint64_t first, last;        /* ID range of the requests made while handling the event */
-    uint64_t since;              /* when it became pending, in loop time (ms) */
-    uint64_t number;             /* its record number in the state file; 0 if none */
-    libparley_cursor place;      /* inbox position after this event and later ones that made no requests */
+    uint64_t first, last; /* ID range of the requests made while handling the event */
+    uint64_t since;       /* when it became pending, in loop time (ms) */
+    uint64_t number;      /* its record number in the state file; 0 if none */
+    /* Inbox position to save once this event's requests are complete. It also covers the following events for which
+     * the program made no requests. */
+    libparley_cursor place;
     struct libparley_item *item; /* the message; NULL for other events, or once it is in the file */
 } libparley_pending;
 
@@ -39,7 +44,8 @@ typedef struct libparley_list {
 
 /* Loads the saved messages from the state file. Returns false and sets errno on failure. */
 bool libparley_pending_load(struct parley *p);
-/* Queues the saved messages for redelivery, once. Call it after the welcome, when the user's ID is known. */
+/* Queues the saved messages for redelivery. Only the first call has an effect. Call it after the welcome, when the
+ * user's ID is known. */
 void libparley_pending_redeliver(struct parley *p);
 /* Advances the saved inbox position (p->committed) past the events whose requests are complete. Call it when the
  * program has handled the current event, and when p->late_timer fires. Returns the delay in ms for that timer, or 0 if

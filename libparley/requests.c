@@ -1,5 +1,5 @@
-/* The request functions of parley.h. They reject arguments for which the server would close the connection, and queue
- * the request in the session. */
+/* The request functions of parley.h. Each one validates its arguments and queues the request in the session. It
+ * rejects arguments that would make the server close the connection. */
 #include <string.h>
 
 #include "libparley/parley_priv.h"

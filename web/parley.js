@@ -24,7 +24,8 @@ import { openSocket } from './client/transport/websocket.js';
 const TYPING_MS = 3000; // Interval for resending the typing indicator, which the server shows for 5 s.
 const FOCUS_MAX = 8;
 const WATCH_MAX = 200;
-const WATCH_MS = 600; // minimum interval between watch lists; the server accepts 20 in 10 s
+// Minimum interval between updates of the presence subscription. The server accepts 20 in 10 s.
+const WATCH_MS = 600;
 
 /**
  * Returns null instead of throwing. Storage may be full or blocked, and the client works without it.
@@ -142,15 +143,15 @@ export class Parley extends EventTarget {
   #watchDue = 0; // earliest time for the next `watch` request
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #watchTimer;
-  #textMax = 100000; // code points; default until `welcome` reports the limit
+  #textMax = 100000; // maximum message length in code points, until `welcome` reports the actual limit
 
   /**
-   * `storage` keeps the attempt number of the last `hello` across reloads. If it is null or blocked, the number is
-   * lost.
+   * `storage` saves the `hello.attempt` number across reloads; the server uses it to pick a device's newest
+   * connection. If `storage` is null or blocked, the number is not saved.
    *
-   * `features` lists the protocol features that the application supports. With 'edits', edits, deletions and reactions
-   * arrive as entries to pass to change(). Without 'edits', they arrive as entries that have no kind. With 'state', the
-   * application receives "changes" events.
+   * `features` lists the protocol features that the application supports. With 'edits', edits, deletions and
+   * reactions arrive as entries to pass to change(). Without 'edits', they arrive as entries that have no kind. With
+   * 'state', the application receives "changes" events.
    * @param {{url: string, token: string, device: string, storage?: Storage | null, features?: string[]}} options
    */
   constructor({ url, token, device, storage = sessionStorageIfAny(), features }) {

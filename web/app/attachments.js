@@ -96,7 +96,8 @@ function externalFile(file) {
 }
 
 /**
- * Returns the external state that affects how these files render, as a dependency for guard().
+ * Returns how many of the files the browser could not decode. Pass it to lit-html's guard(), so that the message is
+ * re-rendered when the number changes.
  * @param {Attachment[]} [files]
  */
 export const attachmentDeps = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;

@@ -1,5 +1,5 @@
-// Profile photos. Each visible user's avatar is fetched once from the user directory. The user's own avatar is stored
-// as a data URL, because it is public and belongs to no chat that could hold a file.
+// Profile photos. Each visible user's avatar is fetched once from the user directory. An avatar is stored in the
+// directory as a data URL, not as an uploaded file, because uploaded files belong to a chat and avatars are public.
 import { model } from './model.js';
 import { pickImage, avatarDataUrl } from './pictures.js';
 

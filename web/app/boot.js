@@ -2,7 +2,7 @@
 // shows an error and reloads the page once.
 (() => {
   const PAUSE_MS = 1000; // delay before the reload, in case the network has just changed
-  const LATE_MS = 20000; // show the error if nothing has rendered after this time
+  const LATE_MS = 20000; // show the error if the page is still empty after this time
   /** @type {Record<string, string[]>} */
   const TEXTS = {
     en: ['Couldn’t load the app. Check your connection.', 'Reload'],

@@ -24,8 +24,8 @@ import { senderLabel, textOf } from './format.js';
 // Key code of an Enter that confirms IME input (Japanese, Chinese). Safari reports it only by this code.
 const IME_KEY_CODE = 229;
 const SAVE_MS = 500; // debounce delay for saving a draft
-// Delay before drafts restored from localStorage are uploaded. It lets the server's drafts, which may be newer, arrive
-// first.
+// How long to wait before uploading the drafts that were restored from localStorage. The server's drafts may be
+// newer, so they must arrive first.
 const FOUND_MS = 1000;
 const TEXT_MAX = 100000; // maximum characters in a message
 

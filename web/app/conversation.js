@@ -24,8 +24,8 @@ const TYPING_NAMES = 2; // if more users than this are typing, only their number
 
 // ---- read receipts ----
 
-let readTo = ''; // "chat seq" of the last read receipt sent
-let reader = ''; // the chat that the user is reading
+let readTo = ''; // chat ID and seq of the last read receipt sent, separated by a space
+let reader = ''; // ID of the open chat once the user has seen its end; otherwise ''
 
 const isCovered = () => $('viewer').open || (model.panel !== '' && !isWide());
 
@@ -41,7 +41,9 @@ function markReadIfVisible() {
     !isAtEnd()
   )
     return;
-  const isOpened = reader !== chat.id; // opening a chat clears its "marked as unread" flag
+  // True the first time that the user sees the end of this chat after opening it. Only then is its "marked as
+  // unread" flag cleared.
+  const isOpened = reader !== chat.id;
   reader = chat.id;
   const now = `${chat.id} ${chat.last.seq}`;
   if (chat.last.seq <= chat.readSeq ? !(isOpened && chat.markedUnread) : now === readTo) return;

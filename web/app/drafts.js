@@ -1,9 +1,10 @@
-// Per-chat drafts, synced across the user's devices through the Client (web/client/). composer.js decides when to save
-// them.
+// Per-chat drafts, synced across the user's devices through the Client (web/client/). composer.js decides when to
+// save them.
 //
-// A draft from another device never overwrites text that is being typed. The typed text takes precedence until the
-// Client has stored it. After that, the Client ignores any older draft of this device that the server sends back.
-// Drafts that are too long for the server, or that were unsaved when the page closed, are kept in localStorage.
+// A draft from another device never overwrites text that is being typed: this module returns the typed text until
+// the Client has stored it. From then on, the Client itself ignores older versions of the draft that the server
+// echoes back. Drafts that are too long for the server, or that were unsaved when the page closed, are kept in
+// localStorage.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
@@ -11,7 +12,7 @@
 const DRAFT_MAX = 4000; // the server's limit for a draft, in characters
 
 /**
- * Returns a key for comparing drafts. It is empty without text, because the server does not store such a draft.
+ * Returns a key for comparing drafts. A draft without text has the key '', because the server treats it as no draft.
  * @param {Draft} draft
  */
 const keyOf = ({ text, replyTo }) => (text ? `${replyTo} ${text}` : '');
@@ -22,7 +23,7 @@ const keptKey = ({ draft, draftReplyTo }) => keyOf({ text: draft, replyTo: draft
 class LocalDraft {
   text = '';
   replyTo = 0;
-  /** @type {string | null} The keyOf() value of the Client's draft once all saves finish; null if unknown. */
+  /** @type {string | null} keyOf() of the draft that the Client will hold after all saves; null if unknown. */
   known = null;
   saving = 0; // number of saves in flight
   isRestored = false; // restored from localStorage and not edited since
@@ -35,7 +36,10 @@ class LocalDraft {
     const { text, replyTo, known, isLong } = this;
     return JSON.stringify({ text, replyTo, known: isLong ? null : known });
   }
-  /** True if the Client has stored exactly this draft. Never true for a reply without text, which is not uploaded. */
+  /**
+   * True if the Client has stored exactly this draft. A draft that has a reply target but no text is not uploaded,
+   * so it is never in sync.
+   */
   get isSynced() {
     return this.saving === 0 && this.known === keyOf(this) && !(this.replyTo && !this.text);
   }
@@ -159,7 +163,8 @@ export class Drafts {
     if (!typed) return;
     typed.saving = Math.max(0, typed.saving - 1);
     if (typed.isSynced && isTaken) this.#typed.delete(chat);
-    if (isTaken || typed.saving > 0) return; // if another save is in flight, it supersedes this one
+    // Fall back to localStorage only if this save failed and no newer save is in flight.
+    if (isTaken || typed.saving > 0) return;
     typed.known = null;
     this.persist(chat);
   }

@@ -144,7 +144,8 @@ function members(chat) {
   if (wantedIn !== chat.id) [wanted, wantedIn] = ['', chat.id];
   const all = membersOf(chat);
   const rest = model.membersEnd.get(chat.id);
-  const minute = Math.floor(Date.now() / 60000); // re-renders relative times such as "5 minutes ago"
+  // Changes every minute, which forces a re-render of relative times such as "5 minutes ago".
+  const minute = Math.floor(Date.now() / 60000);
   const look = (/** @type {[string, Role]} */ one) =>
     guard([...one, minute, model.names.version, model.presenceOf(one[0])], () => member(one));
   return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${t.members(model.memberCountOf(chat))}</h3>

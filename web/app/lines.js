@@ -22,14 +22,16 @@ function firstUnread({ messages, atStart, seen, readSeq = Infinity, me }) {
     seq <= readSeq || !count || (kind === 'text' ? sender === me : kind === 'added' && users?.includes(me));
   const past = messages.findIndex(({ count = 0 }) => count > seen);
   if (past < 0) return undefined;
-  // `seen` includes deleted messages after the read position, so that position may be before `past`.
+  // `past` can be too late, because `seen` also counts deleted messages that the user never read. Search backwards
+  // from there for the last message that was read.
   const start = messages.slice(0, past).findLastIndex(isRead) + 1;
   if (start === 0 && !atStart) return undefined; // the first unread message is not loaded
   return messages.slice(start).find(({ kind, sender, deleted }) => kind === 'text' && !deleted && sender !== me);
 }
 
 /**
- * The user's own message keeps its key when the server confirms it.
+ * Returns the key of a message's row. The user's own messages are keyed by client message ID, so that the key stays
+ * the same when the server confirms them.
  * @param {Message} message
  * @param {string} me
  */
@@ -58,7 +60,8 @@ export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, me, 
     keys.add(key);
     before = message;
   }
-  if (!atEnd && messages.length > 0) return lines; // pending messages still show if no history is loaded
+  // Pending messages belong at the end of the chat, so omit them while an earlier part is displayed.
+  if (!atEnd && messages.length > 0) return lines;
   for (const item of pending)
     if (!keys.has(`own ${item.id}`)) lines.push({ key: `own ${item.id}`, type: 'pending', item });
   if (readBy > 0 && before?.sender === me && pending.length === 0)

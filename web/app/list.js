@@ -63,7 +63,7 @@ function row(chat, isStop) {
 }
 
 /**
- * Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
+ * Returns the values that a row is rendered from. lit-html's guard() re-renders the row only if one of them changes.
  * @param {Chat} chat
  */
 function rowDeps(chat) {

@@ -38,7 +38,8 @@ function storeLogin(login) {
   const text = JSON.stringify(login);
   tabStorage.setItem('login', text);
   const others = read(browserStorage);
-  if (!others || others.user === login.user) browserStorage.setItem('login', text); // the default login for new tabs
+  // The login in localStorage is the default for new tabs. Do not overwrite that of another user.
+  if (!others || others.user === login.user) browserStorage.setItem('login', text);
 }
 /**
  * Removes the user's stored login.
@@ -84,7 +85,8 @@ export function userOf(token) {
 }
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 
-// The token that this tab last gave to its Client, for the connection that all tabs share.
+// The token that this tab last passed to its Client. If the server rejects it, only a stored login with this token
+// is removed, because another tab may have stored a newer one.
 let used = '';
 
 /** @param {Login} login */
@@ -94,7 +96,8 @@ const clientOf = ({ user, token }) =>
 // ---- login links ----
 
 /**
- * Counts the messages in the user's local outbox. The token callback never resolves, so nothing is sent to the server.
+ * Counts the unsent messages in the user's local outbox. The temporary Client that reads them never gets a token, so
+ * it cannot connect and send them.
  * @param {string} user
  */
 async function countUnsentOf(user) {
@@ -106,8 +109,8 @@ async function countUnsentOf(user) {
 }
 
 /**
- * Asks for confirmation if a link is for another user, so that a link alone never logs the user out or switches the
- * account.
+ * Asks for confirmation if a login link is for a different user than the one who is logged in. Merely opening a link
+ * must never log the user out or switch the account.
  * @param {string} user
  * @returns {Promise<boolean>}
  */
@@ -141,7 +144,9 @@ function replace(user) {
  */
 async function exchange(code) {
   const id = tabStorage.getItem('entry') ?? newId();
-  tabStorage.setItem('entry', id); // Retries reuse this ID, so the code still works if the first response is lost.
+  // Save the request ID for retries. If the response is lost, the server accepts the used code again, but only with
+  // the same request ID.
+  tabStorage.setItem('entry', id);
   const { user, token } = await request('account.code', { code, client_msg_id: id });
   tabStorage.removeItem('entry');
   return { user, token };
@@ -177,7 +182,8 @@ export async function findLogin() {
     const { name, message } = /** @type {import('./accounts.js').ApiError} */ (error);
     const isOver = name in t.linkProblems;
     if (isOver) cleanAddress();
-    if (isOver && known?.user === user) return { login: known }; // the user reopened the link that they logged in with
+    // The link is no longer valid, but its user is already logged in, so keep that login.
+    if (isOver && known?.user === user) return { login: known };
     return {
       login: null,
       problem:
@@ -200,8 +206,8 @@ export function logIn(login, ended) {
   storeLogin(login);
   end = ended;
   const client = clientOf(login);
-  // Ensures that the end of the session is reported only once, because close() emits a second event that lacks the
-  // reason.
+  // True once the end of the session has been reported. close() emits another `connection` event without the reason,
+  // and that event must be ignored.
   let isOver = false;
   client.on('connection', ({ state, error }) => {
     const needsToken = REAUTH.has(error?.code ?? 0);

@@ -40,8 +40,8 @@ function draw() {
 // ---- user activity ----
 
 /**
- * While the user is inactive, no read receipts are sent, push notifications are delivered, and after a delay their
- * presence changes to away.
+ * Records whether the user is active. While the user is inactive, the app sends no read receipts, and the server
+ * sends push notifications. After a delay, the user's presence also changes to away.
  * @param {boolean} now
  */
 function setActive(now) {
@@ -105,7 +105,8 @@ async function start(login) {
   followUse();
   followKeyboard();
   addEventListener('resize', resizeTextarea);
-  $('viewer').addEventListener('close', () => model.changed()); // closing the image viewer uncovers the chat
+  // The viewer covered the chat. Re-render, so that messages that arrived meanwhile are marked as read.
+  $('viewer').addEventListener('close', () => model.changed());
   await client.connect();
   model.changed();
   client

@@ -23,7 +23,8 @@ const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 // ---- message menu ----
 
 /**
- * Shows client-side errors only. Server errors have a code, and showRejection() shows them.
+ * Shows an error that the client raised itself. Errors from the server, which have a code, are shown by
+ * showRejection().
  * @param {{code?: number}} error
  */
 const showClientError = (error) => error.code || showError(error);
@@ -71,8 +72,8 @@ function copySelected(text) {
 function forward({ chat, seq }, at) {
   const { client } = model;
   const send = (/** @type {Chat} */ { id }) => {
-    // Open the target chat now rather than on the server's response, when the user may already be typing in another
-    // chat.
+    // Open the target chat immediately. Waiting for the server's response could switch chats while the user is
+    // already typing somewhere else.
     openChat(id);
     client.send({ chat: id, forward: { chat, seq } }).catch(showError);
   };
@@ -181,7 +182,8 @@ export function openMessageMenu(at, seq, byFinger = false) {
 
 /** @param {Chat} chat */
 function markUnread({ id }) {
-  if (model.openId === id) openChat(''); // an open chat would be marked as read again immediately
+  // Close the chat first, because an open chat would be marked as read again immediately.
+  if (model.openId === id) openChat('');
   model.client.markUnread(id).catch(showError);
 }
 
@@ -287,8 +289,8 @@ function moveInMessages(e) {
   next.focus();
 }
 
-// Edits, deletions and reactions are applied optimistically. If the server rejects one, possibly hours later, it is
-// rolled back and a toast explains why.
+// Toast texts for changes that the server rejected. Edits, deletions and reactions are displayed before the server
+// confirms them, so a rejection undoes a visible change, possibly hours later.
 /** @type {Record<string, string>} */
 const CHANGES = { 'message.edit': t.notEdited, 'message.delete': t.notDeleted, 'message.react': t.notReacted };
 /** @param {import('../client/index.js').Pending} refused */

@@ -42,8 +42,8 @@ function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
 // ---- parts of a message ----
 
 /**
- * Returns the text of a quote. A quote has no attachments, so for a message without text the file names come from the
- * original message, if it is loaded.
+ * Returns the text to display for a quote. If the quoted message has no text, returns the names of its files. A
+ * quote does not include attachments, so this works only if the original message is loaded.
  * @param {import('../client/index.js').Quote} quote
  */
 const quotedText = ({ seq = 0, body, deleted }) =>
@@ -58,8 +58,9 @@ const quoted = ({
 }) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
   class="quoted" dir="auto">${quotedText({ seq, body, deleted })}</span></button>`;
 
-// Matches right-to-left scripts. A message with several paragraphs and such a script gets its timestamp on a separate
-// line. Each paragraph has its own direction, so the last one could otherwise overlap the timestamp.
+// Matches right-to-left scripts. Each paragraph of a message has its own text direction, so a right-to-left last
+// paragraph could overlap the timestamp. A message that has several paragraphs and matches this pattern therefore
+// gets its timestamp on a separate line.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 
 /**
@@ -237,7 +238,7 @@ function draw(chat, line) {
 }
 
 /**
- * Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
+ * Returns the values that a row is rendered from. lit-html's guard() re-renders the row only if one of them changes.
  * @param {Chat} chat
  * @param {import('./lines.js').Line} line
  */

@@ -1,5 +1,5 @@
-// UI state on top of the client: the open chat and its loaded messages, display names, drafts and just-written
-// messages. Views subscribe with onChange(). Does not use the DOM.
+// UI state on top of the client: the open chat and its loaded messages, display names, drafts, and new messages that
+// have not reached the client's outbox. Views subscribe with onChange(). Does not use the DOM.
 import { Drafts } from './drafts.js';
 import { Names, sanitizeName } from './names.js';
 import { storage } from './storage.js';
@@ -34,8 +34,10 @@ export class Model {
   openId = '';
   nobody = ''; // The user ID that was entered to start a chat, if no such user exists.
   timeline = new Timeline();
-  seen = Infinity; // number of messages that were read or deleted when the chat was opened
-  readSeq = 0; // the read marker when the chat was opened
+  // Positions the unread divider: the number of messages that were already read, or deleted, when the chat was
+  // opened. Infinity if there is no divider.
+  seen = Infinity;
+  readSeq = 0; // seq of the last read message at the time the chat was opened
   /** @type {string[]} */
   typing = [];
   readBy = { seq: 0, count: 0 };
@@ -44,8 +46,8 @@ export class Model {
    * @type {number | 'new' | 'left' | 'end' | ''}
    */
   place = '';
-  isFollowed = true; // the newest message is visible
-  isMoving = false; // true while loading the messages to scroll to
+  isFollowed = true; // true while the newest message is visible; the list then scrolls with new ones
+  isMoving = false; // true while loading the part of the chat that the view will jump to
   /**
    * Returns the first visible message and how many pixels of it are scrolled out of view. scroll.js sets this function.
    */
@@ -55,7 +57,7 @@ export class Model {
    * @type {Map<string, {seq: number, px: number}>}
    */
   left = new Map();
-  isMissing = false; // older messages failed to load; retried when online
+  isMissing = false; // loading older messages failed; it is retried when the client is online
   isEndMissing = false; // newer messages failed to load
   /** @type {Panel} The open side panel. */
   panel = '';
@@ -65,7 +67,8 @@ export class Model {
   /** @type {Map<string, string>} Chat ID -> pagination cursor (the last member loaded); '' if all are loaded. */
   membersEnd = new Map();
   /**
-   * "chat seq" -> a pinned message outside the loaded range; null if it is loading or no longer exists.
+   * Cache of pinned messages that are not among the loaded messages, keyed by chat ID and seq. The value is null
+   * while the message is loading or if it no longer exists.
    * @type {Map<string, Message | null>}
    */
   pins = new Map();
@@ -125,7 +128,7 @@ export class Model {
       for (const chat of chats) this.#learnChat(chat);
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
-      // Deferred, because a `message` event may still deliver the chat's last message.
+      // Defer the check for a missing last message, because a `message` event for it may be about to follow.
       setTimeout(() => this.#catchUp());
     });
     client.on('message', (message) => void this.#onMessage(message));
@@ -232,8 +235,8 @@ export class Model {
   }
 
   /**
-   * Returns the title with a group suffix, for places where no avatar distinguishes a group from a user of the same
-   * name.
+   * Returns the chat's title, with a suffix if it is a group. Use it where no avatar is shown, so that a group
+   * cannot be mistaken for a user of the same name.
    * @param {Chat} chat
    */
   fullTitleOf(chat) {
@@ -279,7 +282,8 @@ export class Model {
     const { chat } = this;
     this.timeline = new Timeline();
     this.isMissing = this.isEndMissing = this.isMoving = false;
-    if (chat?.unavailable && !chat.last) return; // #catchUp() loads it once it is available
+    // The server cannot serve this chat right now. #catchUp() loads its messages once it is available again.
+    if (chat?.unavailable && !chat.last) return;
     if (at) return void (await this.goTo(at));
     const isNew = this.seen < Infinity;
     this.isMoving = true;
@@ -326,8 +330,8 @@ export class Model {
   }
 
   /**
-   * Records which end of the timeline failed to load. The ends are tracked separately, so that the user can still
-   * scroll the other way through locally stored messages.
+   * Records whether loading older or newer messages has failed. The two directions are tracked separately, so that
+   * the user can still scroll in the other direction through locally stored messages.
    * @param {import('../client/index.js').HistoryOptions} where
    * @param {number} count
    * @param {boolean} isShort The page lacks messages that only the server has.
@@ -360,8 +364,8 @@ export class Model {
     if (isLoaded && !atEnd && last && !this.isEndMissing) await this.#load({ after: last });
   }
 
-  // Loads the open chat's last message if the chat list shows it but no `message` event has delivered it, for example
-  // after a shard outage.
+  // Loads the newest messages of the open chat if the chat list shows a last message that is not loaded. This
+  // happens when no `message` event was delivered for it, for example after a shard outage.
   #catchUp() {
     const seq = this.chat?.last?.seq ?? 0;
     const { isLoaded, isLoading, atEnd, last } = this.timeline;
@@ -420,8 +424,8 @@ export class Model {
   // ---- members ----
 
   /**
-   * Returns a group's member count. If the current user was just added to the group, `memberCount` counts only that
-   * user. The result therefore also takes the loaded members into account.
+   * Returns a group's member count. `memberCount` alone can be too low: right after the current user was added, it
+   * counts only that user. The number of loaded members is therefore used as well.
    * @param {Chat} chat
    * @returns {number} 0 if unknown.
    */

@@ -15,7 +15,8 @@ const READ_MS = 500; // delay before closing the notifications of chats that wer
 // Delay before the page itself shows a notification. After a reconnect, a message can arrive before the read receipt
 // that shows that the user has already read it on another device.
 const NOTIFY_DELAY_MS = 1000;
-// Device name passed to hashOf() for notifications that the page triggers itself, without Web Push.
+// Notification hashes include a device name (see hashOf()). This is the name used when the page shows a notification
+// itself, without Web Push.
 const PAGE = 'page';
 
 let key = ''; // the server's VAPID public key; empty if Web Push is disabled
@@ -23,8 +24,9 @@ let key = ''; // the server's VAPID public key; empty if Web Push is disabled
 let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
 if (wanted !== null) history.replaceState(null, '', location.pathname);
 
-// Returns {user, devices}, or null if notifications are off. `user` is the ID of the user who enabled notifications in
-// this browser. `devices` lists the device names to try with hashOf() when matching a notification to its chat.
+// Returns this browser's notification settings as {user, devices}, or null if notifications are off. `user` is the
+// ID of the user who enabled them. A notification identifies its chat by a hash that includes a device name, and
+// `devices` lists the names that may have been used.
 const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
 const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
@@ -171,7 +173,7 @@ async function closeRead() {
 }
 
 export function startNotifications() {
-  let said = ''; // the session for which the subscription was last registered
+  let said = ''; // ID of the server session in which the push subscription was last registered
   model.client.on('connection', ({ state, server }) => {
     key = server?.pushKey ?? key;
     if (state !== 'online' || !server || said === server.session) return;

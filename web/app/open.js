@@ -38,7 +38,8 @@ function go(place, isStep, at = 0) {
  */
 export function openChat(id, at = 0) {
   const { depth = 0, panel } = here();
-  const stays = panel === 'search' && at > 0; // keep the search open for the next result
+  // When the user opens a search result, keep the search panel open for further results.
+  const stays = panel === 'search' && at > 0;
   if (id) return go({ chat: id, panel: stays && isWide() ? panel : '' }, depth === 0 || (stays && !isWide()), at);
   if (depth > 0) history.go(-depth);
   showPlace({});
@@ -68,8 +69,8 @@ export async function createAndOpen(make) {
 export function openPanel(panel) {
   if (panel === model.panel) return;
   if (!model.panel) opener = /** @type {HTMLElement | null} */ (document.activeElement);
-  // True if the user opened the search from the chat list and reached this chat from a result. Going back would then
-  // close the chat along with the panel.
+  // Closing the panel normally goes back in the browser history. That would also close the chat if the user reached
+  // it from a search that was opened on the chat list. Detect this case.
   const isOverList = here().depth === 1 && model.openId;
   if (panel || isOverList) go({ chat: model.openId, panel }, panel !== '' && !model.panel);
   else history.back();
@@ -88,9 +89,9 @@ function stay(cover, depth) {
 }
 
 /**
- * Handles popstate. The user may have switched chats while the panel was open, so the previous history entry may name a
- * different chat. Back must not switch to that chat, or the user's next message would go there by mistake. If the panel
- * is open, Back only closes it. Otherwise Back skips that history entry.
+ * Handles the Back button (popstate). If the user switched chats while the panel was open, the previous history
+ * entry names a different chat. Returning to that chat could send the user's next message to the wrong place. So
+ * Back only closes the panel if it is open, and otherwise skips that history entry.
  * @param {Place} place
  */
 function onPopState(place) {

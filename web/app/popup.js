@@ -16,7 +16,8 @@ const LONG = 15; // a menu with more items than this gets a search box
  * @typedef {import('./types.js').OnText} OnText
  */
 
-// True while the long press that opened the popup is still held. The click caused by releasing it is ignored.
+// True while the finger that opened the popup by a long press is still down. Lifting it fires a click, which must be
+// ignored.
 let awaitsPress = false;
 /** @type {import('./types.js').View} */
 let content = () => nothing;

@@ -21,7 +21,7 @@ import { errorMessage, unsentText, formatTimestamp } from './format.js';
 
 const NAME_MAX = 64;
 const STATUS_MAX = 100;
-// Maximum characters in the list of users excepted from a visibility setting; enough for 100 IDs.
+// Maximum length of the input that lists the exceptions to a privacy setting; enough for 100 user IDs.
 const EXCEPT_MAX = 25600;
 const MINUTE_MS = 60000;
 
@@ -92,7 +92,7 @@ function saveVisibility(what, change) {
  */
 function openVisibility(what, at) {
   const { to, except } = visibilityOf(what);
-  // A comma separates IDs, unless it is part of a known ID.
+  // A user ID can contain a comma, so split at commas only if the word is not a known ID.
   const idsIn = (/** @type {string} */ word) =>
     except.includes(word) || model.names.isKnown(word) ? word : word.split(',');
   const save = (/** @type {string} */ text) =>

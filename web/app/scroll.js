@@ -9,7 +9,7 @@ const NEAR_PX = 80;
 
 let shown = ''; // the chat that was rendered last
 let wasAtEnd = true; // whether the list was at the end before the last resize
-let hadEnd = false; // the newest message was loaded at the last render
+let hadEnd = false; // whether the chat's newest message was among the loaded ones at the last render
 
 const isSelecting = (/** @type {Element} */ box) => {
   const selection = getSelection();

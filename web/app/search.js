@@ -15,7 +15,7 @@ const PAGE = 50; // results per page
 const CHATS = 5;
 const BEFORE = 40; // characters of a snippet before the first match
 const SHOWN = 160; // total characters of a snippet
-const LOOKED = 1000; // characters searched in each chat's last message
+const LOOKED = 1000; // only this many characters of each chat's last message are searched
 
 let words = '';
 let isHere = false; // search only the open chat
@@ -32,7 +32,8 @@ let older = { isBusy: false, before: 0, beforeMs: 0, hasMore: true };
 const scope = () => (isHere ? model.openId : '');
 const wanted = () => `${limit} ${scope()} ${words.trim()}`;
 
-// Searches the last message of each chat. On a new device, no other messages are stored yet.
+// Searches the last message of each chat. This gives results on a new device, which has stored no other messages
+// yet.
 const lastOnes = () =>
   model.client.chats.flatMap(({ id, last }) => {
     const isFound =

@@ -100,7 +100,8 @@ export class Timeline {
     if (this.isLoading) this.#updates.set(message.seq, message);
     if (!this.atEnd || message.seq <= this.last) return;
     if (!isFollowed && this.lines.length >= WINDOW_MAX) {
-      // The window is full and the user has scrolled up. Skip the new message rather than drop the ones being read.
+      // The maximum number of messages is loaded, and the user has scrolled up. Adding this message would evict the
+      // oldest one, which the user may be reading, so it is loaded later instead.
       this.atEnd = false;
       return;
     }

@@ -68,7 +68,7 @@ export function unknownUserWarning(words, users, choose) {
 async function turnFrom(chat, user) {
   await openDirectChat(user);
   const right = model.client.directWith(user);
-  // `chat` is a snapshot from before the `await`, so it lacks any draft that was saved since then.
+  // Read the chat again, because `chat` is a copy from before the `await` and lacks any draft saved since then.
   if (right) moveDraft(model.client.chat(chat.id) ?? chat, right);
   await model.client.leave(chat.id);
 }
@@ -76,7 +76,9 @@ async function turnFrom(chat, user) {
 /** @param {Chat} chat */
 export function unknownPeerWarning(chat) {
   const { kind, peer, last, id } = chat;
-  const isAsked = model.members.has(id); // the member list has loaded, so the peer's name is known if they have one
+  // The member list includes display names. Until it has loaded, a missing name does not mean that the user is
+  // unknown.
+  const isAsked = model.members.has(id);
   if (
     kind !== 'direct' ||
     peer === model.me ||

@@ -70,8 +70,8 @@ function onFetch(e) {
 // ---- notifications ----
 
 /**
- * Shows a push notification. Its text covers all unread messages, so older notifications are closed. `chat` is the hash
- * of the chat with the newest message.
+ * Shows a push notification. Its text summarizes all unread messages, so older notifications are closed. `chat` is
+ * the hash of the chat with the newest message.
  * @param {Payload} payload
  */
 async function show({ title = 'parley', body, tag, chat }) {
@@ -81,8 +81,9 @@ async function show({ title = 'parley', body, tag, chat }) {
 }
 
 /**
- * Asks a tab whether the user who gets the notifications is logged in there. If so, and `question` is {chat}, the tab
- * also opens that chat. If `question` is {looks}, the tab answers true only if the user is also looking at the tab.
+ * Sends a question to a tab and resolves with its answer. The tab answers false unless the user who gets the
+ * notifications is logged in there. For {chat}, it then opens that chat and answers true. For {looks}, it answers
+ * whether the user is looking at the tab.
  * @param {Client} page
  * @param {{chat: string} | {looks: true}} question
  * @returns {Promise<boolean>}
@@ -97,8 +98,8 @@ function queryTab(page, question) {
 }
 
 /**
- * Shows a local notification unless the user is looking at any tab. Every tab reports the same message, so the tag
- * limits this to one notification per chat.
+ * Shows a notification that a tab has requested, unless the user is looking at one of the tabs. Every tab requests a
+ * notification for the same message. They all get the same tag, so the browser shows only one per chat.
  * @param {Payload & {title: string}} payload
  */
 async function showUnlessSeen({ title, body, chat }) {

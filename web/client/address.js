@@ -1,6 +1,7 @@
 // Normalizes server URLs.
 /**
- * Returns the WebSocket URL of a server. A complete URL is returned unchanged, because it is part of the storage name.
+ * Returns the WebSocket URL of a server. A complete WebSocket URL is not normalized, because the name of the local
+ * storage is derived from it and must stay the same.
  * @param {unknown} given A WebSocket URL, or the short form https://HOST.
  * @returns {string}
  */

@@ -1,5 +1,5 @@
-// Validates the arguments of the public methods, so that input without a meaning is an error and never a silent no-op.
-// This module checks types and option names. The server checks lengths, limits and permissions.
+// Validates the arguments of the public methods, so that an invalid argument causes an error instead of being
+// silently ignored. This module checks types and option names. The server checks lengths, limits and permissions.
 import { ParleyError } from './errors.js';
 
 /**
@@ -55,7 +55,8 @@ const callback = is('a function', (value) => typeof value === 'function');
 const record = is('an object', (value) => Boolean(value) && typeof value === 'object' && !Array.isArray(value));
 const role = oneOf('owner', 'admin', 'member');
 const rule = oneOf('none', 'owner', 'admin', 'member');
-// A time before 1973 is almost certainly a duration, or a time in seconds.
+// Checks a timestamp in ms. A value before 1973 is rejected, because it is almost certainly a duration or a
+// timestamp in seconds.
 const time = is(
   '0 or a time in ms since the Unix epoch',
   (value) => Number.isSafeInteger(value) && (value === 0 || value >= 1e11),
@@ -126,7 +127,7 @@ const login = object({ user, password: text, name: text, tenant: text });
 
 /** @typedef {Record<string, Record<string, Check>>} Signatures Method -> parameter -> check. */
 
-/** @type {Signatures} The methods of Client that throw. */
+/** @type {Signatures} The synchronous methods of Client, which throw on an invalid argument. */
 export const SYNCHRONOUS = {
   open: { chat: id, on: flag },
   typing: { chat: id, on: flag },
@@ -134,7 +135,7 @@ export const SYNCHRONOUS = {
   setActivity: { activity: oneOf('active', 'away', 'inactive') },
 };
 
-/** @type {Signatures} The methods of Client that reject. */
+/** @type {Signatures} The asynchronous methods of Client, which reject on an invalid argument. */
 export const ASYNCHRONOUS = {
   send: { message },
   cancel: { id },

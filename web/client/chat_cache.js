@@ -8,7 +8,9 @@ import { newChat, toPublicChat, confirmDraft, applyOwn, applyState, applySummary
  * @typedef {import('./index.js').Me} Me
  */
 
-const BLOCK_RECHECKS = 10; // maximum requests for a chat list that reflects a block
+// After a user is blocked or unblocked, the chat list is fetched at most this many times until the direct chat shows
+// the change.
+const BLOCK_RECHECKS = 10;
 
 /** @returns {Me} */
 export const newMe = () => ({ settings: {}, audience: {}, status: {}, blocked: [], contacts: {} });
@@ -139,8 +141,8 @@ export class ChatCache {
     return chat !== undefined && seq <= Math.max(chat.noted, chat.last?.seq ?? 0);
   }
   /**
-   * Registers a chat from the response to the request that created it, or to a message sent to it. The inbox entry
-   * arrives later.
+   * Adds a chat to the cache as soon as the server confirms the request that created it, or a message sent to it.
+   * The chat's first inbox entry arrives later.
    * @param {string} id
    * @param {OutboxItem} item
    */
@@ -171,7 +173,8 @@ export class ChatCache {
   applySummary(summary, me, isBehind) {
     const chat = this.edit(summary.chat);
     applySummary(chat, summary, me, isBehind);
-    // A block reaches the chat's shard after the `state` frame was sent, so the summary may not reflect it yet.
+    // The server reports a block or unblock before it has updated the direct chat, so this summary may be out of
+    // date. If so, fetch it again.
     chat.rechecks = chat.rechecks && !this.#reflectsBlock(chat) ? chat.rechecks - 1 : 0;
     if (chat.rechecks > 0) chat.outdated = true;
   }
@@ -189,7 +192,8 @@ export class ChatCache {
     const me = withChanges(this.#me, frame);
     if (me !== this.#me) this.#touchMe();
     this.#me = me;
-    // No entry reports that blocking has ended or resumed the user's membership of a direct chat.
+    // Blocking or unblocking a user changes the membership of the direct chat with that user. The server sends no
+    // inbox entry for this, so the chat must be fetched again.
     const peers = new Set([...(frame.blocked ?? []), ...(frame.unblocked ?? [])]);
     if (peers.size === 0) return;
     for (const chat of this.#chats.values())

@@ -75,7 +75,8 @@ export function asDeleted(message) {
  * @returns {StoredMessage}
  */
 export function changeMessage(message, entry, me) {
-  // An `edited` entry with the `off` flag lacks the new text, which must be fetched from the server.
+  // On an `edited` entry, the `off` flag means that the new text is not included and must be fetched from the
+  // server.
   if ((message.asOf ?? 0) >= entry.seq || (entry.kind === 'edited' && entry.off)) return message;
   const asOf = entry.seq;
   if (message.deleted) return { ...message, asOf };
@@ -122,7 +123,7 @@ function changeReactions(reactions, { reaction = '', off }, own) {
  */
 function changeQuote(reply, entry) {
   const { quote } = reply;
-  // Quotes stay unchanged if the message was deleted only for this user, which `entry.users` indicates.
+  // If `entry.users` is set, the message was deleted only for this user, and quotes of it stay unchanged.
   if (quote?.seq !== entry.refSeq || !quote?.sender || entry.users?.length) return reply;
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   if (quote.deleted || (!deleted && (entry.kind !== 'edited' || entry.off))) return reply;
@@ -136,7 +137,8 @@ function changeQuote(reply, entry) {
  * @returns {StoredMessage}
  */
 export function withoutErased(message, { sender: user, tsMs = 0 }) {
-  if ((message.tsMs ?? 0) > tsMs) return message; // the ID may have been used again
+  // A message that is newer than the erasure refers to a new user with the same ID.
+  if ((message.tsMs ?? 0) > tsMs) return message;
   const { sender, senderName, quote, users = [], userNames, mentions } = message;
   const change = {
     ...(sender === user && senderName && { senderName: undefined }),
@@ -172,7 +174,8 @@ export function applyToMessage(message, entry, me) {
  */
 export function applyEntry(chat, entry, me) {
   if (entry.seq <= chat.noted) return;
-  // The chat list has not supplied this chat yet, and the entries that describe it are missing.
+  // The chat is not in the cache, and this is not its first entry. Its details must therefore be fetched from the
+  // server's chat list.
   if (chat.order === 0 && entry.seq > 1) chat.outdated = true;
   chat.noted = entry.seq;
   if (entry.seq > chat.head + 1 || chat.head === 0 || (entry.seq > chat.head && addsUser(entry, me))) {
@@ -201,7 +204,8 @@ export function applyEntry(chat, entry, me) {
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
 function applyPeer(chat, { sender, senderName, erased }, me) {
   if (sender && sender !== me) chat.peer ||= sender;
-  // The entries of a direct chat may lack the other user's ID and name.
+  // The entries of a direct chat may lack the other user's ID and name, so fetch the chat's summary if it has not
+  // been loaded yet.
   if (chat.memberCount === 0 && chat.role !== 'none') chat.outdated = true;
   if (sender === chat.peer) chat.peerName = erased ? '' : senderName || chat.peerName;
 }
@@ -225,7 +229,8 @@ function applyMembership(chat, entry, me) {
   if (entry.kind === 'removed' || entry.kind === 'left') chat.memberCount -= users.length || 1;
   if (chat.kind === 'direct' && entry.kind === 'created') chat.peer = users.find((user) => user !== me) ?? me;
   if (entry.kind === 'created') chat.role = entry.sender === me ? 'owner' : 'member';
-  // The entry that adds the user lacks the group's member count, pins, rules and avatar.
+  // The user has just been added to the group. The entry lacks the member count, pins, rules and avatar, so mark the
+  // chat as outdated to have them fetched.
   if (addsUser(entry, me)) Object.assign(chat, { role: 'member', outdated: true });
   if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me)) {
     Object.assign(chat, { role: 'none', memberCount: 0, pinnedMessages: [], rules: undefined, picture: undefined });
@@ -253,7 +258,8 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.peerName = summary.peerName ?? chat.peerName;
   chat.request = summary.request ?? false;
   const readSeq = Math.max(chat.own.readSeq ?? 0, summary.readSeq ?? 0);
-  // A mention count from a `state` update takes precedence, because further updates keep it current.
+  // Use the summary's mention count only if no `state` update has supplied one, because those updates are more
+  // current.
   chat.own = { mentions: summary.mentions, ...chat.own, readSeq };
   const count = summary.last?.count ?? 0;
   chat.seen = Math.max(chat.seen, count - (summary.unread ?? 0));
@@ -266,7 +272,8 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.pinnedMessages = summary.pinned ?? [];
   chat.rules = summary.rules;
   chat.picture = summary.picture;
-  // A summary does not say which reactions its message includes, so prefer the copy that the inbox keeps current.
+  // If the last message is already cached, keep the cached copy. Inbox entries keep its reactions current. With the
+  // summary's copy, it would be unknown which reaction entries have already been counted.
   if (!chat.last || chat.last.seq !== summary.last?.seq) chat.last = summary.last ?? null;
   chat.count = count;
 }
@@ -291,7 +298,8 @@ const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} 
 export function confirmDraft(chat, { fields }, now) {
   const { told, own } = chat.drafts ?? { told: draftOf(chat.own), own: [] };
   const draft = draftOf({ draft: fields.body, draftReplyTo: fields.replyTo });
-  const isNew = draft !== (own.at(-1) ?? told); // the server sends no update for an unchanged draft
+  // The server sends no state update for an unchanged draft, so do not wait for one.
+  const isNew = draft !== (own.at(-1) ?? told);
   chat.drafts = { told, own: isNew ? [...own, draft] : own, untilMs: now + STALE_DRAFT_MS };
 }
 
@@ -318,7 +326,7 @@ function isStaleDraft(chat, draft, now) {
  * @param {number} [now]
  */
 export function applyState(chat, state, now = Infinity) {
-  // No entry reports that the user has left or rejoined a direct chat.
+  // The server sends no inbox entry when the user leaves or rejoins a direct chat, so fetch the chat again.
   if (Boolean(state.left) !== Boolean(chat.own.left)) chat.outdated = true;
   const { draft, draftReplyTo } = chat.own;
   chat.own = isStaleDraft(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
@@ -333,7 +341,8 @@ export function applyState(chat, state, now = Infinity) {
  * @param {OutboxItem} item
  */
 export function applyOwn(chat, { type, fields, count = 0, order = Infinity }) {
-  // Entries that arrived after the call may be newer than the server's `read.all`, so its `state` update decides.
+  // Mark the chat as read only if it has received no entry since readAll() was called. A later entry may or may not
+  // be covered by the request, so in that case wait for the server's `state` update.
   if (type === 'read.all' && chat.order <= order) return applyRead(chat, chat.last?.seq ?? 0, chat.count);
   if (fields.chat !== chat.id) return;
   if (type === 'read') applyRead(chat, fields.seq, count);

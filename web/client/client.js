@@ -40,7 +40,8 @@ const isPage = () => typeof document !== 'undefined';
 const hasTabs = () => isPage() && typeof BroadcastChannel !== 'undefined';
 
 /**
- * Orders chats by values that are the same on every device. Message IDs order the messages of one millisecond.
+ * Sorts chats newest first, using only values that are the same on every device. The message ID breaks ties between
+ * equal timestamps.
  * @param {Chat} a
  * @param {Chat} b
  */
@@ -66,7 +67,10 @@ export class BaseClient {
   #files;
   /** @type {LocalEngine | SharedEngine | null} */
   #link = null;
-  /** @type {LocalEngine | SharedEngine | null} The old #link while it stops; a running listener may still call it. */
+  /**
+   * @type {LocalEngine | SharedEngine | null} The previous #link while it shuts down. A running listener may still
+   * use it.
+   */
   #stoppingLink = null;
   #wasConnected = false; // connect() has been called at least once
   /** @type {Promise<void>} */
@@ -197,7 +201,8 @@ export class BaseClient {
   async erase() {
     await this.connect();
     await this.#call('erase').catch((error) => {
-      // Erasing closes this client, and that can happen before the call returns. So `closed` is not a failure here.
+      // Erasing the data also closes this client, possibly before the call returns. A `closed` error is therefore
+      // expected.
       if (error.name !== 'closed') throw error;
     });
     await this.close();
@@ -278,7 +283,8 @@ export class BaseClient {
   #onEvent(event, detail) {
     const value = /** @type {any} */ (detail);
     if (event === 'erased') return void this.#stop(true);
-    if (event === 'connection' && value === this.connection) return; // a snapshot already reported this state
+    // Skip the event if an engine snapshot has already reported this connection state.
+    if (event === 'connection' && value === this.connection) return;
     if (event === 'connection') this.connection = value;
     if (event === 'me') this.me = value;
     if (event === 'pending') this.pending = value;
@@ -322,7 +328,7 @@ export class BaseClient {
     return this.#listeners.emit(event, detail, (error) => {
       // True if the listener failed only because the client was closed while it was running.
       const isInterrupted = error?.name === 'closed' && this.#link !== link;
-      // Rewind, so that the message is emitted again after the next connect().
+      // Mark the message as not emitted yet, so that it is emitted again after the next connect().
       if (isInterrupted && event === 'message') this.#lastEmitted.set(detail.chat, detail.seq - 1);
       return isInterrupted;
     });
@@ -372,8 +378,8 @@ export class BaseClient {
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
   #write(type, fields, id = this.#platform.newId()) {
-    // Writing before connect() is a programming error. Unlike other rejections, this one is left unhandled if the
-    // caller ignores the promise.
+    // Calling a mutation before connect() is a programming error. The rejection is deliberately not marked as
+    // handled, so that it is reported even if the caller ignores the promise.
     if (!this.#wasConnected)
       return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
     return markHandled(
@@ -485,7 +491,8 @@ export class BaseClient {
   read(chat, seq = this.chat(chat)?.last?.seq) {
     if (seq) return this.#set('read', { chat, seq });
     const message = `read: the client has no message of the chat ${chat}; check the ID, or wait for live()`;
-    // A chat that was just created is listed before its first entry arrives. It has nothing to read.
+    // A chat that was just created is listed before its first entry arrives. Marking it as read succeeds and does
+    // nothing.
     const isEmpty = this.chat(chat)?.unavailable === false;
     return isEmpty ? Promise.resolve() : Promise.reject(new ParleyError({ name: 'not_found', message }));
   }

@@ -28,8 +28,8 @@ const LOCAL_MS = 5000; // How long a history request waits for the connection be
 const FLUSH_MS = 5000; // how long close() waits for pending mutations
 // How long close() waits for a running listener. It is short because the listener may itself be waiting for close().
 const LISTENER_MS = 500;
-// Connection errors that may not recur with another transport (WebSocket or long polling). After any other error, the
-// next connection would fail in the same way.
+// Connection errors that may be specific to the transport, so switching between WebSocket and long polling may help.
+// Any other error would recur on the next connection.
 const TRANSPORT_ERRORS = new Set(['closed', 'no_answer']);
 const INBOX_BATCH = 256; // inbox entries persisted per write
 
@@ -57,7 +57,7 @@ export class Engine {
   /** @type {Map<number, number>} Request key -> time at which the query times out. */
   #deadlines = new Map();
   #isEnding = false;
-  #hasAsyncListener = false; // a message listener has returned a promise
+  #hasAsyncListener = false; // true once any message listener has returned a promise
   /** @type {Promise<unknown> | undefined} The promise of the message listener that is running. */
   #listening;
   #failedAt = ''; // inbox position of the last message whose listener failed
@@ -66,7 +66,7 @@ export class Engine {
   #isErased = false;
   // Consecutive failed connection attempts. Once this reaches ALL_TRANSPORTS_TRIED, the server counts as unreachable.
   #failures = 0;
-  #cancelWait = () => {}; // ends finish()'s wait for pending mutations
+  #cancelWait = () => {}; // Call this to make finish() stop waiting for pending mutations.
 
   /** @param {import('./internal.js').EngineOptions} options */
   constructor(options) {
@@ -149,8 +149,9 @@ export class Engine {
     ];
   }
 
-  // True if no more messages may be delivered: the client is closing, and closing would interrupt an async listener
-  // midway. If all listeners are synchronous, delivery continues until the client has closed.
+  // True if the client is closing and has an async message listener. No further message is delivered then, because
+  // closing would interrupt the listener midway. Synchronous listeners keep receiving messages until the client has
+  // closed.
   get #isDeliveryStopped() {
     return this.#isEnding && this.#hasAsyncListener;
   }
@@ -188,8 +189,8 @@ export class Engine {
    */
   async #flush(end) {
     const phase = this.#driver?.phase ?? 'closed';
-    // While the token is still missing, wait only if a caller awaits a result. A program that just reads local data may
-    // never supply a token.
+    // A program that only reads local data may never supply a token. So while the session is waiting for a token,
+    // keep waiting only if a caller awaits the result of a mutation.
     const isWanted = phase !== 'token' || this.#mutations.isAwaited;
     if (phase === 'closed' || this.#failures >= ALL_TRANSPORTS_TRIED || !isWanted || this.#mutations.isSettled) return;
     this.#update((session, now) => session.hurry(now));
@@ -249,7 +250,8 @@ export class Engine {
   }
 
   /**
-   * Handles a retryable error. A query fails with that error at once if the retry would come after its timeout.
+   * Handles an error after which the request will be retried. If the request is a query that would time out before
+   * the retry, it fails at once with this error.
    * @param {number} key
    * @param {Frame} frame
    */
@@ -273,8 +275,9 @@ export class Engine {
   async #connected(state, error, waitMs = 0) {
     if (error?.name === 'replaced') {
       await this.check();
-      // Another session of this device replaced ours. If that session is in another tab, check() has marked this engine
-      // as broken. Otherwise it belongs to a program that uses a copy of this device's storage.
+      // Another session with the same device ID has replaced this one. If it runs in another tab, check() has just
+      // stopped this engine, and there is nothing to report. Otherwise another program is using a copy of this
+      // device's storage, and the error is reported below.
       if (this.#isBroken) return;
     }
     if (state !== 'online') this.#hints.lost();
@@ -384,8 +387,8 @@ export class Engine {
 
   /**
    * Emits `message` events. The cursor moves past a message when its listener has finished, so a restart redelivers
-   * only unprocessed messages. The next message is emitted without waiting for the cursor to reach the disk. That is
-   * safe, because anything that its listener writes is stored after the cursor.
+   * only unprocessed messages. The next message is emitted without waiting for the cursor to reach the disk. This is
+   * safe because storage writes are ordered: whatever the next listener writes is stored after that cursor.
    * @param {Message[]} entries
    * @returns {Promise<boolean>} False if the engine stopped first.
    */
@@ -480,7 +483,8 @@ export class Engine {
   }
 
   /**
-   * Fetches a message whose text or quote was changed by an entry that did not include the new text.
+   * Fetches the current version of a message. Needed when an entry has changed its text or quote without including
+   * the new text.
    * @param {import('./protocol.js').MessageAt} place
    */
   async #refetch({ chat, seq }) {

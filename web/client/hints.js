@@ -1,9 +1,10 @@
-// Hints are ephemeral updates for what is on screen: typing indicators, presence and read counts. This module
-// subscribes to them for all tabs together, and subscribes again after each reconnect.
+// Handles ephemeral updates ("hints") about what is on screen: typing indicators, presence and read counts. This
+// module subscribes to them for all tabs together, and subscribes again after each reconnect.
 import { Screens } from './screens.js';
 
 const TYPING_MS = 3000; // Interval for resending the typing indicator, which the server shows for 5 s.
-const WATCH_MS = 500; // minimum interval between watch lists; the server accepts 20 in 10 s
+// Minimum interval between updates of the presence subscription. The server accepts 20 in 10 s.
+const WATCH_MS = 500;
 
 /** @typedef {import('./session.js').Session} Session */
 
@@ -16,7 +17,7 @@ export class Hints {
   #isWatching = false;
   /** @type {string[]} The watch list last sent to the server. */
   #watched = [];
-  /** @type {string[]} The chats that the server knows to be in focus. */
+  /** @type {string[]} The chats last reported to the server as open. */
   #opened = [];
   /** @type {Set<string>} Chats in which another user is typing. */
   #typing = new Set();

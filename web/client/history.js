@@ -9,8 +9,9 @@ import { Search } from './search.js';
  * @typedef {import('./index.js').HistoryOptions} Options
  */
 
-// Maximum pages of entries fetched to extend the stored range. If they are mostly edits and reactions, the rest of the
-// result is requested with `messagesOnly`. That is the last resort, because it also omits changes of roles and rules.
+// Maximum number of history pages to fetch and store for one call. If these pages hold too few messages, because
+// most entries are edits and reactions, the remaining messages are requested with `messagesOnly`. That option is
+// used last, because it also omits changes of roles and rules.
 const PAGES_MAX = 2;
 const PAGE_MAX = 200; // the server's maximum page size
 const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
@@ -37,7 +38,8 @@ export class History {
   async page(chat, { before, after, around, limit = 50, thread, messagesOnly }) {
     const fields = { chat, before, after, around, limit, thread, messagesOnly };
     if (thread) return this.#remote(fields);
-    // A former member receives no entries, so only the server knows which messages have been deleted since.
+    // Prefer the server if the user has left the chat. A former member receives no inbox entries, so the local copy
+    // may still hold messages that were deleted since.
     const record = this.#cache.get(chat);
     // The chat list can report a message before the inbox delivers it.
     const isBehind = !before && !around && record?.head && (record.last?.seq ?? 0) > record.head;

@@ -36,7 +36,7 @@ function check(event, listener) {
 export class Listeners {
   /** @type {Map<string, Map<Listener, boolean>>} Event -> listener -> whether it is called only once. */
   #all = new Map();
-  /** Lets the next message be delivered without waiting for the running listeners. */
+  /** Call this to let the next message be delivered without waiting for the running listeners. */
   #release = () => {};
   #isProgram;
 
@@ -64,8 +64,8 @@ export class Listeners {
   }
 
   /**
-   * Resolves with the next event. A running `message` listener may await the result. The next message is then delivered
-   * without waiting for that listener to finish.
+   * Resolves with the next event of this type. If a `message` listener is running, it may be the one that awaits the
+   * result. To avoid a deadlock, the next message is then delivered without waiting for that listener to finish.
    * @param {keyof Events} event
    * @returns {Promise<any>} Rejects when the connection is closed.
    */

@@ -1,10 +1,11 @@
-// Loads the chat list with pagination. A resync delivers the first page, and this module fetches the others. It then
-// fetches the chats that are outdated, and retries those that the server reported as unavailable with exponential
-// backoff.
+// Loads the chat list with pagination. A resync delivers the first page, and this module fetches the other pages. It
+// also refetches chats whose cached details are outdated. Chats that the server reported as unavailable are retried
+// with exponential backoff.
 import { backoff } from './backoff.js';
 
 const BACKOFF_BASE_MS = 2000;
-const OUTDATED_MS = 20; // the first delay if chats are only outdated, so that one request covers a burst of entries
+// Delay before outdated chats are fetched, so that a burst of inbox entries causes only one request.
+const OUTDATED_MS = 20;
 const BACKOFF_CAP_MS = 60000;
 
 export class Listing {
@@ -83,7 +84,8 @@ export class Listing {
     let before = 0;
     do before = await this.#page(before, true);
     while (before > 0 && (cache.isIncomplete || cache.outdated.length > 0));
-    // The list can omit a chat, for example after a restore. Do not request it again if it has not changed meanwhile.
+    // The server's list can omit a chat, for example after a restore from backup. Clear the `outdated` flag of such
+    // a chat, so that it is not requested forever. A chat that changed during the request keeps the flag.
     for (const chat of cache.outdated) if (missing.get(chat.id) === chat) cache.edit(chat.id).outdated = false;
   }
 

@@ -1,9 +1,9 @@
 // Local message store. Saves inbox entries and history pages, and serves pages and search results.
 //
-// Every entry of a chat is a row, including entries that only modify an earlier one. The rows from a chat's `from` to
-// its `head` have no gaps, so that range can be read without the server. Rows outside it come from older pages that the
-// user viewed, and receive the same updates. A message's `asOf` is the last entry of its chat that has been applied to
-// it.
+// Every entry of a chat is stored as a row, including entries that only modify an earlier one. The rows with a seq
+// from `chat.from` to `chat.head` have no gaps, so that range can be read without the server. Rows outside that
+// range come from older pages that the user viewed; edits and deletions are applied to them too. A message's `asOf`
+// is the seq of the last entry that has been applied to it.
 import {
   addsUser,
   applyEntry,
@@ -33,7 +33,7 @@ const rowOf = (chat, seq) => `m/${chat}/${padded(seq)}`;
 /** @param {string} chat @param {number} quoted @param {number} reply */
 const quoteOf = (chat, quoted, reply) => `q/${chat}/${padded(quoted)}/${padded(reply)}`;
 
-// A write batch under construction. Reads through it see the batch's own rows.
+// A batch of writes that is not stored yet. Its read methods return the stored rows with these writes applied.
 class Changes {
   /** @type {Map<string, any>} */
   put = new Map();
@@ -41,11 +41,11 @@ class Changes {
   clear = [];
   /** @type {Map<string, StoredMessage>} The latest version of each changed message. */
   changed = new Map();
-  /** @type {Set<string>} Chats in which entries were skipped. */
+  /** @type {Set<string>} Chats of which this device has missed some entries. */
   gaps = new Set();
   /** @type {Map<string, import('./protocol.js').MessageAt>} Messages whose text or quote must be fetched. */
   stale = new Map();
-  /** @type {Map<string, StoredMessage>} The last entry that reports an erasure, for each chat and erased user. */
+  /** @type {Map<string, StoredMessage>} For each chat and erased user, the last entry that reports the erasure. */
   erasures = new Map();
   #rows;
 
@@ -146,8 +146,9 @@ export class Messages {
     const before = chat.head;
     applyEntry(chat, entry, this.#me);
     if (before > 0 && (entry.seq > before + 1 || (entry.seq > before && addsUser(entry, this.#me)))) {
-      // The entries that this device missed may have edited or deleted stored messages, so discard the chat's older
-      // rows. After a rejoin they are outdated too, because a former member receives no reactions or reply counts.
+      // This device has missed entries of the chat, or the user has rejoined it and received none in between. The
+      // missed entries may have changed stored messages (text, deletion, reactions, reply counts), so discard the
+      // chat's older rows.
       await this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
@@ -194,8 +195,9 @@ export class Messages {
   }
 
   /**
-   * Removes an erased user's name from the entry's chat. The first entry of an erasure also covers all other chats,
-   * because a chat gets no entry if the user had already left it and has no message there.
+   * Removes an erased user's name from the messages of the entry's chat. The first entry for that user triggers the
+   * removal in all chats. This is needed because the server sends no entry for a chat that the user had left without
+   * writing in it.
    * @param {StoredMessage} entry
    * @param {Changes} changes
    */
@@ -220,7 +222,8 @@ export class Messages {
   async #drop(chat, seq, changes) {
     changes.drop(`m/${chat}/`, rowOf(chat, seq));
     changes.drop(`q/${chat}/`, quoteOf(chat, seq, 0));
-    // The remaining replies can quote a dropped message, and must still follow its edits and its deletion.
+    // Rebuild the quote index for remaining replies that quote a dropped message. Their quotes must still be updated
+    // when that message is edited or deleted.
     for (const row of await changes.range(rowOf(chat, seq), `m/${chat}0`, (one) => rowOf(chat, one.seq)))
       if (row.quote?.seq < seq) changes.put.set(quoteOf(chat, row.quote.seq, row.seq), row.seq);
   }

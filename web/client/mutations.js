@@ -22,9 +22,10 @@ const DRAFT_MAX = 4000;
 // Outbox size above which `pending` events are throttled, because each event carries the whole outbox.
 const THROTTLE_ABOVE = 100;
 const THROTTLE_MS = 100; // interval between throttled `pending` events
-const LOOKUP_RETRY_MS = 1000; // delay before an edit looks up its message again
+const LOOKUP_RETRY_MS = 1000; // Delay before retrying to load a message whose mentions are needed to send an edit.
 const RESYNC_WAIT_MS = 10000; // how long a confirmed message stays pending after a resync
-const SOON_MS = 5000; // close() waits for a delayed mutation only if its retry delay is shorter than this.
+// close() waits for a mutation that is due for a retry only if the retry delay is shorter than this.
+const SOON_MS = 5000;
 
 // Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|rules))$/;
@@ -222,8 +223,8 @@ export class Mutations {
   }
 
   /**
-   * Sends an edit with the message's current mentions, because the server replaces them. The completed request is
-   * persisted first, so that a retry after a restart is identical.
+   * Adds the message's current mentions to an edit and sends it. An edit without them would remove the mentions on
+   * the server. The request is persisted with the mentions first, so that a retry after a restart is identical.
    * @param {OutboxItem} item
    */
   async #sendWithMentions(item) {
@@ -256,7 +257,7 @@ export class Mutations {
   }
 
   /**
-   * Completes a mutation from its own inbox entry, which can arrive before the response.
+   * Completes a mutation when the inbox entry that it produced arrives, which can happen before the response.
    * @param {Message} entry
    */
   arrived({ chat, seq, messageId, tsMs, clientMsgId }) {

@@ -28,7 +28,8 @@ export class OptimisticUpdates {
   #confirmed = [];
 
   /**
-   * Keeps applying a confirmed item until its entry arrives.
+   * Records an item that the server has confirmed. Its change stays applied to messages until its inbox entry
+   * arrives.
    * @param {OutboxItem} item The item, with the server's response in `sent`.
    */
   confirm(item) {

@@ -89,8 +89,8 @@ export class Outbox {
   }
 
   /**
-   * Returns the key of the lane in which items are sent one at a time. A new direct chat is keyed by user, because its
-   * ID is unknown until the response to its first message.
+   * Returns the item's ordering key. Items with the same key are sent one at a time. A message to a new direct chat
+   * is keyed by user, because the chat's ID is unknown until the server responds to the first message.
    * @param {OutboxItem} item
    */
   #lane(item) {

@@ -12,10 +12,10 @@ import { bytesOf, encode } from './codec.js';
 const LATER_MS = 30000; // delay after an error with `retry: later`
 const UNANSWERED_MS = 30000; // a request without a response is resent on the same connection after this time
 const WINDOW = 64; // maximum requests in flight; the server allows 128
-// Longest `busy` or `rate_limited` delay that pauses all requests. A longer delay means that a daily quota is
-// exhausted, and applies only to the rejected request.
+// A `busy` or `rate_limited` error pauses all requests if its retry delay is at most this long. A longer delay means
+// that a daily quota is exhausted, and applies only to the rejected request.
 const PAUSE_MS = 60000;
-// For rate limiting, a request costs one extra message per this many bytes (docs/guides/rate-limits.md).
+// The rate limit counts every COST_BYTES bytes of a request as one additional message (docs/guides/rate-limits.md).
 const COST_BYTES = 4096;
 const RATE_SHARE = 0.9; // share of the rate limit used for requests; the rest is for acks and pings
 const COST_USERS = 10; // looking up or inviting this many users costs as much as one message
@@ -26,7 +26,7 @@ export class Requests {
   #act;
   #backoff;
   #pausedUntil = 0;
-  frameBytes = 512 * 1024; // default until `welcome` reports the limit
+  frameBytes = 512 * 1024; // maximum frame size, until `welcome` reports the actual limit
   #rate = Infinity; // allowed rate, in ordinary messages per millisecond
   #burst = 0;
   #refilledAt = 0; // time at which the server's token bucket is full again

@@ -6,8 +6,8 @@
 import { charactersOf } from './text.js';
 
 const BLOCK = 1000; // messages concatenated into one block
-// With fewer candidate messages than this, the query's remaining words are checked in each candidate instead of by
-// scanning the whole block.
+// Once fewer than this many messages of a block still match, the remaining query words are checked in each of those
+// messages. That is faster than scanning the whole block again.
 const FEW = 30;
 const END = '\0';
 const INSIDE = /[\p{L}\p{N}]/u;

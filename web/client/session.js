@@ -29,9 +29,9 @@ const WELCOME_MS = 10000;
 const FULL_WELCOME_MS = 120000;
 const ACK_MS = 50;
 const REFRESH_MS = 60000; // a token is refreshed this long before it expires
-// Heartbeat: after `quiet` ms without data the client sends a ping. After `answer` ms more, the connection counts as
-// dead.
-// Allowing for late timers, a dead connection is detected within 10 s if the user is active, and 30 s if not.
+// Heartbeat timing. After `quiet` ms without data, the client sends a ping. If no data arrives within another
+// `answer` ms, the connection counts as dead. Even if timers fire late, a dead connection is detected within 10 s
+// while the user is active, and within 30 s otherwise.
 const HEARTBEAT_ACTIVE = { quiet: 3000, answer: 5000 };
 const HEARTBEAT_IDLE = { quiet: 15000, answer: 10000 };
 // On a slow network, the pong timeout is extended to this multiple of the time that `welcome` took to arrive.
@@ -63,7 +63,7 @@ export class Session {
   #refreshAt = Infinity; // when to refresh the token while online
   /** @type {Cursor | null} The position that is persisted on the device. */
   #stored;
-  /** @type {Cursor | null} The position that has been passed to the owner. */
+  /** @type {Cursor | null} The position of the last entry passed on to the caller, which may not be persisted yet. */
   #received;
   #seenHere = 0; // the highest inbox_seq received on this connection; acks must not exceed it
   #acked = 0;
@@ -81,7 +81,7 @@ export class Session {
   #pingedAt = 0; // when the outstanding ping was sent; 0 if there is none
   #isSending = false; // the transport still has unsent data
   #welcomeTook = 0;
-  #missingSeq = 0; // inbox_seq of an entry that the last pong announced but that has not arrived
+  #missingSeq = 0; // inbox_seq of the next expected entry, if the last pong showed that it exists; otherwise 0.
   #nextId = 1;
   #requests = new Requests(
     (action) => this.#actions.push(action),
@@ -444,7 +444,8 @@ export class Session {
     this.#planRefresh(now);
     this.#reportState();
     this.#actions.push({ do: 'welcome', frame });
-    // Send the activity state again, because the copy in `hello` does not suppress push notifications.
+    // `hello` already reported the activity. Send it again, because the server suppresses push notifications only in
+    // response to a `state` frame.
     this.sendFrame({ type: 'state', state: this.#activity });
     this.#requests.send(now);
   }
@@ -514,8 +515,9 @@ export class Session {
   }
 
   /**
-   * Detects lost entries by comparing with the inbox head in a pong. Missing entries may still be in flight at the
-   * first pong. If none has arrived by the next pong, the session reconnects to have them resent.
+   * Detects lost inbox entries. `head` is the server's newest inbox_seq, taken from a pong. If it is ahead of the
+   * received entries, the missing ones may still be in flight. If none of them has arrived by the next pong, the
+   * session reconnects to have them resent.
    * @param {number} head
    * @param {number} now
    */

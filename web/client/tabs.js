@@ -17,9 +17,9 @@ const TICK_MS = 1000;
 const PAUSE_MS = 100;
 const sleep = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
 const LEADER_TIMEOUT_MS = 6000; // a tab takes over if the leader is silent for this long
-// Events that are delivered even if they come from an engine other than the current leader's, which happens briefly
-// during a handover. That engine has already persisted the data, so the events would never be emitted again. All other
-// events can be dropped, because the next snapshot includes their effect.
+// Events that are accepted from any engine. During a change of leader, the previous engine may still emit events. It
+// has already persisted their data, so the new engine will not emit these again. Other events of the previous engine
+// are dropped, because the new engine's snapshot includes their effect.
 const FORWARDED = new Set(['message', 'changed']);
 
 /** Runs an engine that is not shared, as in Node. */
@@ -32,7 +32,8 @@ export class LocalEngine {
   /** @type {Resolve} */
   #begun = () => {};
   /**
-   * Resolves when an engine has started (initially or after a storage failure), or when none will.
+   * Resolves when an engine has started, either initially or after a storage failure. Also resolves if no engine
+   * will be started.
    * @type {Promise<void>}
    */
   #ready = new Promise((done) => (this.#begun = done));
@@ -147,7 +148,8 @@ export class SharedEngine {
   start() {
     const begun = new Promise((/** @type {Resolve} */ done) => (this.#begun = done));
     this.#ready = begun;
-    // Listen here rather than in the constructor, when the page's previous Client may still be closing.
+    // Start listening only now. When the constructor runs, this page's previous Client may still be closing and
+    // sending messages.
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const stays = new Promise((/** @type {Resolve} */ done) => (this.#leave = done));
     const stay = () => {

@@ -8,7 +8,7 @@ import { claim } from './pid_file.js';
 /** @typedef {import('../internal.js').Callback} Callback */
 /** @typedef {import('../internal.js').Batch} Batch */
 
-// The file is compacted when it grows beyond twice its size after the last compaction plus this many bytes.
+// The file is compacted when its size exceeds 2 * (size after the last compaction) + WASTE_BYTES.
 const WASTE_BYTES = 4 * 1024 * 1024;
 const PIECE_ROWS = 1000;
 

@@ -5,18 +5,20 @@
 // the cursor must not pass what the device has persisted. After a response with entries, the next request therefore
 // waits for the session's `ack`.
 //
-// There is one exception: polling continues without the `ack` while the session expects a response. A listener may be
-// awaiting that response, and the `ack` comes only after the listener finishes. The field `last` then tells the server
-// which entries have arrived, so that the server does not resend them. An older edge starts a new session and resends
-// them anyway; the session ignores the duplicates.
+// There is one exception: while a request of the session is unanswered, polling continues without the `ack`. Waiting
+// could deadlock, because a message listener may be awaiting that response, and the `ack` is sent only after the
+// listener finishes. In this case `hello.last` tells the server which entries have arrived, so that it does not
+// resend them. An edge of an older release starts a new session and resends them anyway; the session ignores the
+// duplicates.
 
 // Minimum age of a pending HTTP request before a new one replaces it, so that the two reach the server in order.
 const ARRIVED_MS = 300;
-const AGAIN_MS = 100; // delay between requests that may return the same entries again
-// Delays between polls for the case that a load balancer sends each request to a different edge, which starts a new
-// session. If `hello` has the `patient` flag, the edge holds its response until it has something new to deliver. An
-// older edge ignores the flag and responds at once with only GREETING frames; the delay then grows linearly up to
-// EMPTY_MAX_MS.
+// Delay between polls while received entries are unacknowledged, because the server may return them again at once.
+const AGAIN_MS = 100;
+// A load balancer may send each poll to a different edge, and each edge starts a new session. These delays limit the
+// polling rate in that case. If `hello` has the `patient` flag, the edge holds its response until it has something
+// new to deliver. An edge of an older release ignores the flag and responds at once with only GREETING frames. The
+// delay then grows linearly up to EMPTY_MAX_MS.
 const ELSEWHERE_MS = 250;
 const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;
@@ -82,8 +84,8 @@ class Poll {
       this.#stored = frame.inbox_seq;
       this.#hello.cursor.inbox_seq = frame.inbox_seq;
     } else if (frame.type === 'ping' && this.#stored < this.#entry) {
-      // Polling is paused for a slow listener, so the server cannot respond. Answer the ping locally to avoid a
-      // heartbeat timeout.
+      // Polling is paused until a slow listener has processed the received entries, so the ping cannot reach the
+      // server. Answer it locally to avoid a heartbeat timeout.
       return queueMicrotask(() => this.isClosed || this.#events.text('{"type":"pong"}'));
     } else {
       if (frame.type === 'refresh') this.#token = frame.token;
@@ -116,9 +118,9 @@ class Poll {
   }
 
   async #request() {
-    // `patient` lets the server delay its next `welcome` until it has something else to deliver. A `welcome` makes the
-    // session resend its unanswered frames. If the last response was a `welcome`, this request already carries those
-    // frames, so the next `welcome` can wait.
+    // `patient` asks the server not to respond with only a `welcome`. It is set only if the previous response was a
+    // `welcome` too. The session needs one prompt `welcome`, which makes it resend its unanswered frames. This
+    // request already carries those frames.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
