@@ -13,7 +13,7 @@
 static void append(char *word, const char *at, size_t size)
 {
     size_t n = strlen(word);
-    size_t room = CLIENT_ANSWER_WORD - 1 - n;
+    size_t room = CLIENT_ANSWER_HEADER_SIZE - 1 - n;
     size_t taken = size < room ? size : room;
     memcpy(word + n, at, taken);
     word[n + taken] = '\0';
@@ -68,7 +68,7 @@ static int on_end(llhttp_t *parser)
         return 0;
     }
     a->complete = true;
-    a->keeps = llhttp_should_keep_alive(parser) != 0;
+    a->keep_alive = llhttp_should_keep_alive(parser) != 0;
     return HPE_PAUSED;
 }
 
@@ -111,6 +111,6 @@ mesh_err client_answer_take(client_answer *a, mesh_slice bytes)
 mesh_err client_answer_end(client_answer *a)
 {
     llhttp_errno_t err = llhttp_finish(a->parser);
-    a->keeps = false;
+    a->keep_alive = false;
     return a->complete && (err == HPE_OK || err == HPE_PAUSED) ? MESH_OK : MESH_CLOSED;
 }

@@ -8,19 +8,19 @@
 #include "mesh/err.h"
 
 #define CLIENT_ANSWER_MAX (8u * 1024 * 1024) /* maximum body size; an edge sends up to 5 MiB */
-#define CLIENT_ANSWER_WORD 64                /* buffer size for a header name or value; longer ones are truncated */
+#define CLIENT_ANSWER_HEADER_SIZE 64         /* buffer size for a header name or value; longer ones are truncated */
 
 typedef struct client_answer {
     mesh_buf body;
     unsigned status; /* HTTP status code; 0 until all headers have been parsed */
     bool has_frames; /* true if the body holds protocol frames; false if a proxy responded instead */
-    bool keeps;      /* the connection can be reused for another request (HTTP keep-alive) */
+    bool keep_alive; /* the connection can be reused for another request (HTTP keep-alive) */
     bool complete;
     bool too_big;
     /* Holds a pointer back to this struct, so the struct must not be moved while it is parsing. */
     struct llhttp__internal_s *parser;
-    char name[CLIENT_ANSWER_WORD];
-    char value[CLIENT_ANSWER_WORD];
+    char name[CLIENT_ANSWER_HEADER_SIZE];
+    char value[CLIENT_ANSWER_HEADER_SIZE];
 } client_answer;
 
 void client_answer_open(client_answer *a);

@@ -8,12 +8,12 @@ bool client_fallback_polls(const client_fallback *f)
     return f->silent >= CLIENT_FALLBACK_TRIES;
 }
 
-void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms)
+void client_fallback_ended(client_fallback *f, bool heard, mesh_ms ms)
 {
     if (client_fallback_polls(f)) {
         f->silent = heard ? f->silent : CLIENT_FALLBACK_TRIES - 1;
     } else if (heard) {
-        client_fallback_back(f);
+        client_fallback_recovered(f);
     } else {
         f->silent += ms >= CLIENT_FALLBACK_SLOW_MS ? CLIENT_FALLBACK_TRIES : 1;
     }
@@ -37,7 +37,7 @@ void client_fallback_failed(client_fallback *f, mesh_ms now)
     schedule_trial(f, now);
 }
 
-void client_fallback_back(client_fallback *f)
+void client_fallback_recovered(client_fallback *f)
 {
     *f = (client_fallback){ 0 };
 }

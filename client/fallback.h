@@ -30,12 +30,12 @@ typedef struct client_fallback { /* zero-initialise */
 bool client_fallback_polls(const client_fallback *f); /* true if the next connection uses long polling */
 /* Records the end of a connection, which used long polling if client_fallback_polls is true and WebSocket otherwise.
  * `heard` is true if the connection received data, and `ms` is how long it lasted. */
-void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms);
+void client_fallback_ended(client_fallback *f, bool heard, mesh_ms ms);
 /* Records the start of a long-polling connection. */
 void client_fallback_begin(client_fallback *f, mesh_ms now);
 /* Records that an attempt to switch from long polling back to WebSocket has failed. */
 void client_fallback_failed(client_fallback *f, mesh_ms now);
 /* Records that a WebSocket works and now carries the session. */
-void client_fallback_back(client_fallback *f);
+void client_fallback_recovered(client_fallback *f);
 
 #endif

@@ -145,20 +145,20 @@ static void put_activity(client_session *s)
 
 void client_session_activity(client_session *s, Client__Activity activity)
 {
-    if (!s->activity_said || activity != s->activity) {
+    if (!s->has_activity || activity != s->activity) {
         s->activity = activity;
-        s->activity_said = true;
+        s->has_activity = true;
         put_activity(s);
     }
 }
 
 /* ---- connections ---- */
 
-void client_session_open_again(client_session *s)
+void client_session_resubscribe(client_session *s)
 {
     /* The hello already reported the activity. Send it again, because the server suppresses push notifications only
      * in response to a separate request. */
-    if (s->activity_said) {
+    if (s->has_activity) {
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {

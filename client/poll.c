@@ -13,17 +13,17 @@ struct client_poll {
     uint64_t attempt;
     char *session; /* ID of the server session that sent the last response; NULL if none */
     uint64_t answer;
-    mesh_buf queue; /* frames for the next poll */
-    mesh_buf sent;  /* frames of the last poll */
-    bool asks;      /* `queue` contains a request that expects a response */
+    mesh_buf queue;         /* frames for the next poll */
+    mesh_buf sent;          /* frames of the last poll */
+    bool queue_has_request; /* `queue` contains a request that expects a response */
     bool pinged;
-    bool waits;     /* a poll is in flight */
+    bool in_flight; /* a poll is in flight */
     bool has_asked; /* the last poll contained a request or the first hello, so the server responds promptly */
     bool lost;      /* the previous poll got no response */
     mesh_ms sent_at;
     mesh_ms next_at;
-    unsigned begun; /* number of consecutive responses that started a new server session */
-    unsigned empty; /* how many of those, in a row, delivered nothing besides the session start */
+    unsigned new_sessions; /* number of consecutive responses that started a new server session */
+    unsigned empty;        /* how many of those, in a row, delivered nothing besides the session start */
 };
 
 client_poll *client_poll_new(void)
@@ -77,10 +77,10 @@ static void queue_frame(client_poll *p, mesh_slice frame, const Client__Request 
         break;
     }
     mesh_buf_put(&p->queue, frame.data, frame.size);
-    p->asks = p->asks || request->id != 0;
+    p->queue_has_request = p->queue_has_request || request->id != 0;
 }
 
-void client_poll_say(client_poll *p, mesh_slice frames, mesh_arena *arena)
+void client_poll_enqueue(client_poll *p, mesh_slice frames, mesh_arena *arena)
 {
     mesh_slice frame;
     Client__Request *request;
@@ -110,7 +110,7 @@ mesh_ms client_poll_due(const client_poll *p)
     if (p->hello.size == 0) {
         return MESH_NEVER;
     }
-    if (!p->waits) {
+    if (!p->in_flight) {
         return p->queue.size > 0 ? mesh_earlier(p->next_at, p->sent_at + CLIENT_POLL_ARRIVED_MS) : p->next_at;
     }
     return p->has_asked || p->queue.size == 0 ? MESH_NEVER : p->sent_at + CLIENT_POLL_ARRIVED_MS;
@@ -118,7 +118,7 @@ mesh_ms client_poll_due(const client_poll *p)
 
 mesh_ms client_poll_limit(const client_poll *p)
 {
-    return p->waits ? p->sent_at + CLIENT_POLL_LIMIT_MS : MESH_NEVER;
+    return p->in_flight ? p->sent_at + CLIENT_POLL_LIMIT_MS : MESH_NEVER;
 }
 
 static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_buf *body)
@@ -142,7 +142,7 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     hello->cursor = at.known ? &cursor : NULL;
     hello->last = p->session ? &last : NULL;
     /* If the last poll started a new session, ask the server not to respond with only a welcome. */
-    hello->patient = p->begun > 0;
+    hello->patient = p->new_sessions > 0;
     client_frame_put(body, request);
 }
 
@@ -155,9 +155,9 @@ void client_poll_next(client_poll *p, client_cursor cursor, mesh_ms now, mesh_ar
     p->queue = (mesh_buf){ 0 };
     /* Each poll uses the next `hello.attempt` number. A value of 0 means that hellos are not numbered, and stays 0. */
     p->attempt += p->attempt > 0;
-    p->has_asked = p->asks || !p->session;
-    p->asks = false;
-    p->waits = true;
+    p->has_asked = p->queue_has_request || !p->session;
+    p->queue_has_request = false;
+    p->in_flight = true;
     p->sent_at = now;
 }
 
@@ -180,17 +180,17 @@ static bool is_empty(mesh_slice frames, mesh_arena *arena)
 
 static mesh_ms next_delay(client_poll *p, bool begins, bool empty)
 {
-    p->begun = begins ? p->begun + 1 : 0;
+    p->new_sessions = begins ? p->new_sessions + 1 : 0;
     p->empty = begins && empty ? p->empty + 1 : 0;
-    return p->empty > 2   ? mesh_earlier((mesh_ms)p->empty * CLIENT_POLL_PAUSE_MS, CLIENT_POLL_PAUSE_MAX_MS)
-           : p->begun > 2 ? CLIENT_POLL_ELSEWHERE_MS
-                          : 0;
+    return p->empty > 2          ? mesh_earlier((mesh_ms)p->empty * CLIENT_POLL_PAUSE_MS, CLIENT_POLL_PAUSE_MAX_MS)
+           : p->new_sessions > 2 ? CLIENT_POLL_NEW_SESSION_MS
+                                 : 0;
 }
 
 bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, mesh_ms now)
 {
     Client__Event *event;
-    p->waits = p->lost = false;
+    p->in_flight = p->lost = false;
     p->next_at = now;
     mesh_buf_fini(&p->sent);
     mesh_arena_reset(arena);
@@ -219,8 +219,8 @@ bool client_poll_lost(client_poll *p, mesh_ms now)
     mesh_buf_fini(&p->queue);
     p->queue = p->sent;
     p->sent = (mesh_buf){ 0 };
-    p->asks = p->asks || p->has_asked;
-    p->waits = false;
+    p->queue_has_request = p->queue_has_request || p->has_asked;
+    p->in_flight = false;
     p->lost = true;
     p->next_at = now + CLIENT_POLL_RETRY_MS;
     return true;

@@ -14,8 +14,8 @@
  *
  * A poll that reaches a different edge starts a new server session. The client then sets `hello.patient`, which lets
  * the server hold its response until there are events besides the welcome. Starting a session is expensive, so the
- * client also waits CLIENT_POLL_ELSEWHERE_MS between such polls. Edges of earlier releases ignore `patient` and respond
- * at once with only the welcome. In that case the wait grows up to CLIENT_POLL_PAUSE_MAX_MS. */
+ * client also waits CLIENT_POLL_NEW_SESSION_MS between such polls. Edges of earlier releases ignore `patient` and
+ * respond at once with only the welcome. In that case the wait grows up to CLIENT_POLL_PAUSE_MAX_MS. */
 #ifndef CLIENT_POLL_H
 #define CLIENT_POLL_H
 
@@ -24,7 +24,7 @@
 #define CLIENT_POLL_ARRIVED_MS 300
 #define CLIENT_POLL_LIMIT_MS 35000
 #define CLIENT_POLL_RETRY_MS 100 /* delay before retrying a lost poll */
-#define CLIENT_POLL_ELSEWHERE_MS 250
+#define CLIENT_POLL_NEW_SESSION_MS 250
 #define CLIENT_POLL_PAUSE_MS 1000
 #define CLIENT_POLL_PAUSE_MAX_MS 5000
 /* target size of a poll's body; it can be exceeded by one batch of frames */
@@ -36,7 +36,7 @@ client_poll *client_poll_new(void);
 void client_poll_destroy(client_poll **p_p);
 
 /* Queues the output of client_session_take, which must start with the hello. Resets the arena. */
-void client_poll_say(client_poll *p, mesh_slice frames, mesh_arena *arena);
+void client_poll_enqueue(client_poll *p, mesh_slice frames, mesh_arena *arena);
 /* Returns true if the session has sent a ping since the last call. The caller should then call client_session_alive. */
 bool client_poll_was_pinged(client_poll *p);
 bool client_poll_is_full(const client_poll *p); /* true if the queue holds CLIENT_POLL_BYTES or more */

@@ -131,7 +131,7 @@ static void forget_connection(client_session *s)
     mesh_buf_clear(&s->out);
     s->hello_id = s->ping_id = 0;
     s->ask_at = s->ack_at = s->ping_at = s->reconnect_at = s->oldest_sent = MESH_NEVER;
-    s->suspect.known = false;
+    s->gap_cursor.known = false;
 }
 
 /* ---- the transport ---- */

@@ -40,7 +40,7 @@
 #define CLIENT_STEP_MS 10000
 #define CLIENT_ANSWER_MS 30000 /* response timeout; the session then reconnects and retries */
 /* Delay before a second ping, after a pong reported inbox entries that have not arrived yet. */
-#define CLIENT_SUSPECT_MS 5000
+#define CLIENT_GAP_RECHECK_MS 5000
 /* If an error asks for a longer retry delay than this, the request fails instead of being retried. */
 #define CLIENT_WAIT_MAX_MS 60000
 #define CLIENT_WINDOW 100        /* maximum requests in flight */
@@ -161,7 +161,7 @@ void client_session_msg_id(client_session *s, char out[33]);
  * is any string that identifies the current task, such as the message being replied to. A program that repeats the
  * task after a crash then generates the same IDs, so the server executes each request once. Pass "" to return to
  * random IDs. */
-void client_session_about(client_session *s, const char *about);
+void client_session_derive_ids(client_session *s, const char *about);
 /* Replaces the token. If the session is connected, it sends the new token without reconnecting. If it is stopped, it
  * reconnects. */
 void client_session_set_token(client_session *s, const char *token);

@@ -71,12 +71,12 @@ static void on_welcome(client_session *s, const Client__Welcome *welcome)
         s->counts.repeats += client_requests_rewind(&s->requests);
         s->ping_id = 0;
         s->oldest_sent = MESH_NEVER;
-        client_session_open_again(s);
+        client_session_resubscribe(s);
         return;
     }
     s->heartbeat = welcome->heartbeat_ms >= 100 ? welcome->heartbeat_ms : CLIENT_HEARTBEAT_MS;
     client_session_move(s, CLIENT_READY);
-    client_session_open_again(s);
+    client_session_resubscribe(s);
     if (s->handler->welcome) {
         s->handler->welcome(s->arg, welcome);
     }
@@ -165,16 +165,16 @@ static void on_state(client_session *s, const Client__StateChanges *changes)
 static void check_inbox_head(client_session *s, uint64_t head, mesh_ms now)
 {
     if (!s->cursor.known || head <= s->cursor.inbox_seq) {
-        s->suspect.known = false;
+        s->gap_cursor.known = false;
         return;
     }
-    if (s->suspect.known && s->suspect.inbox_seq == s->cursor.inbox_seq && s->suspect.era == s->cursor.era) {
+    if (s->gap_cursor.known && s->gap_cursor.inbox_seq == s->cursor.inbox_seq && s->gap_cursor.era == s->cursor.era) {
         s->counts.gaps++;
         client_session_give_up(s, "the newest inbox entries did not arrive", now + client_session_backoff(s));
         return;
     }
-    s->suspect = s->cursor;
-    s->ping_at = now + CLIENT_SUSPECT_MS;
+    s->gap_cursor = s->cursor;
+    s->ping_at = now + CLIENT_GAP_RECHECK_MS;
 }
 
 static void on_live(client_session *s, const Client__Live *live, mesh_ms now)

@@ -41,7 +41,7 @@ struct client_session {
     size_t n_watched;
     uint64_t watch_id; /* ID of the pending watch request; 0 if none */
     Client__Activity activity;
-    bool activity_said; /* the application has called client_session_activity */
+    bool has_activity; /* the application has called client_session_activity */
     /* Maps each chat ID to the highest seq delivered in that chat. Created when the first message arrives. */
     mesh_table *marks;
     client_requests requests;
@@ -70,7 +70,7 @@ struct client_session {
     mesh_ms oldest_sent;
     /* The value of `cursor` when a pong last reported inbox entries that had not arrived. If `cursor` still has this
      * value at the next pong, an entry was lost. */
-    client_cursor suspect;
+    client_cursor gap_cursor;
     client_counts counts;
     char why[CLIENT_WHY_MAX];
 };
@@ -93,7 +93,7 @@ void client_session_put_ack(client_session *s, mesh_ms now);
 void client_session_pump(client_session *s, mesh_ms now); /* sends the requests that are ready */
 /* hints.c */
 /* Resends the open chats, presence subscriptions and user activity after a welcome. */
-void client_session_open_again(client_session *s);
+void client_session_resubscribe(client_session *s);
 /* Returns true if the event is the response to the pending watch request. In that case it also passes any presence
  * data in the event to the application. */
 bool client_session_take_watch(client_session *s, const Client__Event *event);

@@ -19,7 +19,7 @@ struct client_conn {
     client_transport *transport;
     client_conn *next; /* next connection in the driver's `marked` or `parked` list */
     bool listed;       /* true while the connection is in one of the driver's lists */
-    bool shaking;      /* handshake in progress; counted in cs->shaking */
+    bool handshaking;  /* handshake in progress; counted in cs->handshaking */
     bool dead;         /* closed by the application; freed once libuv has closed its timer */
     mesh_ms armed;     /* when the timer fires; MESH_NEVER if stopped */
     uv_timer_t timer;
@@ -38,7 +38,7 @@ struct client_socket {
     conn_list marked;
     conn_list batch;  /* the connections that are being serviced in this loop iteration */
     conn_list parked; /* connections that wait because too many handshakes are in progress */
-    unsigned shaking;
+    unsigned handshaking;
     unsigned conns;
     mesh_arena *arena;
     mesh_buf tx;
@@ -110,19 +110,19 @@ static void on_work(void *arg)
 
 /* Records whether this connection has a handshake in progress, and updates the total. When a handshake ends, the
  * next connection that waits in `parked` may connect. */
-static void count(client_conn *conn, bool shaking)
+static void count(client_conn *conn, bool handshaking)
 {
     client_socket *cs = conn->cs;
-    if (shaking && !conn->shaking) {
-        cs->shaking++;
-    } else if (!shaking && conn->shaking) {
-        cs->shaking--;
+    if (handshaking && !conn->handshaking) {
+        cs->handshaking++;
+    } else if (!handshaking && conn->handshaking) {
+        cs->handshaking--;
         client_conn *next = list_take(&cs->parked);
         if (next) {
             mark(next);
         }
     }
-    conn->shaking = shaking;
+    conn->handshaking = handshaking;
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -148,7 +148,7 @@ static void service(client_conn *conn, mesh_ms now)
     mesh_ms next = client_session_turn(conn->session, now);
     switch (client_session_want(conn->session, now)) {
     case CLIENT_WANT_CONNECT:
-        if (conn->cs->shaking >= CLIENT_SOCKET_CONNECTING) {
+        if (conn->cs->handshaking >= CLIENT_SOCKET_CONNECTING) {
             list_put(&conn->cs->parked, conn);
             return;
         }

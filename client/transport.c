@@ -56,23 +56,23 @@ static void release_connection(client_transport *t)
     t->connecting = t->open = t->trial_good = false;
 }
 
-/* Ends the connection and records the outcome for client/fallback.c. `through` is true if the server or a proxy had
+/* Ends the connection and records the outcome for client/fallback.c. `accepted` is true if the server or a proxy had
  * accepted the connection. A WebSocket that never got that far is not counted, because an unreachable server does not
  * indicate that WebSocket is blocked. */
-static void end_connection(client_transport *t, bool through, mesh_ms now)
+static void end_connection(client_transport *t, bool accepted, mesh_ms now)
 {
-    if (t->poll || through) {
-        client_fallback_over(&t->fallback, t->heard, now - t->begun_at);
+    if (t->poll || accepted) {
+        client_fallback_ended(&t->fallback, t->heard, now - t->begun_at);
     }
     release_connection(t);
 }
 
 /* Ends the connection and notifies the session, with the failure text `why` or, if that is NULL, the close code
  * `code`. */
-static void fail_connection(client_transport *t, bool through, uint16_t code, const char *why)
+static void fail_connection(client_transport *t, bool accepted, uint16_t code, const char *why)
 {
     mesh_ms now = now_ms();
-    end_connection(t, through, now);
+    end_connection(t, accepted, now);
     if (why) {
         client_session_broken(t->conf.session, why, now);
     } else {
@@ -83,7 +83,7 @@ static void fail_connection(client_transport *t, bool through, uint16_t code, co
 
 static void hang_up(client_transport *t, mesh_ms now)
 {
-    end_connection(t, t->wire && client_wire_is_through(t->wire), now);
+    end_connection(t, t->wire && client_wire_was_accepted(t->wire), now);
     client_session_closed(t->conf.session, 0, now);
     changed(t);
 }
@@ -154,7 +154,7 @@ static mesh_ms flush_polls(client_transport *t, mesh_ms now)
     while (!client_poll_is_full(t->poll) && client_session_pending(t->conf.session)) {
         mesh_buf_clear(t->conf.tx);
         if (client_session_take(t->conf.session, t->conf.tx, now)) {
-            client_poll_say(t->poll, mesh_buf_slice(t->conf.tx), t->conf.arena);
+            client_poll_enqueue(t->poll, mesh_buf_slice(t->conf.tx), t->conf.arena);
         }
     }
     if (client_poll_was_pinged(t->poll)) {
@@ -185,7 +185,7 @@ static void take_over(client_transport *t, mesh_ms now)
     t->open = true;
     t->heard = false;
     t->begun_at = now;
-    client_fallback_back(&t->fallback);
+    client_fallback_recovered(&t->fallback);
     client_session_opened(t->conf.session, now);
 }
 
@@ -215,7 +215,8 @@ static mesh_ms try_socket(client_transport *t, mesh_ms now)
 /* Checks whether the peer accepted the connection but has not responded to the upgrade in time. */
 static bool is_stuck(const client_transport *t, mesh_ms now)
 {
-    return t->connecting && t->wire && client_wire_is_through(t->wire) && now >= t->begun_at + CLIENT_FALLBACK_SLOW_MS;
+    return t->connecting && t->wire && client_wire_was_accepted(t->wire) &&
+           now >= t->begun_at + CLIENT_FALLBACK_SLOW_MS;
 }
 
 void client_transport_connect(client_transport *t, mesh_ms now)
@@ -262,7 +263,7 @@ static void on_opened(void *arg, client_wire *wire)
     changed(t);
 }
 
-static void on_came(void *arg, client_wire *wire, mesh_slice message)
+static void on_received(void *arg, client_wire *wire, mesh_slice message)
 {
     client_transport *t = arg;
     if (wire == t->wire) { /* ignore data on the trial WebSocket, which has sent no hello */
@@ -313,7 +314,7 @@ static void on_answered(void *arg, client_wire *wire, const client_answer *answe
 static void on_closed(void *arg, client_wire *wire, const client_wire_closing *closing)
 {
     client_transport *t = arg;
-    bool through = client_wire_is_through(wire);
+    bool accepted = client_wire_was_accepted(wire);
     char why[256] = "";
     if (wire == t->trial) {
         t->trial = NULL;
@@ -334,7 +335,7 @@ static void on_closed(void *arg, client_wire *wire, const client_wire_closing *c
     if (t->poll) {
         lose_poll(t, why[0] ? why : NULL);
     } else {
-        fail_connection(t, through, closing->code, why[0] ? why : NULL);
+        fail_connection(t, accepted, closing->code, why[0] ? why : NULL);
     }
 }
 
@@ -342,7 +343,7 @@ const client_wire_handler *client_transport_handler(void)
 {
     static const client_wire_handler handler = {
         .opened = on_opened,
-        .came = on_came,
+        .received = on_received,
         .ponged = on_ponged,
         .writable = on_writable,
         .answered = on_answered,

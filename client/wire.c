@@ -22,9 +22,9 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-#define GUEST_FILES 16 /* size of the libwebsockets descriptor table when embedded in another program */
+#define EMBEDDED_FILES 16 /* size of the libwebsockets descriptor table when embedded in another program */
 /* Size in bytes of each chunk of an HTTP body. Also the buffer space for all request headers except the token. */
-#define PIECE 16384
+#define CHUNK_BYTES 16384
 #define PROTOCOL "parley.v1.protobuf"
 
 struct client_wire {
@@ -34,7 +34,7 @@ struct client_wire {
     /* True while lws_client_connect_via_info runs. A failure during that call is reported by dial(), not by the
      * `closed` callback. */
     bool opening;
-    bool through;
+    bool accepted;
     bool pings;
     client_wire_closing closing;
     mesh_buf in;      /* fragments of the current message */
@@ -141,9 +141,9 @@ mesh_err client_wire_open(client_wires *wires, const client_url *url, const char
     return dial(wire, url, local, wire_p);
 }
 
-bool client_wire_is_through(const client_wire *wire)
+bool client_wire_was_accepted(const client_wire *wire)
 {
-    return wire->through;
+    return wire->accepted;
 }
 
 /* ---- WebSockets ---- */
@@ -193,7 +193,7 @@ static int on_receive(client_wire *wire, mesh_slice piece)
     mesh_slice whole;
     mesh_err err = client_partial_put(&wire->in, piece, last, &whole);
     if (err == MESH_OK) {
-        wire->wires->handler->came(wire->arg, wire, whole);
+        wire->wires->handler->received(wire->arg, wire, whole);
         client_partial_clear(&wire->in);
     }
     return err == MESH_TOO_BIG ? -1 : 0;
@@ -219,7 +219,7 @@ mesh_err client_wire_post(client_wires *wires, const client_url *url, const char
                           mesh_slice body, void *arg, client_wire **wire_p)
 {
     client_wire *wire = *wire_p;
-    if (wire && !wire->waits && wire->answer.keeps) {
+    if (wire && !wire->waits && wire->answer.keep_alive) {
         put_request(wire, url, token, body);
         lws_callback_on_writable(wire->wsi);
         return MESH_OK;
@@ -255,7 +255,7 @@ static int on_answer(client_wire *wire)
     wire->waits = false;
     wire->wires->handler->answered(wire->arg, wire, &answer);
     client_answer_close(&answer);
-    return answer.keeps ? 0 : -1;
+    return answer.keep_alive ? 0 : -1;
 }
 
 static int on_piece(client_wire *wire, mesh_slice piece)
@@ -320,7 +320,7 @@ static int send_body(client_wire *wire)
     client_tls_allow_partial_writes(lws_get_ssl(wire->wsi), true);
     mesh_buf *out = &wire->request;
     size_t left = out->size > LWS_PRE ? out->size - LWS_PRE : 0;
-    size_t n = mesh_min(left, PIECE);
+    size_t n = mesh_min(left, CHUNK_BYTES);
     if (n == 0) {
         return 0;
     }
@@ -337,7 +337,7 @@ static int send_body(client_wire *wire)
 
 static void on_status(client_wire *wire)
 {
-    char type[CLIENT_ANSWER_WORD] = "";
+    char type[CLIENT_ANSWER_HEADER_SIZE] = "";
     wire->closing.status = wire->answer.status = lws_http_client_http_response(wire->wsi);
     lws_hdr_copy(wire->wsi, type, sizeof type, WSI_TOKEN_HTTP_CONTENT_TYPE);
     wire->answer.has_frames = strcmp(type, "application/x-protobuf") == 0;
@@ -345,9 +345,9 @@ static void on_status(client_wire *wire)
 
 static int read_body(struct lws *wsi)
 {
-    char piece[LWS_PRE + PIECE];
+    char piece[LWS_PRE + CHUNK_BYTES];
     char *at = piece + LWS_PRE;
-    int n = PIECE;
+    int n = CHUNK_BYTES;
     return lws_http_client_read(wsi, &at, &n) < 0 ? -1 : 0; /* delivers the data to on_body */
 }
 
@@ -379,7 +379,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     wire->wsi = wsi;
     switch ((int)reason) {
     case LWS_CALLBACK_CLIENT_APPEND_HANDSHAKE_HEADER:
-        wire->through = true;
+        wire->accepted = true;
         return add_headers(wire, in, size);
     case LWS_CALLBACK_CLIENT_ESTABLISHED:
         wire->closing.status = 0;
@@ -405,7 +405,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
         return on_answer(wire);
     case LWS_CALLBACK_RAW_ADOPT:
     case LWS_CALLBACK_RAW_CONNECTED: /* sent by newer libwebsockets releases */
-        wire->through = true;
+        wire->accepted = true;
         lws_callback_on_writable(wsi);
         return 0;
     case LWS_CALLBACK_RAW_WRITEABLE:
@@ -471,8 +471,8 @@ mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_han
     info.signal_cb = on_signal;
     info.timeout_secs = CLIENT_WIRE_LIMIT_S;
     info.retry_and_idle_policy = &no_idle_checks;
-    info.fd_limit_per_thread = files > 0 ? 0 : GUEST_FILES;
-    info.pt_serv_buf_size = PIECE + CLIENT_ASK_TOKEN_MAX; /* must fit all request headers, including the token */
+    info.fd_limit_per_thread = files > 0 ? 0 : EMBEDDED_FILES;
+    info.pt_serv_buf_size = CHUNK_BYTES + CLIENT_ASK_TOKEN_MAX; /* must fit all request headers, including the token */
     info.provided_client_ssl_ctx = wires->tls = client_tls_new();
     if (mesh_lws_open(&wires->lws, loop, &info) != MESH_OK) {
         client_tls_destroy(&wires->tls);

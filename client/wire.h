@@ -35,9 +35,9 @@ typedef struct client_wire_closing {
 /* Connection callbacks. Arguments are valid only during the call. Only the `answered` callback may call
  * client_wire_drop. */
 typedef struct client_wire_handler {
-    void (*opened)(void *arg, client_wire *wire);                   /* the WebSocket is open */
-    void (*came)(void *arg, client_wire *wire, mesh_slice message); /* a complete message arrived */
-    void (*ponged)(void *arg, client_wire *wire);                   /* response to client_wire_ping */
+    void (*opened)(void *arg, client_wire *wire);                       /* the WebSocket is open */
+    void (*received)(void *arg, client_wire *wire, mesh_slice message); /* a complete message arrived */
+    void (*ponged)(void *arg, client_wire *wire);                       /* response to client_wire_ping */
     /* the socket is writable again; retry client_wire_begin */
     void (*writable)(void *arg, client_wire *wire);
     void (*answered)(void *arg, client_wire *wire, const client_answer *answer); /* HTTP response */
@@ -64,7 +64,7 @@ MESH_MUST mesh_err client_wire_post(client_wires *wires, const client_url *url, 
 void client_wire_drop(client_wire **wire_p);
 
 /* Checks whether the server or a proxy has accepted the connection, including the TLS handshake. */
-bool client_wire_is_through(const client_wire *wire);
+bool client_wire_was_accepted(const client_wire *wire);
 
 /* Starts a WebSocket message: append the payload to the returned buffer, then call client_wire_send. All connections
  * share the buffer, so build one message at a time. Returns NULL if the socket is not writable; `writable` is called

@@ -111,11 +111,11 @@ static void on_state(void *arg, client_state state)
 static void on_welcome(void *arg, const Client__Welcome *welcome)
 {
     parley *p = arg;
-    bool news = !p->online; /* false if one connection has replaced another without an outage */
+    bool was_offline = !p->online; /* false if one connection has replaced another without an outage */
     p->offline = false;
     p->online = true;
     snprintf(p->user, sizeof p->user, "%s", welcome->user);
-    if (news) {
+    if (was_offline) {
         PUT(p, WELCOME, welcome, welcome);
         libparley_pending_redeliver(p);
     }
@@ -330,7 +330,7 @@ static void settle(parley *p)
 {
     if (p->session) {
         p->place = p->head ? p->place : place_of(p->session);
-        client_session_about(p->session, "");
+        client_session_derive_ids(p->session, "");
     }
     commit_position(p);
     drop_current(p);
@@ -372,7 +372,7 @@ static const parley_event *next_of_queue(parley *p)
         char about[128];
         snprintf(about, sizeof about, "%s %llu", p->unpacked->message->chat,
                  (unsigned long long)p->unpacked->message->seq);
-        client_session_about(p->session, about);
+        client_session_derive_ids(p->session, about);
     }
     return next_of_current(p);
 }

@@ -43,7 +43,7 @@ struct parley {
     uint64_t last_request_id;
     libparley_list pending;        /* handled events whose requests await responses, oldest first */
     libparley_list saved_messages; /* messages copied to the state file, to be redelivered after a restart */
-    uint64_t filed_number;         /* highest record number in the state file */
+    uint64_t last_record_number;   /* highest record number in the state file */
     /* Fires when it is time to check whether the oldest event in `pending` has waited for LIBPARLEY_LATE_MS. */
     uv_timer_t late_timer;
     /* The inbox position to save. All events up to it are handled, and the requests made for them have responses. */

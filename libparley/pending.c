@@ -62,12 +62,12 @@ static bool write_message(parley *p, libparley_pending *entry)
 {
     mesh_buf line = { 0 };
     size_t hex = 2 * entry->item->size + 1; /* includes the NUL, which is replaced by the newline */
-    mesh_buf_printf(&line, "+%llu ", (unsigned long long)++p->filed_number);
+    mesh_buf_printf(&line, "+%llu ", (unsigned long long)++p->last_record_number);
     sodium_bin2hex((char *)mesh_buf_grow(&line, hex), hex, entry->item->frame, entry->item->size);
     line.data[line.size - 1] = '\n';
     bool room = p->state_end + line.size <= LIBPARLEY_LATE_MAX;
     if (room) {
-        entry->number = p->filed_number;
+        entry->number = p->last_record_number;
         write_line(p, &line);
         /* The message must be on disk before the saved inbox position moves past it. */
         if (p->state_errno == 0 && fdatasync(p->state_fd) != 0) {
@@ -139,7 +139,7 @@ static void read_line(parley *p, const char *line, size_t size)
     } else if (line[0] == '+' && *end == ' ') {
         read_message(p, number, end + 1, size - (size_t)(end + 1 - line));
     }
-    p->filed_number = number > p->filed_number ? number : p->filed_number;
+    p->last_record_number = number > p->last_record_number ? number : p->last_record_number;
 }
 
 bool libparley_pending_load(parley *p)
@@ -185,7 +185,7 @@ static bool answered(const parley *p, const libparley_pending *entry)
 /* Updates the messages saved in the state file after the program has handled an event. For a redelivered message,
  * records the range of requests that the program just made. Removes each saved message whose requests now all have
  * responses. */
-static void settle_filed(parley *p, uint64_t newest)
+static void settle_saved_messages(parley *p, uint64_t newest)
 {
     uint64_t number = p->current->number, id = p->unpacked->id;
     for (libparley_pending *entry = p->saved_messages.first, *next; entry; entry = next) {
@@ -218,13 +218,13 @@ static void add_pending(parley *p, uint64_t newest)
 }
 
 /* Lets the saved inbox position move past the oldest event whose requests are still pending. Two conditions must hold:
- * the event has waited for LIBPARLEY_LATE_MS, and at least LIBPARLEY_HELD entries are unacknowledged. If the event is a
- * message and there is a state file, the message is first copied to that file. Returns false if the event must keep
- * waiting. */
+ * the event has waited for LIBPARLEY_LATE_MS, and at least LIBPARLEY_UNACKED_MAX entries are unacknowledged. If the
+ * event is a message and there is a state file, the message is first copied to that file. Returns false if the event
+ * must keep waiting. */
 static bool skip_late(parley *p)
 {
     libparley_pending *entry = p->pending.first;
-    if (p->place.cursor.inbox_seq - p->committed.cursor.inbox_seq < LIBPARLEY_HELD ||
+    if (p->place.cursor.inbox_seq - p->committed.cursor.inbox_seq < LIBPARLEY_UNACKED_MAX ||
         uv_now(&p->loop) - entry->since < LIBPARLEY_LATE_MS) {
         return false;
     }
@@ -257,7 +257,7 @@ uint64_t libparley_pending_settle(parley *p)
     uint64_t newest = client_session_newest(p->session);
     uv_update_time(&p->loop);
     if (p->current && p->saved_messages.first) {
-        settle_filed(p, newest);
+        settle_saved_messages(p, newest);
     }
     if (newest > p->last_request_id && !(p->current && p->current->number)) {
         add_pending(p, newest);

@@ -20,7 +20,7 @@
 
 /* Late messages are copied to the state file only once this many inbox entries are unacknowledged. The server allows
  * 256. */
-#define LIBPARLEY_HELD 128
+#define LIBPARLEY_UNACKED_MAX 128
 #define LIBPARLEY_LATE_MS 30000        /* a message counts as late after being pending this long */
 #define LIBPARLEY_LATE_MAX (16u << 20) /* state file size limit; at the limit, no more late messages are saved */
 

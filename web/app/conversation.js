@@ -24,7 +24,7 @@ const TYPING_NAMES = 2; // if more users than this are typing, only their number
 
 // ---- read receipts ----
 
-let readTo = ''; // chat ID and seq of the last read receipt sent, separated by a space
+let lastReceipt = ''; // chat ID and seq of the last read receipt sent, separated by a space
 let reader = ''; // ID of the open chat once the user has seen its end; otherwise ''
 
 const isCovered = () => $('viewer').open || (model.panel !== '' && !isWide());
@@ -46,8 +46,8 @@ function markReadIfVisible() {
   const isOpened = reader !== chat.id;
   reader = chat.id;
   const now = `${chat.id} ${chat.last.seq}`;
-  if (chat.last.seq <= chat.readSeq ? !(isOpened && chat.markedUnread) : now === readTo) return;
-  readTo = now;
+  if (chat.last.seq <= chat.readSeq ? !(isOpened && chat.markedUnread) : now === lastReceipt) return;
+  lastReceipt = now;
   model.client.read(chat.id).catch(() => {});
 }
 

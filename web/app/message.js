@@ -61,7 +61,7 @@ const quoted = ({
 // Matches right-to-left scripts. Each paragraph of a message has its own text direction, so a right-to-left last
 // paragraph could overlap the timestamp. A message that has several paragraphs and matches this pattern therefore
 // gets its timestamp on a separate line.
-const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
+const RIGHT_TO_LEFT = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 
 /**
  * @param {string} id
@@ -70,7 +70,7 @@ const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
  */
 function body(id, text, { author = '', time = '' } = {}) {
   const isCut = text.length > LONG && !whole.has(id);
-  const isMixed = text.includes('\n') && LEFTWARD.test(text);
+  const isMixed = text.includes('\n') && RIGHT_TO_LEFT.test(text);
   return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linkify(isCut ? `${truncate(text, LONG)}…` : text)}${
     isCut ? html`<button class="plain whole" type="button" @click=${() => showWhole(id)}>${t.showAll}</button>` : ''
   }</div>`;

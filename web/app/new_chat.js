@@ -89,7 +89,7 @@ function ask(users, others) {
  * Lookup results for IDs without a known name: false if the server says that the user does not exist.
  * @type {Map<string, boolean>}
  */
-const unnamed = new Map();
+const userExists = new Map();
 const NAMES_MS = 500; // how long to wait for the members' names, which form the default group name
 
 /** @param {string} user */
@@ -97,9 +97,9 @@ async function lookUp(user) {
   try {
     const { name } = await model.client.request('card', { user });
     model.names.learn(user, name);
-    unnamed.set(user, true);
+    userExists.set(user, true);
   } catch (error) {
-    if (/** @type {Error} */ (error).name === 'no_such_user') unnamed.set(user, false);
+    if (/** @type {Error} */ (error).name === 'no_such_user') userExists.set(user, false);
   }
   model.changed();
 }
@@ -111,9 +111,9 @@ async function startGroup(users) {
   if (model.client.connection.live)
     await Promise.race([Promise.all(others.map(lookUp)), new Promise((done) => setTimeout(done, NAMES_MS))]);
   const value = truncate([me, ...users].map((user) => names.publicOf(user)).join(', '), TITLE_MAX);
-  const missing = () => others.filter((user) => unnamed.get(user) === false);
+  const missing = () => others.filter((user) => userExists.get(user) === false);
   const note = () => {
-    const unknown = others.filter((user) => unnamed.has(user) && !isKnown(user));
+    const unknown = others.filter((user) => userExists.has(user) && !isKnown(user));
     if (unknown.length === 0) return nothing;
     const words =
       missing().length > 0

@@ -173,11 +173,11 @@ async function closeRead() {
 }
 
 export function startNotifications() {
-  let said = ''; // ID of the server session in which the push subscription was last registered
+  let registeredSession = ''; // ID of the server session in which the push subscription was last registered
   model.client.on('connection', ({ state, server }) => {
     key = server?.pushKey ?? key;
-    if (state !== 'online' || !server || said === server.session) return;
-    said = server.session;
+    if (state !== 'online' || !server || registeredSession === server.session) return;
+    registeredSession = server.session;
     if (canNotify() && notificationsEnabled()) register().catch(() => {}); // retried on the next connection
   });
   model.client.on('message', (message) => void notifyLocally(message).catch(() => {}));

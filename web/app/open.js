@@ -17,7 +17,8 @@ let kept = null;
 /** @type {HTMLElement | null} The element that had the focus before the panel opened. */
 let opener = null;
 let shown = 0; // history depth of the current view
-let uses = 0; // Counts user input and navigations, to detect whether the user did anything while a request was pending.
+// Counts user input and navigations, to detect whether the user did anything while a request was pending.
+let interactions = 0;
 
 /** @returns {Place} */
 const here = () => history.state ?? {};
@@ -57,10 +58,10 @@ export const openUnknownUser = (user) => go({ nobody: user }, (here().depth ?? 0
  * @param {() => Promise<{chat: string}>} make
  */
 export async function createAndOpen(make) {
-  const now = uses;
+  const now = interactions;
   if (!model.client.connection.live) showToast(t.beginsLater);
   const { chat: id } = await make();
-  if (uses === now) return openChat(id);
+  if (interactions === now) return openChat(id);
   const chat = model.client.chat(id);
   showToast(t.inListNow(chat ? model.titleOf(chat) : t.newChat));
 }
@@ -106,7 +107,7 @@ function onPopState(place) {
 /** @param {Place} place */
 function showPlace({ chat = '', nobody = '', panel = '' }, at = 0) {
   const had = model.panel;
-  uses++;
+  interactions++;
   shown = here().depth ?? 0;
   const isOther = chat !== model.openId;
   kept = null;
@@ -124,7 +125,7 @@ function showPlace({ chat = '', nobody = '', panel = '' }, at = 0) {
 
 export function startNavigation() {
   kept = history.state;
-  for (const type of ['input', 'pointerdown']) addEventListener(type, () => uses++, true);
+  for (const type of ['input', 'pointerdown']) addEventListener(type, () => interactions++, true);
   addEventListener('popstate', (e) => onPopState(e.state ?? {}));
   model.onChange(() => kept && (!kept.chat || model.client.chat(kept.chat)) && showPlace(kept));
 }

@@ -28,8 +28,8 @@ export const { direction } = table;
 
 // User-supplied text may run in the opposite direction to the UI language. When such text is an argument of a UI
 // string, it is wrapped in Unicode bidi isolates, so that the surrounding words keep their order.
-const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
-const RIGHTWARD =
+const RIGHT_TO_LEFT = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
+const LEFT_TO_RIGHT =
   /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Devanagari}\p{Script=Thai}]/u;
 /**
  * @param {unknown} value
@@ -37,7 +37,7 @@ const RIGHTWARD =
  */
 function isolate(value) {
   if (Array.isArray(value)) return value.map(isolate);
-  return typeof value === 'string' && (table.direction === 'rtl' ? RIGHTWARD : LEFTWARD).test(value)
+  return typeof value === 'string' && (table.direction === 'rtl' ? LEFT_TO_RIGHT : RIGHT_TO_LEFT).test(value)
     ? `\u2068${value}\u2069`
     : value;
 }

@@ -29,7 +29,7 @@ TEST(body_is_reassembled_from_any_fragmentation)
             assert_int_equal(take_pieces(&a, answers[i], step), MESH_OK);
             assert_int_equal(a.status, 200);
             assert_true(a.has_frames);
-            assert_true(a.keeps);
+            assert_true(a.keep_alive);
             assert_int_equal(a.body.size, 5);
             assert_memory_equal(a.body.data, "hello", 5);
             client_answer_close(&a);
@@ -44,7 +44,7 @@ TEST(connection_close_ends_a_body_without_a_length)
     assert_int_equal(client_answer_end(&a), MESH_OK);
     assert_int_equal(a.status, 502);
     assert_false(a.has_frames);
-    assert_false(a.keeps);
+    assert_false(a.keep_alive);
     client_answer_close(&a);
     assert_int_equal(take_pieces(&a, FRAMES "Content-Length: 5\r\n\r\nhell", 7), MESH_AGAIN);
     assert_int_equal(client_answer_end(&a), MESH_CLOSED);
@@ -55,7 +55,7 @@ TEST(connection_close_header_disables_keep_alive)
 {
     client_answer a;
     assert_int_equal(take_pieces(&a, FRAMES "Connection: close\r\nContent-Length: 0\r\n\r\n", 1000), MESH_OK);
-    assert_false(a.keeps);
+    assert_false(a.keep_alive);
     client_answer_close(&a);
 }
 

@@ -5,31 +5,31 @@
 TEST(falls_back_to_polling_after_two_failed_websockets)
 {
     client_fallback f = { 0 };
-    client_fallback_over(&f, false, 10);
-    client_fallback_over(&f, true, 10); /* a successful connection resets the failure count */
-    client_fallback_over(&f, false, 10);
+    client_fallback_ended(&f, false, 10);
+    client_fallback_ended(&f, true, 10); /* a successful connection resets the failure count */
+    client_fallback_ended(&f, false, 10);
     assert_false(client_fallback_polls(&f));
-    client_fallback_over(&f, false, 10);
+    client_fallback_ended(&f, false, 10);
     assert_true(client_fallback_polls(&f));
-    client_fallback_over(&f, true, 10); /* a successful poll */
+    client_fallback_ended(&f, true, 10); /* a successful poll */
     assert_true(client_fallback_polls(&f));
 }
 
 TEST(falls_back_to_polling_after_one_hung_websocket)
 {
     client_fallback f = { 0 };
-    client_fallback_over(&f, false, CLIENT_FALLBACK_SLOW_MS);
+    client_fallback_ended(&f, false, CLIENT_FALLBACK_SLOW_MS);
     assert_true(client_fallback_polls(&f));
 }
 
 TEST(transports_alternate_while_both_fail)
 {
     client_fallback f = { 0 };
-    client_fallback_over(&f, false, 10);
+    client_fallback_ended(&f, false, 10);
     for (int i = 0; i < 5; i++) {
-        client_fallback_over(&f, false, 10);
+        client_fallback_ended(&f, false, 10);
         assert_true(client_fallback_polls(&f));
-        client_fallback_over(&f, false, 10);
+        client_fallback_ended(&f, false, 10);
         assert_false(client_fallback_polls(&f));
     }
 }
@@ -47,7 +47,7 @@ TEST(websocket_retries_back_off_exponentially)
         client_fallback_failed(&f, now);
         pause = 2 * pause < CLIENT_FALLBACK_AGAIN_MAX_MS ? 2 * pause : CLIENT_FALLBACK_AGAIN_MAX_MS;
     }
-    client_fallback_back(&f);
+    client_fallback_recovered(&f);
     assert_false(client_fallback_polls(&f));
     client_fallback_begin(&f, now);
     assert_int_equal(f.try_at, now + CLIENT_FALLBACK_AGAIN_MS);

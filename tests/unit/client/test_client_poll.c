@@ -10,7 +10,7 @@ static void pass_output(fixture *f)
     mesh_buf_clear(&f->taken);
     while (client_session_take(f->s, &f->taken, f->now)) {
     }
-    client_poll_say(poll, mesh_buf_slice(&f->taken), f->arena);
+    client_poll_enqueue(poll, mesh_buf_slice(&f->taken), f->arena);
 }
 
 /* Builds the next poll and stores its frames in f->requests. */
@@ -206,7 +206,7 @@ TEST_WITH(polls_across_edges_stay_frequent_while_events_arrive, setup, teardown)
         assert_int_equal(f->requests[0]->hello->patient, i > 0);
         assert_true(answer_with(f, true, session, 1));
     }
-    assert_int_equal(client_poll_due(poll), f->now + CLIENT_POLL_ELSEWHERE_MS);
+    assert_int_equal(client_poll_due(poll), f->now + CLIENT_POLL_NEW_SESSION_MS);
 }
 
 TEST_WITH(idle_polls_across_edges_back_off, setup, teardown)

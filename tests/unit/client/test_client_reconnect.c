@@ -73,7 +73,7 @@ TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
     pong(f, f->requests[0]->id, 4);
     /* the pong announces entry 4, which may still be in flight */
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
-    f->now += CLIENT_SUSPECT_MS;
+    f->now += CLIENT_GAP_RECHECK_MS;
     client_session_turn(f->s, f->now);
     take(f);
     assert_int_equal(f->n_requests, 1);
@@ -92,7 +92,7 @@ TEST_WITH(progress_clears_a_suspected_gap, client_steps_setup, client_teardown)
     take(f);
     pong(f, f->requests[0]->id, 5);
     client_steps_message(f, 4, "a", 1);
-    f->now += CLIENT_SUSPECT_MS;
+    f->now += CLIENT_GAP_RECHECK_MS;
     client_session_turn(f->s, f->now);
     take(f);
     pong(f, f->requests[f->n_requests - 1]->id, 5);

@@ -19,7 +19,7 @@ const AGAIN_MS = 100;
 // polling rate in that case. If `hello` has the `patient` flag, the edge holds its response until it has something
 // new to deliver. An edge of an older release ignores the flag and responds at once with only GREETING frames. The
 // delay then grows linearly up to EMPTY_MAX_MS.
-const ELSEWHERE_MS = 250;
+const NEW_SESSION_MS = 250;
 const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;
 const GREETING = ['welcome', 'live', 'polled'];
@@ -177,7 +177,7 @@ class Poll {
     for (const { id } of frames) this.#open.delete(id);
     this.#events.text(lines.slice(0, -1).join('\n'));
     if (this.#empty > 2) this.#schedule(Math.min(this.#empty * EMPTY_MS, EMPTY_MAX_MS));
-    else this.#schedule(this.#welcomes > 2 ? ELSEWHERE_MS : this.#stored < this.#entry ? AGAIN_MS : 0);
+    else this.#schedule(this.#welcomes > 2 ? NEW_SESSION_MS : this.#stored < this.#entry ? AGAIN_MS : 0);
   }
 
   /**
