@@ -43,7 +43,7 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
         edge_ctx_error(&ctx, FAULT_INVALID, edge_field_check_user(&ctx, "as", user));
         return false;
     }
-    if (as->name != NULL && !mesh_content_name(as->name, MESH_USER_NAME_MAX)) {
+    if (as->name != NULL && !edge_field_check_is_name(core, as->name, MESH_USER_NAME_MAX)) {
         edge_ctx_error(&ctx, FAULT_INVALID, edge_field_check_name(&ctx, "as_name", as->name, MESH_USER_NAME_MAX));
         return false;
     }

@@ -29,7 +29,7 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     card.avatar = set->avatar;
     card.locale = set->locale;
     card.zone = set->zone;
-    const char *error = set->name[0] != '\0' && !mesh_content_name(set->name, MESH_USER_NAME_MAX)
+    const char *error = set->name[0] != '\0' && !edge_field_check_is_name(ctx->core, set->name, MESH_USER_NAME_MAX)
                             ? edge_field_check_name(ctx, "name", set->name, MESH_USER_NAME_MAX)
                             : edge_handle_validate_card(ctx, &card);
     if (error != NULL) {

@@ -45,7 +45,7 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
         *fault = FAULT_DENIED;
         return "This API key lacks the `as` permission, which is needed to act for other users.";
     }
-    if (old->as_name[0] != '\0' && !mesh_content_name(old->as_name, MESH_USER_NAME_MAX)) {
+    if (old->as_name[0] != '\0' && !edge_field_check_is_name(ctx->core, old->as_name, MESH_USER_NAME_MAX)) {
         return edge_field_check_name(ctx, "as_name", old->as_name, MESH_USER_NAME_MAX);
     }
     if (old->ts_ms == 0) {

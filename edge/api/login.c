@@ -231,7 +231,7 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
             ? password_error(ctx, "password", in->password)
         : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
         : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
-        : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
+        : in->name != NULL && in->name[0] != '\0' && !edge_field_check_is_name(ctx->core, in->name, MESH_USER_NAME_MAX)
             ? edge_field_check_name(ctx, "name", in->name, MESH_USER_NAME_MAX)
             : NULL;
     if (error != NULL) {

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "edge/auth/api_keys.h"
+#include "edge/common/unicode.h"
 #include "mesh/base64.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
@@ -416,7 +417,7 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
     out->app_signed = app_signed;
     out->app = app_signed && json_is_true(json_object_get(claims, "app"));
     memcpy(out->user, user, strlen(user) + 1);
-    if (name != NULL && mesh_content_name(name, MESH_USER_NAME_MAX)) {
+    if (name != NULL && edge_unicode_is_name(name, MESH_USER_NAME_MAX)) {
         memcpy(out->name, name, strlen(name) + 1);
     }
     const char *jti = json_string_value(json_object_get(claims, "jti"));

@@ -6,6 +6,7 @@
 #include <utf8proc.h>
 
 #include "mesh/alloc.h"
+#include "mesh/msg/content_check.h"
 
 char *edge_unicode_normalize(const char *text, edge_unicode_form form)
 {
@@ -23,4 +24,22 @@ char *edge_unicode_normalize(const char *text, edge_unicode_form form)
     sodium_memzero(points, size);
     free(points);
     return result;
+}
+
+size_t edge_unicode_characters(const char *text)
+{
+    const utf8proc_uint8_t *at = (const utf8proc_uint8_t *)text;
+    utf8proc_int32_t previous = 0, point = 0, state = 0;
+    utf8proc_ssize_t size = 0;
+    size_t n = 0;
+    for (; *at != '\0' && (size = utf8proc_iterate(at, -1, &point)) > 0; at += size) {
+        n += n == 0 || utf8proc_grapheme_break_stateful(previous, point, &state) ? 1 : 0;
+        previous = point;
+    }
+    return n;
+}
+
+bool edge_unicode_is_name(const char *name, size_t max)
+{
+    return mesh_content_name(name, max) && edge_unicode_characters(name) <= max;
 }

@@ -53,7 +53,7 @@ static const char *validate_create(const edge_ctx *ctx, const Client__ChatCreate
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->name[0] != '\0') {
         return "name: must be empty for a direct chat";
     }
-    if (create->name[0] != '\0' && !mesh_content_name(create->name, MESH_CHAT_NAME_MAX)) {
+    if (create->name[0] != '\0' && !edge_field_check_is_name(ctx->core, create->name, MESH_CHAT_NAME_MAX)) {
         return edge_field_check_name(ctx, "name", create->name, MESH_CHAT_NAME_MAX);
     }
     return NULL;
@@ -189,7 +189,7 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
         update_picture(ctx, update);
         return;
     }
-    if (!mesh_content_name(update->name, MESH_CHAT_NAME_MAX)) {
+    if (!edge_field_check_is_name(ctx->core, update->name, MESH_CHAT_NAME_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "name", update->name, MESH_CHAT_NAME_MAX));
         return;
     }

@@ -2,8 +2,10 @@
  * the replies, mentions and forwards of `send`. */
 #include "edge/handler/handle_edit.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "edge/common/unicode.h"
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/moderation.h"
 #include "edge/session/core_state.h"
@@ -12,6 +14,7 @@
 #include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 
 /* ---- messages ---- */
 
@@ -76,7 +79,7 @@ void edge_handle_message_delete(const edge_ctx *ctx, const Client__MessageDelete
 
 void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *react)
 {
-    if (!mesh_content_reaction(react->reaction)) {
+    if (!edge_field_check_is_name(ctx->core, react->reaction, MESH_REACTION_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "reaction", react->reaction, MESH_REACTION_MAX));
         return;
     }
@@ -85,7 +88,14 @@ void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *
     to.seq = react->seq;
     to.reaction = react->reaction;
     to.off = react->off;
+    char *nfc = edge_unicode_normalize(react->reaction, EDGE_UNICODE_NFC);
+    if (strcmp(nfc, react->reaction) != 0 && mesh_content_reaction(nfc) &&
+        mesh_ring_level(ctx->core->ring) >= STORE_GROUP_LEVEL_CHANNELS) {
+        to.reaction = nfc;
+        to.reaction_as_sent = react->reaction;
+    }
     change(ctx, react->chat, react->client_msg_id, &to);
+    free(nfc);
 }
 
 void edge_handle_message_pin(const edge_ctx *ctx, const Client__MessagePin *pin)

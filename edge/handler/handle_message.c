@@ -231,7 +231,7 @@ static bool on_profile_stored(const edge_ctx *ctx, const Mesh__Msg *response, me
 
 void edge_handle_profile(const edge_ctx *ctx, const Client__Profile *profile)
 {
-    if (!mesh_content_name(profile->name, MESH_USER_NAME_MAX)) {
+    if (!edge_field_check_is_name(ctx->core, profile->name, MESH_USER_NAME_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "name", profile->name, MESH_USER_NAME_MAX));
         return;
     }

@@ -48,6 +48,9 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
     if (!edge_app_user_allows(core, out->user.s, &out->claims)) {
         return EDGE_JWT_APP;
     }
+    if (!edge_field_check_is_name(core, out->claims.name, MESH_USER_NAME_MAX)) {
+        out->claims.name[0] = '\0'; /* older nodes would reject every request that carries this name */
+    }
     out->until = now.mono + out->claims.exp_ms + core->token_rules.skew_s * 1000 - now.wall;
     if (device != NULL && out->claims.device[0] != '\0' && strcmp(out->claims.device, device) != 0) {
         return EDGE_JWT_OTHER_DEVICE;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "edge/common/metrics.h"
+#include "edge/common/unicode.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
@@ -430,7 +431,7 @@ void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_ver
     if (unusable) {
         taken = (edge_verdict){ EDGE_VERDICT_NONE, "the returned `body` is not valid for this message" };
     }
-    if (taken.kind == EDGE_VERDICT_REFUSE && !mesh_content_name(taken.text, EDGE_MODERATION_REASON)) {
+    if (taken.kind == EDGE_VERDICT_REFUSE && !edge_unicode_is_name(taken.text, EDGE_MODERATION_REASON)) {
         taken.text = "";
     }
     mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;

@@ -36,3 +36,15 @@ void edge_media_put_escaped(const char *text, mesh_buf *out)
         }
     }
 }
+
+void edge_media_put_escaped_path(const char *path, mesh_buf *out)
+{
+    for (; *path != '\0'; path++) {
+        const char one[] = { *path, '\0' };
+        if (*path == '/') {
+            mesh_buf_puts(out, one);
+        } else {
+            edge_media_put_escaped(one, out);
+        }
+    }
+}

@@ -100,6 +100,27 @@ bool edge_media_s3_list_is_truncated(mesh_slice xml)
 
 /* ---- object names ---- */
 
+#define SEGMENT_MAX 255 /* bytes between two slashes; MinIO and SeaweedFS reject longer segments */
+#define FOLD "~/~"      /* an earlier release cannot parse a marker with this in it, and therefore keeps the file */
+#define FOLD_SIZE (sizeof FOLD - 1)
+
+/* Inserts FOLD wherever a path segment would be too long. The longest name has 1,002 bytes and needs 3 folds. */
+static void fold(char name[EDGE_MEDIA_OBJECT_SIZE])
+{
+    for (char *segment = name; strlen(segment) > SEGMENT_MAX; segment += SEGMENT_MAX + 1) {
+        char *at = segment + SEGMENT_MAX - 1;
+        memmove(at + FOLD_SIZE, at, strlen(at) + 1);
+        memcpy(at, FOLD, FOLD_SIZE);
+    }
+}
+
+static void unfold(char *text)
+{
+    for (char *at = text; (at = strstr(at, FOLD)) != NULL;) {
+        memmove(at, at + FOLD_SIZE, strlen(at + FOLD_SIZE) + 1);
+    }
+}
+
 /* Copies a user ID that has a tenant prefix. In the part after the prefix, percent-encodes each "/", "~" and "%". */
 static void escape_user(const char *qid, char out[3 * MESH_QID_MAX + 1])
 {
@@ -125,6 +146,7 @@ void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_
     for (char *p = name; (p = strchr(p, '/')) != NULL;) {
         *p = '~'; /* some services treat a slash as a folder separator */
     }
+    fold(name);
 }
 
 void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE])
@@ -151,6 +173,7 @@ static bool read_use(const char *note, edge_media_use *use)
         return false;
     }
     snprintf(text, sizeof text, "%s", end + 1);
+    unfold(text);
     for (char *word = strtok_r(text, "~", &rest); word != NULL && n < 6; word = strtok_r(NULL, "~", &rest)) {
         words[n++] = word;
     }

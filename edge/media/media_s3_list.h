@@ -8,6 +8,7 @@
  *   <id>.gone.<second>                             no message has referenced the file since this time
  *
  * A chat and a sender are written as <tenant>~<id>, with "/", "~" and "%" in the ID percent-encoded.
+ * A name of more than 255 bytes is split into path segments with "~/~".
  * Earlier releases wrote these markers:
  *
  *   <id>.named.<seq>.<chat>   this message references the file

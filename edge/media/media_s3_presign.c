@@ -146,7 +146,7 @@ static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_r
                                   mesh_buf *out)
 {
     mesh_buf_printf(out, "%s\n%s/", r->method, path_of(s3->url));
-    edge_media_put_escaped(r->name, out);
+    edge_media_put_escaped_path(r->name, out);
     mesh_buf_puts(out, "\n");
     mesh_buf_put(out, s->query.data, s->query.size);
     mesh_buf_puts(out, "\n");
@@ -204,7 +204,7 @@ void edge_media_s3_put_url(const edge_media_s3 *s3, const edge_media_s3_request 
     mesh_buf_put(out, s3->url, (size_t)(host_of(s3->url) - s3->url));
     put_host(s3->url, out);
     mesh_buf_printf(out, "%s/", path_of(s3->url));
-    edge_media_put_escaped(r->name, out);
+    edge_media_put_escaped_path(r->name, out);
     mesh_buf_puts(out, "?");
     mesh_buf_put(out, s.query.data, s.query.size);
     mesh_buf_puts(out, "&X-Amz-Signature=");

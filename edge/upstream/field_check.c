@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "edge/common/unicode.h"
 #include "edge/session/core_state.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
@@ -51,13 +52,40 @@ const char *edge_field_check_text(const edge_ctx *ctx, const char *field, const 
     return n > max ? say(ctx, "%s: is %zu characters long; the limit is %zu", field, n, max) : NULL;
 }
 
+/* Nodes below level 7 count code points, and reject or drop a name that has more than max of them. */
+static bool fits_cluster(const edge_core *core, const char *name, size_t max)
+{
+    size_t n;
+    return mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_CHANNELS ||
+           (mesh_utf8_valid((const uint8_t *)name, strlen(name), &n) && n <= max);
+}
+
+bool edge_field_check_is_name(const edge_core *core, const char *name, size_t max)
+{
+    return edge_unicode_is_name(name, max) && fits_cluster(core, name, max);
+}
+
 const char *edge_field_check_name(const edge_ctx *ctx, const char *field, const char *name, size_t max)
 {
-    if (mesh_content_name(name, max)) {
+    size_t code_points, bytes = strlen(name);
+    if (edge_field_check_is_name(ctx->core, name, max)) {
         return NULL;
     }
-    const char *error = edge_field_check_text(ctx, field, name, max);
-    return error != NULL ? error : say(ctx, "%s: must have 1 to %zu characters and no control characters", field, max);
+    if (!mesh_utf8_valid((const uint8_t *)name, bytes, &code_points)) {
+        return say(ctx, "%s: must be valid UTF-8", field);
+    }
+    size_t characters = edge_unicode_characters(name);
+    if (characters > max) {
+        return say(ctx, "%s: is %zu characters long; the limit is %zu", field, characters, max);
+    }
+    if (bytes > MESH_NAME_BYTES(max)) {
+        return say(ctx, "%s: is %zu bytes long; the limit is %zu bytes", field, bytes, MESH_NAME_BYTES(max));
+    }
+    if (!mesh_content_name(name, max)) {
+        return say(ctx, "%s: must have 1 to %zu characters and no control characters", field, max);
+    }
+    return say(ctx, "%s: is %zu code points long; the limit is %zu until every node of the cluster is upgraded", field,
+               code_points, max);
 }
 
 const char *edge_field_check_id(const edge_ctx *ctx, const char *field, const char *id)

@@ -16,8 +16,11 @@ const char *edge_field_check_number(const edge_ctx *ctx, const char *field, uint
 const char *edge_field_check_bytes(const edge_ctx *ctx, const char *field, const char *text, size_t max);
 /* Validates a text of at most max characters (code points). */
 const char *edge_field_check_text(const edge_ctx *ctx, const char *field, const char *text, size_t max);
-/* Like edge_field_check_text, but also rejects an empty text and control characters. */
+/* Validates a name, status text or reaction: 1 to max grapheme clusters, at most MESH_NAME_BYTES(max) bytes, and no
+ * control characters. Until the cluster level is 7, max also limits the code points. */
 const char *edge_field_check_name(const edge_ctx *ctx, const char *field, const char *name, size_t max);
+/* Returns true if edge_field_check_name accepts the name. */
+bool edge_field_check_is_name(const edge_core *core, const char *name, size_t max);
 const char *edge_field_check_content_type(const edge_ctx *ctx, const char *field, const char *type);
 const char *edge_field_check_attachment(const edge_ctx *ctx, const char *field, const Client__Attachment *file);
 

@@ -20,8 +20,7 @@ mesh_text_state mesh_content_text(mesh_slice body)
 bool mesh_content_name(const char *name, size_t max)
 {
     size_t n = strlen(name);
-    size_t code_points;
-    if (n == 0 || !mesh_utf8_valid((const uint8_t *)name, n, &code_points) || code_points > max) {
+    if (n == 0 || n > MESH_NAME_BYTES(max) || !mesh_utf8_valid((const uint8_t *)name, n, NULL)) {
         return false;
     }
     for (size_t i = 0; i < n; i++) {

@@ -20,19 +20,23 @@
 #define MESH_TEXT_MAX 100000      /* code points of a message body */
 #define MESH_DRAFT_MAX 4000       /* code points of a draft */
 #define MESH_GROUP_MAX 1000       /* maximum members of a group. Danger: see store/apply/model/chat.h */
-#define MESH_USER_NAME_MAX 64     /* code points */
-#define MESH_CHAT_NAME_MAX 128    /* code points */
+#define MESH_USER_NAME_MAX 64     /* characters */
+#define MESH_CHAT_NAME_MAX 128    /* characters */
 #define MESH_CONTENT_TYPE_MAX 255 /* bytes, including parameters */
 #define MESH_ATTACHMENTS_MAX 10   /* per message */
 #define MESH_MENTIONS_MAX 50      /* maximum mentions per message. Danger: see store/apply/validate.c */
-#define MESH_REACTION_MAX 64      /* code points of a reaction. Danger: see store/apply/validate.c */
-#define MESH_STATUS_MAX 100       /* code points of a status text */
+#define MESH_REACTION_MAX 64      /* characters of a reaction. Danger: see store/apply/validate.c */
+#define MESH_STATUS_MAX 100       /* characters of a status text */
 /* users excepted from a presence visibility setting. Danger: see store/apply/validate.c */
 #define MESH_EXCEPT_MAX 100
 #define MESH_JTI_MAX 255         /* bytes of a token's jti claim */
 #define MESH_PERMIT_WATCHERS 200 /* maximum users in one query (Permit) that asks who may see a user's presence */
 #define MESH_ATTACHMENT_REF 1024 /* bytes */
-#define MESH_ATTACHMENT_NAME 255 /* code points */
+#define MESH_ATTACHMENT_NAME 255 /* characters */
+
+/* Byte limit of a name with up to max characters. A character is a grapheme cluster, which only the edge can count
+ * (edge/common/unicode.h). Other nodes check only this limit. */
+#define MESH_NAME_BYTES(max) (4 * (size_t)(max))
 
 typedef enum mesh_text_state {
     MESH_TEXT_VALID,
@@ -41,10 +45,10 @@ typedef enum mesh_text_state {
 } mesh_text_state;
 
 mesh_text_state mesh_content_text(mesh_slice body);
-/* Validates a display name: 1 to max code points of UTF-8 without control characters. */
+/* Validates a name of up to max characters: 1 to MESH_NAME_BYTES(max) bytes of UTF-8 without control characters. */
 bool mesh_content_name(const char *name, size_t max);
 bool mesh_content_type(const char *type);         /* printable ASCII, or empty */
-bool mesh_content_reaction(const char *reaction); /* 1 to 64 code points without control characters */
+bool mesh_content_reaction(const char *reaction); /* a name of up to MESH_REACTION_MAX characters */
 bool mesh_content_attachment(const char *ref, const char *name, const char *type);
 
 /* Repairs an entry so that every node can send it and every client can parse it. A valid entry is unchanged. In the

@@ -1,11 +1,13 @@
 // File uploads and downloads, against a real server and against a failing file storage.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Files } from '../../web/client/files.js';
 import { put } from '../../web/client/transport/node_put.js';
+import { put as browserPut } from '../../web/client/transport/put.js';
 import { until } from '../lib/cluster.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -126,4 +128,23 @@ test('an upload times out after 15 minutes if the file storage or the server doe
   assert.deepEqual(tried.splice(0), ['put', 'put']);
   await assert.rejects(upload(later('link', 'offline')), { name: 'offline' });
   assert.deepEqual(tried, ['link', 'link']);
+});
+
+test('the documented CORS rule allows the methods and headers that browsers use for files', async (t) => {
+  const page = readFileSync(new URL('../../docs/operations/file-storage.md', import.meta.url), 'utf8');
+  const [rule] = JSON.parse(/### CORS.*?```json(.*?)```/s.exec(page)[1]).CORSRules;
+  const [methods, headers] = [['GET'], []]; // downloads are plain GET requests
+  globalThis.XMLHttpRequest = class {
+    upload = {};
+    status = 200;
+    responseText = '';
+    open = (method) => methods.push(method);
+    setRequestHeader = (name) => headers.push(name);
+    send = () => this.onload();
+  };
+  t.after(() => delete globalThis.XMLHttpRequest);
+  const link = async () => ({ url: 'https://bucket.example/1', ref: 'one', writeOnce: true });
+  await new Files('ws://localhost/v1/ws', link, browserPut).upload({ chat: 'c' }, new Uint8Array(5), {});
+  assert.deepEqual(rule.AllowedMethods, methods);
+  assert.deepEqual(rule.AllowedHeaders, [...headers, 'Range']); // media players request ranges
 });

@@ -1,4 +1,4 @@
-// Runs the @parley/client example of the top-level README against a real server.
+// Runs the @parley/client example of the top-level README against a real server, and the Web Push example of the docs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -24,4 +24,31 @@ test('the README example has ten lines at most and prints the output shown', asy
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes) => (printed += bytes));
   await until('the example has printed its output', () => printed.length >= output.length);
   assert.equal(printed, output);
+});
+
+test('the Web Push example subscribes only once the service worker is active', async () => {
+  const [, program] = /### Web Push.*?```js\nimport .*?\n(.*?)```/s.exec(readFileSync(`${root}/docs/guides/push.md`, 'utf8'));
+  let isActive = false;
+  let registered;
+  const subscribe = async ({ applicationServerKey }) => {
+    assert.ok(isActive, 'no active service worker');
+    return { toJSON: () => ({ endpoint: applicationServerKey }) };
+  };
+  const registration = { pushManager: { subscribe } };
+  const ready = new Promise(setImmediate).then(() => (isActive = true) && registration);
+  const scope = {
+    url: '',
+    token: '',
+    device: '',
+    button: {},
+    Notification: { requestPermission: async () => 'granted' },
+    navigator: { serviceWorker: { register: async () => registration, ready } },
+    Parley: class {
+      addEventListener = (_, listener) => listener({ detail: { push_key: 'key' } });
+      registerPush = (...args) => (registered = args);
+    },
+  };
+  new Function(...Object.keys(scope), program)(...Object.values(scope));
+  await scope.button.onclick();
+  assert.deepEqual(registered, [{ endpoint: 'key' }, 'key']);
 });

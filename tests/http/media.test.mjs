@@ -7,6 +7,7 @@ import net from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, environment, freePort, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
+import { longId } from '../lib/long_id.mjs';
 import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 import { Files } from '../../web/client/files.js';
@@ -391,6 +392,7 @@ async function fill(bucket, server) {
     oldLegacy,
     manyGone,
     ...lostMarkers(manyGone),
+    `${manyGone}.named.0.default~a~default~${'x'.repeat(195)}~/~${'x'.repeat(60)}~m`,
     gone(manyGone, 4),
     gone(restored, 4),
     `${lost}.sent.0000000000000003`,
@@ -439,6 +441,13 @@ async function checkCleanup(bucket) {
     assert.ok(markers.includes(`${id}.named.0.default~${chat}~default~ann~${message}`), markers);
   const forwarded = await fetch(await link(server, 'cyd', { ...file, chat: forward.chat, seq: forward.seq }));
   assert.equal(await forwarded.text(), 'cat');
+
+  // The marker of a long user ID does not fit into one path segment.
+  const long = { to: longId('ann'), client_msg_id: 'long', forward: { chat: file.chat, seq: file.seq } };
+  const { chat, seq } = await call(server, 'ann', 'send', long);
+  const sent = await call(server, longId('ann'), 'send', { ...long, to: 'bob', forward: { chat, seq } });
+  assert.equal(sent.type, 'ack', sent.message);
+  assert.ok((await bucket.names(id)).some((name) => name.includes('/') && name.endsWith('ann~long')));
   assert.doesNotMatch(server.log, /media_not_/);
 }
 

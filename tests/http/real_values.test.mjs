@@ -10,6 +10,7 @@ const PUNCTUATION = '!"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~';
 const LONGEST = PUNCTUATION.padEnd(255, 'x');
 const USERS = ['auth0|123', 'Ann+chat@example.org', 'q83v/+EjRWeJ==', `f:${randomUUID()}:${randomUUID()}`, LONGEST];
 const DOCX = 'application/vnd.openxmlformats-officedocument.wordprocessingml.document';
+const FAMILY = '👨‍👩‍👧‍👦'; // 7 code points and 25 bytes
 let server, key;
 
 before(async () => {
@@ -127,6 +128,37 @@ test('the longest emoji is a valid reaction', async () => {
   assert.equal((await as('ann', 'history', { chat })).messages[0].reactions.length, 1);
 });
 
+test('names are counted in the characters that users see', async () => {
+  const korean = (n) => '한'.repeat(n).normalize('NFD'); // 3 code points and 9 bytes each
+  const name = FAMILY.repeat(10);
+  await as('fay', 'profile', { name });
+  await as('fay', 'status', { text: korean(44) });
+  await as('fay', 'contact.add', { user: 'bob', name });
+  const { chat } = await as('fay', 'chat.create', { name: korean(56), members: ['bob'] });
+  await as('fay', 'send', { chat, attachments: [{ ref: 'r', name: korean(113) }] });
+  await must(server.command('token', 'gus', '--name', korean(28)), 'send', { to: 'fay', body: 'hi' });
+  const last = async (user, chat) => (await as(user, 'history', { chat })).messages.at(-1);
+  const { sender_name, attachments } = await last('bob', chat);
+  assert.deepEqual([sender_name, attachments[0].name], [name, korean(113)]);
+  const direct = await as('fay', 'send', { to: 'gus', body: 'hi' });
+  assert.equal((await as('fay', 'history', { chat: direct.chat })).messages[0].sender_name, korean(28));
+});
+
+test('a reaction is the same in NFC and NFD', async () => {
+  const { chat, seq } = await as('ann', 'send', { to: 'bob', body: 'hi' });
+  const react = (user, form, off) => as(user, 'message.react', { chat, seq, reaction: 'é'.normalize(form), off });
+  const counts = async () =>
+    (await as('ann', 'history', { chat })).messages
+      .find((message) => message.seq === seq)
+      .reactions?.map(({ reaction, count }) => [reaction, count]);
+  await react('ann', 'NFD');
+  await react('bob', 'NFC');
+  assert.deepEqual(await counts(), [['\u00e9', 2]]);
+  await react('ann', 'NFC', true);
+  await react('bob', 'NFD', true);
+  assert.equal(await counts(), undefined);
+});
+
 test('a reaction beyond the limit gets an error that names the limit', async () => {
   const { chat, seq } = await as('ann', 'send', { to: 'bob', body: 'hi' });
   for (const reaction of 'abc') await as('bob', 'message.react', { chat, seq, reaction });
@@ -156,6 +188,9 @@ test('a rejection names the field, the actual size and the limit', async () => {
     ['message.react', { chat: 'c', seq: 1, reaction: x(65) }, 'reaction: is 65 characters long; the limit is 64'],
     ['chat.create', { members: ['bob', x(300)] }, 'members: is 300 bytes long; the limit is 255 (item 2)'],
     ['profile', { name: '文'.repeat(65) }, 'name: is 65 characters long; the limit is 64'],
+    ['profile', { name: 'e\u0301'.repeat(65) }, 'name: is 65 characters long; the limit is 64'],
+    ['profile', { name: '🇩🇪'.repeat(65) }, 'name: is 65 characters long; the limit is 64'],
+    ['profile', { name: FAMILY.repeat(11) }, 'name: is 275 bytes long; the limit is 256 bytes'],
     ['history', { chat: 'c', limit: 201 }, 'limit: is 201; the limit is 200'],
   ]) {
     assert.equal((await post(server.token('ann'), type, fields)).message, message);

@@ -11,6 +11,7 @@ import Ajv from 'ajv/dist/2020.js';
 import { Webhook } from 'standardwebhooks';
 import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, run, sleep, until } from '../lib/cluster.mjs';
+import { longId } from '../lib/long_id.mjs';
 import { tlsServer } from '../lib/tls.mjs';
 
 const createSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
@@ -165,6 +166,19 @@ test('the backend receives events for messages, membership changes, read receipt
   assert.equal(backend.calls[0].tenant, 'default');
   assert.equal(backend.badSignatures, 0);
   await expectStatus(/^app +20\d\d-\S+ \S+Z +\d+\+? +\d+ ms +ok$/m);
+});
+
+test('events and moderation requests carry the longest user IDs unchanged', async (t) => {
+  const [from, to] = [longId('from'), longId('to')];
+  const client = new Client(cluster, from);
+  t.after(() => client.stop());
+  await client.start();
+  const { chat } = await client.request('send', { to, client_msg_id: 'long', body: 'long IDs', mentions: [to] });
+  await expectTexts(chat, ['long IDs']);
+  const { sender, mentions } = backend.events(chat).find(({ kind }) => kind === 'text');
+  const { members } = backend.calls.find((call) => call.chat === chat);
+  assert.deepEqual([sender, mentions, members.map(({ user }) => user).sort()], [from, [to], [from, to].sort()]);
+  assert.ok(Object.values(backend.moderated.find(({ body }) => body === 'long IDs')).includes(from));
 });
 
 test('events contain enough context to notify users without further requests', async () => {

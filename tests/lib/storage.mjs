@@ -29,7 +29,7 @@ class Bucket {
   }
 
   async put(name, body = '') {
-    const response = await this.ask('PUT', `/${encodeURIComponent(name)}`, body);
+    const response = await this.ask('PUT', `/${name.split('/').map(encodeURIComponent).join('/')}`, body);
     if (!response.ok) throw new Error(`${name}: ${response.status} ${await response.text()}`);
   }
 
@@ -102,6 +102,8 @@ export async function standIn() {
       const name = decodeURIComponent(url.pathname.slice('/files/'.length));
       if (bucket.down) return response.writeHead(503).end();
       if (!isSigned(request, url, bucket.key)) return response.writeHead(403).end();
+      // MinIO limits a path segment to 255 bytes.
+      if (name.split('/').some((segment) => segment.length > 255)) return response.writeHead(400).end();
       if (request.method === 'PUT' && request.headers['if-none-match'] === '*' && objects.has(name))
         return response.writeHead(412).end();
       if (request.method === 'PUT') objects.set(name, Buffer.concat(pieces));

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
+import { longId } from '../lib/long_id.mjs';
 
 let cluster;
 const people = [];
@@ -34,7 +35,7 @@ function startChat(user, name) {
       '--data',
       cluster.data,
       '--state',
-      join(cluster.data, `${user}.state`),
+      join(cluster.data, `${name.toLowerCase()}.state`),
     ],
     {
       stdio: ['pipe', 'pipe', 'pipe'],
@@ -300,4 +301,18 @@ test('a restart without a state file logs in after the clock was set back', asyn
 
 test('the cluster shuts down cleanly', async () => {
   await cluster.stop();
+});
+
+test('users with the longest IDs can chat', async () => {
+  const [one, two] = [startChat(longId('one'), 'One'), startChat(longId('two'), 'Two')];
+  const shown = (person, text) => until(`${person.name} shows ${text}`, () => person.shows(text) > 0, 20000, details);
+  await Promise.all([shown(one, '(logged in as'), shown(two, '(logged in as')]);
+  one.say(`/open @${longId('two')}`);
+  one.say('<first>');
+  await shown(two, 'One: <first>');
+  two.say(`/open @${longId('one')}`);
+  two.say('<second>');
+  await shown(one, 'Two: <second>');
+  for (const person of [one, two]) person.child.stdin.end();
+  for (const person of [one, two]) assert.equal((await person.child.ended).code, 0, details());
 });

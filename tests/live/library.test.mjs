@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
 import { Cluster, run, sleep, until } from '../lib/cluster.mjs';
 import { install } from '../lib/installed.mjs';
+import { longId } from '../lib/long_id.mjs';
 import { tlsServer } from '../lib/tls.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
@@ -121,6 +122,20 @@ test('the example bot replies, also to messages sent while it was stopped', asyn
   assert.equal(await use('count', url, token('ann')), '4'); // no message got two replies
   bot.kill('SIGTERM');
   await bot.ended;
+});
+
+test('users with the longest IDs exchange messages', async (t) => {
+  const [ann, bob] = [longId('ann'), longId('bob')].map((user, i, both) => {
+    const child = run(join(dir, 'library'), ['relay', url, token(user), both[1 - i]], { env, stdio: 'pipe' });
+    t.after(() => child.kill());
+    child.out = '';
+    child.stdout.on('data', (text) => (child.out += text));
+    return child;
+  });
+  await until('both are connected', () => ann.out.includes('(from here)') && bob.out.includes('(from here)'));
+  ann.stdin.write('ping\n');
+  bob.stdin.write('pong\n');
+  await until('both have a message', () => bob.out.includes('ping') && ann.out.includes('pong'));
 });
 
 test('the group example sends a raw protobuf request', async () => {

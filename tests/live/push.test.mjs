@@ -2,6 +2,7 @@
 // node and the store.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { longId } from '../lib/long_id.mjs';
 import { Gateway, apns, environment } from '../push/lib.mjs';
 import { Client } from '../lib/client.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
@@ -80,6 +81,15 @@ describe('push notifications', { concurrency: true }, () => {
         cluster.log('store1'),
       ];
       assert.ok(!all.join('\n').includes('canary'));
+    });
+
+    test('users with the longest IDs cause and get notifications', async (t) => {
+      const sender = new Client(stable.cluster, longId('from'));
+      t.after(() => sender.stop());
+      await Promise.all([sender.start(), registerPhone(stable.cluster, longId('to'), '10e6')]);
+      await sender.send({ to: longId('to') }, 'hello');
+      await notified('10e6');
+      assert.equal(JSON.parse(notifications('10e6')[0].body).aps.alert.body, 'New message');
     });
 
     test('a message that is read before the notification is due causes none', async () => {

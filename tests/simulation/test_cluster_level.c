@@ -121,6 +121,26 @@ TEST(long_user_id_is_rejected_in_a_mixed_cluster_and_accepted_after_the_upgrade)
     scenario_end(&s);
 }
 
+TEST(name_is_counted_in_code_points_until_the_upgrade)
+{
+    char name[3 * 40 + 1] = "";
+    for (size_t i = 0; i < 40; i++) { /* 40 characters of 2 code points each */
+        memcpy(name + 3 * i, "e\xcc\x81", 4);
+    }
+    sim *s = cluster("store6");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_op *early = sim_profile(ann, name);
+    WITHIN(s, 1000, early->state == OP_REFUSED);
+    assert_int_equal(early->code, FAULT_INVALID);
+    sim_kill(s, "store6");
+    sim_upgrade(s, "store6");
+    sim_start(s, "store6");
+    WITHIN(s, LONG_ENOUGH_MS, all_at(s, STORE_GROUP_LEVEL));
+    sim_op *late = sim_profile(ann, name);
+    WITHIN(s, 3000, late->state == OP_DONE);
+    scenario_end(&s);
+}
+
 TEST(client_with_a_long_user_id_retries_at_an_edge_that_has_just_started)
 {
     sim *s = cluster(NULL);

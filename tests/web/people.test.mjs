@@ -1,6 +1,7 @@
 // Message requests, blocking, group roles and permissions, mentions and threads.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { longId } from '../lib/long_id.mjs';
 import { bubble, choose, chooseForChat, login, openChat, pick, say, startChat, until } from './lib.mjs';
 
 const row = (page, title) => page.locator('.chats button', { hasText: title });
@@ -169,4 +170,29 @@ test('bidi controls in a name are stripped in action messages and read receipts'
   assert.equal(await fay.page.locator('#popup li').textContent(), 'Gil: read');
   await fay.page.keyboard.press('Escape');
   await done(fay, gil);
+});
+
+test('users with the longest IDs can chat', async () => {
+  const [one, two] = await Promise.all([login(longId('one')), login(longId('two'), 'Two')]);
+  await startChat(one.page, longId('two'));
+  await say(one.page, 'first');
+  await openChat(two.page, longId('one'));
+  await bubble(two.page, 'first').waitFor();
+  await say(two.page, 'second');
+  await bubble(one.page, 'second').waitFor();
+  assert.ok(await two.page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
+  await two.page.reload();
+  await row(two.page, longId('one')).waitFor();
+  await done(one, two);
+});
+
+test('the name field counts the characters that users see', async () => {
+  const fay = await login('fay', 'Fay');
+  await fay.page.click('#my-menu');
+  await pick(fay.page, 'Edit name…');
+  const input = fay.page.locator('#popup input');
+  const families = '👨‍👩‍👧‍👦'.repeat(10);
+  await input.fill(`${families}${'x'.repeat(60)}`);
+  assert.equal(await input.inputValue(), `${families}${'x'.repeat(54)}`);
+  await done(fay);
 });

@@ -2,7 +2,7 @@
 import { fetchLoginOptions, request } from './accounts.js';
 import { html, nothing, render } from './lit.js';
 import { userOf } from './login.js';
-import { $ } from './text.js';
+import { $, limitTo } from './text.js';
 import { t } from './texts.js';
 
 /** @typedef {import('./login.js').Login} Login */
@@ -91,7 +91,7 @@ const passwordForm = () => html`<form id="login-form" novalidate @submit=${submi
     <h1>parley</h1>
     <label for="user">${t.userName}</label>
     <input id="user" name="username" autocomplete="username" autocapitalize="none" autocorrect="off" spellcheck="false" maxlength="255" aria-describedby="login-error">
-    ${isNew ? html`<label for="name">${t.othersCall}</label><input id="name" name="name" autocomplete="name" maxlength="64">` : nothing}
+    ${isNew ? html`<label for="name">${t.othersCall}</label><input id="name" name="name" autocomplete="name" @input=${limitTo(64)}>` : nothing}
     <label for="password">${t.password}</label>
     <input id="password" name="password" type="password" autocomplete=${isNew ? 'new-password' : 'current-password'} maxlength="1024" aria-describedby="login-error">
     ${errorText()}

@@ -2,7 +2,7 @@
 // <dialog>, which traps the focus, closes on Escape and then restores the focus.
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
-import { $, presenceDot, matchesQuery } from './text.js';
+import { $, limitTo, presenceDot, matchesQuery } from './text.js';
 import { direction, t } from './texts.js';
 
 /** @typedef {import('./types.js').Callback} Callback */
@@ -139,7 +139,7 @@ export function openPrompt(options, { label, action, max, value = '', isId = fal
   open(
     options,
     () => html`<form class="question" @submit=${submit}>
-    ${note()}<input aria-label=${label} placeholder=${label} maxlength=${max} autocomplete="off" autocapitalize=${isId ? 'none' : nothing} value=${value}>
+    ${note()}<input aria-label=${label} placeholder=${label} @input=${limitTo(max)} autocomplete="off" autocapitalize=${isId ? 'none' : nothing} value=${value}>
     <button type="submit">${action}</button></form>`,
   );
   promptInput().select();

@@ -1,6 +1,6 @@
 // Helpers shared by the views: element lookup, linkified text, avatars and toasts.
 import { marks } from '../client/index.js';
-import { firstCharacter } from '../client/text.js';
+import { firstCharacter, firstCharacters } from '../client/text.js';
 import { html, repeat } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
@@ -145,3 +145,13 @@ export function showToast(text) {
  * @param {unknown} error An Error, or an object with its `name` and `message`.
  */
 export const showError = (error) => showToast(errorMessage(/** @type {Error} */ (error)));
+
+/**
+ * Returns an `input` listener that limits a field to `max` characters. `maxlength` would count UTF-16 code units.
+ * @param {number} max
+ */
+export const limitTo = (max) => (/** @type {Event} */ e) => {
+  const input = /** @type {HTMLInputElement} */ (e.target);
+  const kept = firstCharacters(input.value, max);
+  if (kept !== input.value && !(e instanceof InputEvent && e.isComposing)) input.value = kept;
+};

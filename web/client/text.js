@@ -32,6 +32,18 @@ const codePointStart = (text, at) => ((text.codePointAt(at - 1) ?? 0) > 0xffff ?
 export const truncate = (text, max) =>
   text.length <= max ? text : text.slice(0, charactersOf(text)(max)[0] || codePointStart(text, max));
 
+/**
+ * Returns the first `count` characters of the text.
+ * @param {string} text
+ * @param {number} count
+ */
+export function firstCharacters(text, count) {
+  const characterAt = charactersOf(text);
+  let end = 0;
+  for (let i = 0; i < count && end < text.length; i++) end = characterAt(end)[1];
+  return text.slice(0, end);
+}
+
 /** @param {string} text */
 export const firstCharacter = (text) => text.slice(0, charactersOf(text)(0)[1]);
 

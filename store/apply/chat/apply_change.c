@@ -150,7 +150,7 @@ static mesh_fault react(store_fsm *fsm, change *c)
     c->entry->reaction = c->request->reaction;
     c->entry->off = c->request->off;
     return store_reactions_react(fsm, (store_message_ref){ c->chat, c->message }, c->request->user, &c->entry->reaction,
-                                 c->request->off, &c->changed);
+                                 c->request->reaction_as_sent, c->request->off, &c->changed);
 }
 
 static mesh_fault pin(store_fsm *fsm, change *c)

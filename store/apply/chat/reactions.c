@@ -160,7 +160,7 @@ static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off
     return true;
 }
 
-mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, char **reaction_p, bool off,
+mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, char **reaction_p, const char *as_sent, bool off,
                                  bool *changed)
 {
     Store__OwnNoteRow own;
@@ -173,6 +173,10 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const cha
     }
     merge_spellings(fsm, &note);
     size_t counted = find_count(fsm, &note, *reaction_p);
+    if (as_sent[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_CHANNELS &&
+        (counted == note.n_reactions || find_own(fsm, &own, as_sent) < own.n_reactions)) {
+        counted = find_count(fsm, &note, as_sent); /* it may have been stored before edges normalized reactions */
+    }
     char *reaction = *reaction_p = counted < note.n_reactions ? note.reactions[counted]->reaction : *reaction_p;
     size_t place = find_own(fsm, &own, reaction);
     *changed = (place < own.n_reactions) == off;

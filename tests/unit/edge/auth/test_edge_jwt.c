@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "edge/auth/jwt.h"
+#include "edge/common/unicode.h"
 #include "mesh/fault.h"
 #include "tests/fixtures/test.h"
 
@@ -379,15 +380,15 @@ TEST(forged_and_malformed_tokens_are_rejected)
 
 TEST(display_names_are_validated)
 {
-    assert_true(mesh_content_name("a", 1));
-    assert_false(mesh_content_name("", 1));
-    assert_true(mesh_content_name("\xc3\xa4\xc3\xa4", 2));
-    assert_false(mesh_content_name("\xc3\xa4\xc3\xa4", 1));
-    assert_false(mesh_content_name("a\tb", 9));
-    assert_false(mesh_content_name("a\x7f", 9));
-    assert_false(mesh_content_name("a\xc2\x85", 9)); /* C1 */
-    assert_true(mesh_content_name("a\xc2\xa0"
+    assert_true(edge_unicode_is_name("a", 1));
+    assert_false(edge_unicode_is_name("", 1));
+    assert_true(edge_unicode_is_name("\xc3\xa4\xc3\xa4", 2));
+    assert_false(edge_unicode_is_name("\xc3\xa4\xc3\xa4", 1));
+    assert_false(edge_unicode_is_name("a\tb", 9));
+    assert_false(edge_unicode_is_name("a\x7f", 9));
+    assert_false(edge_unicode_is_name("a\xc2\x85", 9)); /* C1 */
+    assert_true(edge_unicode_is_name("a\xc2\xa0"
                                   "b",
                                   9));
-    assert_false(mesh_content_name("\xc0\x80", 9));
+    assert_false(edge_unicode_is_name("\xc0\x80", 9));
 }

@@ -85,6 +85,26 @@ TEST(sender_with_separator_characters_survives_the_marker_name)
     assert_string_equal(file.uses[0].sender.s, use.sender.s);
 }
 
+TEST(marker_name_has_no_path_segment_of_more_than_255_bytes)
+{
+    edge_media_use use = { .id = ID };
+    snprintf(use.chat.s, sizeof use.chat.s, "%032d/%064d", 0, 0);
+    snprintf(use.client_msg_id, sizeof use.client_msg_id, "%064d", 0);
+    snprintf(use.sender.s, sizeof use.sender.s, "%032d/", 0);
+    for (size_t n = 0; n < MESH_USER_ID_MAX; n++) {
+        char name[EDGE_MEDIA_OBJECT_SIZE];
+        edge_media_metadata file = { 0 };
+        use.sender.s[33 + n] = '/';
+        edge_media_s3_list_put_use(&use, name);
+        for (const char *at = name; *at != '\0'; at++) {
+            assert_true(strcspn(at, "/") <= 255);
+        }
+        assert_true(edge_media_s3_list_add(&file, name));
+        assert_false(file.is_unreadable);
+        assert_memory_equal(&file.uses[0], &use, sizeof use);
+    }
+}
+
 static edge_media_metadata read(const char *const *ends, size_t n)
 {
     edge_media_metadata file = { 0 };

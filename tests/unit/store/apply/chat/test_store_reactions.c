@@ -40,10 +40,10 @@ TEST(reactions_are_counted_and_bounded)
     assert_true(seen->reactions[0]->mine);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "", false), FAULT_INVALID);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "a\tb", false), FAULT_INVALID);
-    char overlong[MESH_REACTION_MAX + 2] = "";
-    memset(overlong, 'x', MESH_REACTION_MAX + 1);
+    char overlong[MESH_NAME_BYTES(MESH_REACTION_MAX) + 2] = "";
+    memset(overlong, 'x', sizeof overlong - 1);
     fixture_raise_cluster_level(r);
-    ASSERT_FAULT(change_react(r, "bob", "g", 2, overlong, false), FAULT_INVALID);
+    ASSERT_FAULT(change_react(r, "bob", "g", 2, overlong, false), FAULT_MALFORMED);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
     assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 0);
     assert_int_equal(fixture_rows(r, "r"), 0);
@@ -78,6 +78,33 @@ TEST(spellings_of_an_emoji_become_one_reaction_with_the_level)
     ASSERT_KIND(change_react(r, "ann", "g", 2, HEART, true), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, EMOJI_HEART, true), SENT);
     assert_one_reaction(r, "bob", 1, false);
+}
+
+#define NFC "\xc3\xa9"
+#define NFD "e\xcc\x81"
+
+/* Sends what an edge sends for a reaction in NFD. */
+static Mesh__Msg *react_in_nfd(harness *r, const char *user, bool off)
+{
+    Mesh__Change change = change_of(r, user, "g", MESH__CHANGE_OP__CHANGE_REACT, 2);
+    change.reaction = mesh_arena_strdup(r->arena, NFC);
+    change.reaction_as_sent = mesh_arena_strdup(r->arena, NFD);
+    change.off = off;
+    return change_request(r, &change);
+}
+
+TEST(reaction_that_was_stored_without_normalization_can_be_removed)
+{
+    harness *r = group("bob cat");
+    fixture_raise_cluster_level(r);
+    ASSERT_KIND(change_react(r, "ann", "g", 2, NFD, false), SENT);
+    ASSERT_KIND(react_in_nfd(r, "cat", false), SENT);
+    assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 1);
+    ASSERT_KIND(change_react(r, "bob", "g", 2, NFC, false), SENT);
+    ASSERT_KIND(react_in_nfd(r, "ann", true), SENT);
+    ASSERT_KIND(react_in_nfd(r, "cat", true), SENT);
+    ASSERT_KIND(react_in_nfd(r, "bob", true), SENT);
+    assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 0);
 }
 
 TEST(distinct_reactions_per_message_are_limited)

@@ -1,0 +1,29 @@
+// Builds the Debian packages in build/deb and checks their metadata.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
+import { parley, tempDir } from '../../lib/cluster.mjs';
+
+const output = (command, args, input) => execFileSync(command, args, { input, encoding: 'utf8' }).trim();
+
+test("the Debian packages have shlibs, a changelog and llhttp's license", (t) => {
+  const dir = tempDir('deb');
+  t.after(() => rmSync(dir, { recursive: true, force: true }));
+  output('make', ['-s', `MODE=${basename(dirname(parley))}`, 'deb']);
+  for (const name of ['parley', 'libparley0', 'libparley-dev']) {
+    const file = join('build/deb', readdirSync('build/deb').find((found) => found.startsWith(`${name}_`)));
+    const root = join(dir, name);
+    const docs = join(root, 'usr/share/doc', name);
+    output('dpkg-deb', ['--raw-extract', file, root]);
+    const version = output('dpkg-deb', ['--field', file, 'Version']);
+    const changelog = gunzipSync(readFileSync(join(docs, 'changelog.gz')));
+    assert.equal(output('dpkg-parsechangelog', ['-l', '-', '-S', 'Version'], changelog), version);
+    const hasLicense = readFileSync(join(docs, 'copyright'), 'utf8').includes('Fedor Indutny');
+    assert.equal(hasLicense, existsSync('/usr/share/llhttp/llhttp.c')); // otherwise llhttp is a shared library
+    if (name === 'libparley0')
+      assert.equal(readFileSync(join(root, 'DEBIAN/shlibs'), 'utf8'), `libparley 0 libparley0 (>= ${version})\n`);
+  }
+});
