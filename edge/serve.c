@@ -15,7 +15,6 @@
 #include "edge/auth/key_files.h"
 #include "edge/auth/password_worker.h"
 #include "edge/common/timezones.h"
-#include "edge/core/key_wait.h"
 #include "edge/handler/moderation.h"
 #include "edge/http/http_media.h"
 #include "edge/listener.h"
@@ -257,7 +256,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     bool more = mesh_link_receive(s->link, now);
     more = mesh_hint_socket_receive(s->hints, now) || more;
     next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
-    next = mesh_earlier(next, edge_key_wait_turn(s->core, now, s->out));
+    next = mesh_earlier(next, edge_api_request_release_held(s->core, now, s->out));
     next = mesh_earlier(next, edge_core_turn(s->core, now, s->out));
     edge_moderation_client_turn(s->moderation, now);
     edge_ws_flush(s->ws, now);

@@ -60,7 +60,8 @@ int cmd_token_run(int argc, char **argv)
         return cmd_args_fail("invalid tenant '%s': use 1 to 32 characters from a-z 0-9 -", tenant);
     }
     if (name && !edge_unicode_is_name(name, MESH_USER_NAME_MAX)) {
-        return cmd_args_fail("--name must be 1 to %d characters and at most %zu bytes long", MESH_USER_NAME_MAX, MESH_NAME_BYTES(MESH_USER_NAME_MAX));
+        return cmd_args_fail("--name must be 1 to %d characters and at most %zu bytes long", MESH_USER_NAME_MAX,
+                             MESH_NAME_BYTES(MESH_USER_NAME_MAX));
     }
     char *path = key ? mesh_strdup(key) : cmd_data_path(dir, "token.key");
     unsigned flags = (once ? EDGE_JWT_AS_CODE : 0u) | (app ? EDGE_JWT_AS_APP : 0u);

@@ -240,6 +240,22 @@ mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, me
     return !call->get && is_name(call, "poll") ? edge_long_poll_take(&turn, core, call) : take_call(&turn, core, call);
 }
 
+static void release(const mesh_turn *turn, edge_core *core, const edge_api_request *input, edge_session_id session)
+{
+    edge_session *s = input->caller == 0 ? edge_session_find(core, session) : NULL;
+    if (s != NULL) {
+        s->waits_for_key = false;
+        edge_core_input(core, session, input->body, turn->now, turn->out);
+    } else if (input->caller != 0 && edge_api_request_take(core, input, turn->now, turn->out) != MESH_OK) {
+        edge_session_error(turn, core, edge_http_session_open(turn, core, input), 0, FAULT_BUSY, NULL);
+    }
+}
+
+mesh_ms edge_api_request_release_held(edge_core *core, mesh_time now, mesh_out *out)
+{
+    return edge_key_wait_turn(&(mesh_turn){ now, out, core->arena }, core, release);
+}
+
 /* ---- responses ---- */
 
 static unsigned status_of_close(uint16_t code)

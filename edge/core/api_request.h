@@ -20,6 +20,9 @@
 bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
+/* Handles the requests and WebSocket messages whose wait for a key is over (edge/core/key_wait.h). Call this in every
+ * turn. Returns the next deadline. */
+mesh_ms edge_api_request_release_held(edge_core *core, mesh_time now, mesh_out *out);
 /* Stores the next HTTP response that is ready in *reply. In every event loop iteration, call this until it returns
  * false. */
 bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);

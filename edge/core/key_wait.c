@@ -4,13 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/core/api_request.h"
-#include "edge/core/core.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
-#include "edge/session/http_session.h"
 #include "mesh/alloc.h"
-#include "mesh/fault.h"
 
 typedef struct held {
     TAILQ_ENTRY(held) link;
@@ -140,32 +136,20 @@ void edge_key_wait_forget(edge_core *core, uint64_t caller)
     }
 }
 
-static void release(const mesh_turn *turn, edge_core *core, const held *h)
-{
-    bool key_missing = core->key_missing;
-    edge_session *s = h->call.caller == 0 ? edge_session_find(core, h->session) : NULL;
-    if (s != NULL) {
-        s->waits_for_key = false;
-        edge_core_input(core, s->id, h->call.body, turn->now, turn->out);
-    } else if (h->call.caller != 0 && edge_api_request_take(core, &h->call, turn->now, turn->out) != MESH_OK) {
-        edge_session_error(turn, core, edge_http_session_open(turn, core, &h->call), 0, FAULT_BUSY, NULL);
-    }
-    if (!h->late) { /* this token has had its fetch */
-        core->key_missing = key_missing;
-    }
-}
-
-mesh_ms edge_key_wait_turn(edge_core *core, mesh_time now, mesh_out *out)
+mesh_ms edge_key_wait_turn(const mesh_turn *turn, edge_core *core, edge_key_wait_release *release)
 {
     struct edge_key_wait *wait = core->key_wait;
-    if (wait->n > 0 && wait->fetch == EDGE_KEY_FETCH_RUNNING && now.mono < wait->until && !core->draining) {
+    if (wait->n > 0 && wait->fetch == EDGE_KEY_FETCH_RUNNING && turn->now.mono < wait->until && !core->draining) {
         return wait->until;
     }
-    const mesh_turn turn = { now, out, core->arena };
     wait->releasing = true;
     for (held *h = TAILQ_FIRST(&wait->queue), *next; h != NULL; h = next) {
         next = TAILQ_NEXT(h, link);
-        release(&turn, core, h);
+        bool key_missing = core->key_missing;
+        release(turn, core, &h->call, h->session);
+        if (!h->late) { /* this token has had its fetch */
+            core->key_missing = key_missing;
+        }
         drop(wait, h);
     }
     wait->releasing = false;

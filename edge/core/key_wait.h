@@ -38,7 +38,9 @@ void edge_key_wait_hold_more(const mesh_turn *turn, edge_core *core, edge_sessio
 /* Discards the held HTTP request of a closed connection, if there is one. */
 void edge_key_wait_forget(edge_core *core, uint64_t caller);
 
-/* Handles the held input if the wait is over. Returns the next deadline. */
-mesh_ms edge_key_wait_turn(edge_core *core, mesh_time now, mesh_out *out);
+/* Handles one held input. If input->caller is 0, input->body is a message of the WebSocket `session`. */
+typedef void edge_key_wait_release(const mesh_turn *turn, edge_core *core, const edge_api_request *input, edge_session_id session);
+/* Releases the held input if the wait is over. Returns the next deadline. */
+mesh_ms edge_key_wait_turn(const mesh_turn *turn, edge_core *core, edge_key_wait_release *release);
 
 #endif

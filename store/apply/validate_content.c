@@ -34,7 +34,7 @@ static mesh_fault change_content(const Mesh__Change *m)
         return FAULT_TEXT_TOO_LONG;
     }
     return text == MESH_TEXT_VALID && mesh_content_reaction(m->reaction) == reacts &&
- name_or_none(m->reaction_as_sent, MESH_REACTION_MAX) &&
+                   name_or_none(m->reaction_as_sent, MESH_REACTION_MAX) &&
                    name_or_none(m->user_name, MESH_USER_NAME_MAX)
                ? FAULT_NONE
                : FAULT_INVALID;

@@ -27,7 +27,9 @@ test('the README example has ten lines at most and prints the output shown', asy
 });
 
 test('the Web Push example subscribes only once the service worker is active', async () => {
-  const [, program] = /### Web Push.*?```js\nimport .*?\n(.*?)```/s.exec(readFileSync(`${root}/docs/guides/push.md`, 'utf8'));
+  const [, program] = /### Web Push.*?```js\nimport .*?\n(.*?)```/s.exec(
+    readFileSync(`${root}/docs/guides/push.md`, 'utf8'),
+  );
   let isActive = false;
   let registered;
   const subscribe = async ({ applicationServerKey }) => {

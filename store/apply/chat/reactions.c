@@ -160,8 +160,8 @@ static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off
     return true;
 }
 
-mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, char **reaction_p, const char *as_sent, bool off,
-                                 bool *changed)
+mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, char **reaction_p,
+                                 const char *as_sent, bool off, bool *changed)
 {
     Store__OwnNoteRow own;
     Store__NoteRow note;

@@ -20,8 +20,8 @@ typedef struct store_message_ref { /* a message and its chat */
 /* Adds the user's reaction, or removes it if `off` is set. *changed is false if that had no effect. For
  * FAULT_UNAVAILABLE, see fsm->error. If the message has the reaction in another spelling, *reaction_p is set to that
  * spelling, so that clients can compare reactions exactly. */
-mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, char **reaction_p, const char *as_sent /* see Change.reaction_as_sent */, bool off,
-                                 bool *changed);
+mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, char **reaction_p,
+                                 const char *as_sent /* see Change.reaction_as_sent */, bool off, bool *changed);
 /* Deletes the message for this user only. */
 mesh_fault store_reactions_hide(store_fsm *fsm, store_message_ref note, const char *user, bool *changed);
 /* Increments the reply count of the thread that starts at this message. */

@@ -14,7 +14,10 @@ test("the Debian packages have shlibs, a changelog and llhttp's license", (t) =>
   t.after(() => rmSync(dir, { recursive: true, force: true }));
   output('make', ['-s', `MODE=${basename(dirname(parley))}`, 'deb']);
   for (const name of ['parley', 'libparley0', 'libparley-dev']) {
-    const file = join('build/deb', readdirSync('build/deb').find((found) => found.startsWith(`${name}_`)));
+    const file = join(
+      'build/deb',
+      readdirSync('build/deb').find((found) => found.startsWith(`${name}_`)),
+    );
     const root = join(dir, name);
     const docs = join(root, 'usr/share/doc', name);
     output('dpkg-deb', ['--raw-extract', file, root]);

@@ -388,7 +388,7 @@ TEST(display_names_are_validated)
     assert_false(edge_unicode_is_name("a\x7f", 9));
     assert_false(edge_unicode_is_name("a\xc2\x85", 9)); /* C1 */
     assert_true(edge_unicode_is_name("a\xc2\xa0"
-                                  "b",
-                                  9));
+                                     "b",
+                                     9));
     assert_false(edge_unicode_is_name("\xc0\x80", 9));
 }

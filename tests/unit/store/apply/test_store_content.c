@@ -60,7 +60,8 @@ TEST(group_name_is_validated_before_commit)
     ASSERT_KIND(fixture_edit(r, "ann", "g", "0", MESH__EDIT_OP__EDIT_RENAME, repeated(r, SMILE, MESH_CHAT_NAME_MAX)),
                 SENT);
     ASSERT_FAULT(fixture_edit(r, "ann", "g", "1", MESH__EDIT_OP__EDIT_RENAME, "a\tb"), FAULT_INVALID);
-    ASSERT_FAULT(fixture_edit(r, "ann", "g", "2", MESH__EDIT_OP__EDIT_RENAME, repeated(r, "n", MESH_NAME_BYTES(MESH_CHAT_NAME_MAX) + 1)),
+    ASSERT_FAULT(fixture_edit(r, "ann", "g", "2", MESH__EDIT_OP__EDIT_RENAME,
+                              repeated(r, "n", MESH_NAME_BYTES(MESH_CHAT_NAME_MAX) + 1)),
                  FAULT_INVALID);
     fixture_destroy(r);
 }
