@@ -38,7 +38,7 @@ cores=(edge_codec edge_core edge_http edge_delivery edge_request edge_response e
     mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc client_partial client_session)
 export FILE_SECONDS=${FILE_SECONDS:-480}
 # The default quarantine of 256 MB makes each process spend much of its time on page faults.
-export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0:quarantine_size_mb=32:malloc_context_size=12}
+export ASAN_OPTIONS=${ASAN_OPTIONS:-strict_string_checks=1:detect_stack_use_after_return=0:quarantine_size_mb=32:malloc_context_size=12}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 PARLEY=$(realpath "$build/parley")
 export PARLEY
