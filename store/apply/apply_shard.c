@@ -14,7 +14,7 @@ void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
 {
     (void)answer;
     if (fsm->era != 0) {
-        return; /* only the first genesis takes effect */
+        return; /* the shard is already initialized, so a repeated genesis has no effect */
     }
     Store__ShardRow row = STORE__SHARD_ROW__INIT;
     row.era = msg->genesis->era;

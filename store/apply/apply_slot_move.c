@@ -56,8 +56,8 @@ typedef struct gone { /* work done by one SlotGone */
     size_t copied;    /* bytes of entries copied */
 } gone;
 
-/* Keeps what this shard's inboxes still need of an entry whose row is being deleted. Returns true if the entry may have
- * been copied. */
+/* Call before deleting a chat entry of a slot that has moved away. Saves a copy of the entry if inboxes on this
+ * shard still reference it. Returns true if a copy may have been written. */
 static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *entry;
@@ -90,7 +90,8 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
         } else if (table == 'i') {
             store_inbox_row_release(fsm, &key);
         }
-        /* A second SlotGone in this log entry must not find the row and release its references again. */
+        /* store_rows_remove hides the row from the rest of this log entry. Otherwise a second SlotGone in the same
+         * log entry would find the row and release its references twice. */
         bool counted = table == 'i' && fsm->has_copies;
         (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
         g->rows++;

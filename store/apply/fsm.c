@@ -205,8 +205,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         return fsm->error;
     }
     if (fsm->needs_purge) {
-        /* purge_index is stored in the applied row (AppliedRow.forgot), which must be identical on all replicas. Older
-         * versions do not write the field, so it stays 0 until every voter supports it. */
+        /* purge_index is stored in the applied row, which must be identical on all replicas. Older versions do not
+         * write the field, so it stays 0 until every voter supports it. */
         fsm->purge_index = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_needs_purge(fsm->rows);
     }

@@ -210,8 +210,9 @@ void store_slot_evict(store_fsm *fsm)
 
 /* ---- batches of rows for the new shard ---- */
 
-/* Replaces an inbox row with its whole entry, which the new shard may not have. Below STORE_GROUP_LEVEL_REFERENCES the
- * new shard serves the row as it is, so text is withheld here. */
+/* Replaces an inbox row, which only references a chat entry, with the whole entry, because the new shard may not
+ * have that entry. Below STORE_GROUP_LEVEL_REFERENCES the new shard serves the row unfiltered, so text that the user
+ * may not see is removed here. */
 static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
 {
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;

@@ -13,7 +13,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 
-#define LOAD_ITEMS 1024 /* items loaded from stored rows per turn */
+#define LOAD_ITEMS 1024 /* items loaded from stored rows per event loop iteration */
 
 /* ---- items of a newly applied entry ---- */
 
@@ -119,7 +119,8 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
     const Mesh__Entry *marks = item->marks.len > 0 ? store_outbox_notices(ob, item) : NULL;
     if (marks != NULL) {
         shares = store_outbox_share_notices(ob, marks, STORE_SPLIT_ALL, &n);
-    } else if (store_fsm_owns_id(ob->fsm, item->chat)) { /* otherwise another shard delivers it */
+        /* if the chat has moved away, its new shard delivers the item */
+    } else if (store_fsm_owns_id(ob->fsm, item->chat)) {
         shares = store_outbox_share(ob, item->chat, item->seq, STORE_SPLIT_ALL, NULL, &n);
     }
     for (size_t i = 0; i < n; i++) {
@@ -130,7 +131,7 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
 }
 
 /* Continues loading the items of a stored outbox row. *left is the number of items that may still be loaded in this
- * turn. Returns true if the row is fully loaded. */
+ * event loop iteration. Returns true if the row is fully loaded. */
 static bool load_row(store_outbox *ob, uint64_t index, const Store__OutboxRow *stored, size_t *left)
 {
     if (ob->part == NULL) {
@@ -209,7 +210,9 @@ void store_outbox_slots(store_outbox *ob)
         store_delivery *next;
         for (store_delivery *d = ob->routes[i].oldest; d != NULL; d = next) {
             next = d->after;
-            if (d->seq != 0 && !store_fsm_owns_id(ob->fsm, d->chat)) { /* notices do not move with a slot */
+            /* Drop the deliveries of chats that have moved away. Notices (seq 0) are kept, because this shard still
+             * delivers them. */
+            if (d->seq != 0 && !store_fsm_owns_id(ob->fsm, d->chat)) {
                 store_outbox_confirm(ob, d);
             }
         }
@@ -220,7 +223,8 @@ void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out)
 {
     if (ob->started) {
         store_outbox_routes_ring(ob);
-        store_outbox_retry_now(ob, now); /* a router may have been waiting for this ring */
+        /* a router may have rejected deliveries because our previous ring was outdated */
+        store_outbox_retry_now(ob, now);
         store_outbox_send_due(ob, now, out);
         (void)store_outbox_advance(ob, now, out);
     }
@@ -293,7 +297,8 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->split = store_split_new(fsm->ring, ob->n_routers, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_stall_check = MESH_NEVER;
-    /* so that responses to an earlier leader's deliveries never match ours */
+    /* Derive the first delivery number from the log index, so that responses to an earlier leader's deliveries never
+     * match ours. */
     ob->last_number = (uint32_t)(fsm->applied << 12);
     ob->arena = mesh_arena_new();
     ob->row_arena = mesh_arena_new();

@@ -31,11 +31,12 @@
 #define STORE_OUTBOX_BACKLOG_MAX 1000000
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
 #define STORE_OUTBOX_OPEN_MAX 16384                /* window: unacknowledged deliveries per route */
-#define STORE_OUTBOX_START 256 /* initial window after a router connects; grows by one per acknowledgement */
+#define STORE_OUTBOX_START 256 /* window after a router connects; each acknowledgement raises it by one */
 #define STORE_OUTBOX_PROBES 4  /* window of a route that has been stalled for STORE_OUTBOX_STALL_MS */
 #define STORE_OUTBOX_STALL_MS 1500
-#define STORE_OUTBOX_STALL_FULL_MS 500 /* shorter stall timeout for a route that blocks its router's other routes */
-#define STORE_RESEND_MS 1000           /* response timeout of a delivery; doubles up to 8 times this value */
+/* shorter stall timeout, used if the route keeps other routes through its router from sending */
+#define STORE_OUTBOX_STALL_FULL_MS 500
+#define STORE_RESEND_MS 1000 /* response timeout of a delivery; doubles up to 8 times this value */
 
 typedef struct store_outbox store_outbox;
 
@@ -44,7 +45,7 @@ void store_outbox_destroy(store_outbox **ob_p);
 
 /* Counts the pending items in the stored rows and starts delivering. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_outbox_start(store_outbox *ob);
-/* Queues the items in fsm->owed, which the just-applied log entry at index has produced. Does nothing before
+/* Queues the items in fsm->pending, which the log entry at `index` has just produced. Does nothing before
  * store_outbox_start. */
 void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out);
 /* Handles a router's response to a delivery. Responses to deliveries that are no longer open are ignored. */
@@ -52,8 +53,8 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
                             mesh_out *out);
 void store_outbox_up(store_outbox *ob, mesh_peer router, mesh_time now, mesh_out *out);
 void store_outbox_down(store_outbox *ob, mesh_peer router);
-/* Call after a slot moves to another shard, which takes over its pending deliveries. This shard drops its own copies:
- * sent ones immediately, and queued ones when they reach the front of the queue. */
+/* Call after a slot moves to another shard, which takes over the slot's pending deliveries. This shard drops those
+ * deliveries: immediately if they were sent, and otherwise when they reach the front of the queue. */
 void store_outbox_slots(store_outbox *ob);
 void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out); /* fsm->ring changed */
 /* Loads rows, sends queued deliveries and retries those that are due. Returns the next deadline. */

@@ -57,7 +57,7 @@ const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem 
         return n > 0 ? share : NULL;
     }
     if (!store_fsm_owns_id(ob->fsm, item->chat)) {
-        return NULL; /* another shard delivers it */
+        return NULL; /* the chat has moved away, so its new shard delivers the item */
     }
     const store_share *share = store_outbox_share_again(ob, item->chat, item->seq, route);
     *entry_p = share != NULL ? store_outbox_entry(ob, item->chat, item->seq) : NULL;

@@ -16,7 +16,7 @@
 #include "mesh/num.h"
 #include "store/outbox/outbox_state.h"
 
-#define READ_ITEMS 512 /* queued items read and sent per turn */
+#define READ_ITEMS 512 /* queued items read and sent per event loop iteration */
 
 typedef store_outbox_route route;
 

@@ -117,7 +117,9 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     return err == MESH_OK ? entry : NULL;
 }
 
-/* A store of level 5 packs unknown fields after `before`, so it would overwrite them when it links the inbox row. */
+/* Removes ref_count and ref_imported while another shard may run a release of feature level 5. Such a release
+ * assumes that `before` is the last field of a serialized inbox row, and overwrites the last 8 bytes to set it. It
+ * serializes unknown fields after `before`, so it would corrupt them. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 {
     if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) >= STORE_GROUP_LEVEL_REFERENCES ||
@@ -133,8 +135,9 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 
 /* ---- recipients ---- */
 
-/* Returns the lowest seq whose copies are outdated by entry `seq`, or UINT64_MAX if former members need no update. An
- * erased user's name can be in any entry. */
+/* Returns the seq of the oldest entry that entry `seq` changes. Former members who received that older entry need an
+ * update. Returns UINT64_MAX if no former member needs one. For an erasure it returns 1, because the erased user's
+ * name can be in any entry. */
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -153,8 +156,8 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
     return store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
 }
 
-/* Adds a former member as an update-only recipient. An inbox on this shard references the chat's own rows, so it needs
- * no update once it has all its entries. */
+/* Adds a former member as a recipient that only updates the copies on the member's shard and gets no inbox row. An
+ * inbox on this shard reads the chat's own rows, so it is skipped once it has all the entries of the membership. */
 static void add_former(store_outbox *ob, const char *chat, const char *user, uint64_t seq, uint64_t span_end)
 {
     uint64_t last = 0, ignored;
@@ -196,7 +199,7 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
     }
     store_share *shares = store_split_end(ob->split, n_p);
     for (size_t i = 0; i < *n_p; i++) {
-        store_outbox_route_make(ob, shares[i].route); /* the ring may be newer than the routes */
+        store_outbox_route_make(ob, shares[i].route); /* the route may not exist yet if the ring has just changed */
     }
     return shares;
 }

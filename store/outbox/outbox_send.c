@@ -85,8 +85,8 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 
 /* ---- sending ---- */
 
-/* Selects the recipients for the next attempt of d. If none follows the confirmed page any more, the last one is
- * repeated, because a Deliver needs a recipient. */
+/* Selects the page of recipients for the next attempt of d: those after d->page_after. If all of them have since
+ * left this route, the last confirmed recipient is repeated, because a Deliver needs at least one. */
 static void select_page(store_delivery *d, const store_share *share, Mesh__Deliver *deliver)
 {
     size_t first = 0;
@@ -114,10 +114,10 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* If a router with a newer ring than ours has attached users on this shard, that router must learn of the new inbox
-     * heads, and we may be sending to the wrong router. Omit the era in that case, which forces the receiving router to
-     * send an append to the store. If the receiving router no longer owns the user's slot, the slot's fence (its lowest
-     * accepted epoch) rejects the append. */
+    /* With `era` set, the router may forward the entry to sessions without sending an append to the store. That is
+     * unsafe if a router with a newer ring than ours has attached users on this shard: we may be sending to the
+     * wrong router, and the right one would miss the entry. Omit the era in that case, which forces an append. The
+     * store rejects that append if it comes from a router that no longer owns the user's slot. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -193,8 +193,8 @@ void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 
 /* ---- responses ---- */
 
-/* Finds the next open delivery for the same chat as d. Returns it if an inbox rejected it because of a gap (missing
- * earlier entries), since d may fill that gap. Otherwise returns NULL. */
+/* Finds the next open delivery for the same chat as d. Returns that delivery if an inbox rejected it for lack of
+ * earlier entries, because d may be the missing entry. Otherwise returns NULL. */
 static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d)
 {
     store_delivery *next = ob->routes[d->route].n_gaps > 0 ? d->after : NULL;

@@ -23,7 +23,7 @@ typedef struct store_delivery store_delivery;
 struct store_delivery {
     struct {
         uint64_t item, number;
-    } key; /* number is unique, so a response to an older delivery never matches */
+    } key; /* `number` is unique per delivery, so a late response to an older delivery of the item never matches */
     store_outbox_row *row;
     store_delivery *before, *after; /* neighbors in the route's list of open deliveries, in send order */
     size_t route;
@@ -32,12 +32,12 @@ struct store_delivery {
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
     mesh_ms retry;       /* current backoff after a negative response; 0 if none */
-    /* 1 + the seq that all recipients had when a gap was last reported; 0 if no gap was reported. */
+    /* When a gap was last reported: the highest seq that all recipients had, plus 1. It is 0 if no gap was reported. */
     uint64_t reached;
     bool gap;    /* the last response reported a gap */
-    bool filled; /* the last attempt was preceded by the missing entries */
-    /* With former members, the recipients can exceed the limit of one append. They are then sent in pages, in ID order.
-     */
+    bool filled; /* the missing entries were sent before the last attempt */
+    /* If former members are included, a delivery can have more recipients than one append allows. The recipients are
+     * then split into pages, in ID order. */
     mesh_qid page_after; /* the last recipient of the last confirmed page; empty at first */
     mesh_qid page_end;   /* the last recipient of the page in flight; empty if no page follows */
     char chat[];
@@ -49,7 +49,7 @@ typedef struct store_outbox_route {
     store_delivery *oldest, *newest; /* ends of the list of open deliveries */
     size_t n_open;
     size_t limit;  /* maximum for n_open; STORE_OUTBOX_PROBES while the route is stalled */
-    mesh_ms since; /* time of the last progress, while deliveries are open */
+    mesh_ms since; /* when the route last made progress; meaningful only while deliveries are open */
     size_t n_gaps; /* number of open deliveries whose last response reported a gap */
     uint64_t *waiting;
     size_t first, n, cap;
@@ -110,9 +110,9 @@ const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
 /* Returns the entry, or a copy in the arena without the fields that a shard of this cluster may not support. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry);
-/* Returns the recipients of an entry grouped by route, for all routes (STORE_SPLIT_ALL) or for route `only`. inbox_seqs
- * is NULL or parallel to the chat's members. An edit or deletion also goes to the former members who may have a copy of
- * the message (Recipient.update_only). */
+/* Returns the recipients of an entry, grouped by route. `only` selects one route, or is STORE_SPLIT_ALL. inbox_seqs
+ * is NULL or has one element per chat member. An edit or deletion also goes to the former members who may have a
+ * copy of the message (Recipient.update_only). */
 store_share *store_outbox_share(store_outbox *ob, const char *chat, uint64_t seq, size_t only,
                                 const uint64_t *inbox_seqs, size_t *n_p);
 /* Returns one route's recipients for a delayed or repeated delivery. It omits users whose inbox already has a later
@@ -148,12 +148,14 @@ void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id);
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
 void store_outbox_detect_stalls(store_outbox *ob, mesh_time now); /* detects stalled routes */
-/* Sends queued items as far as the windows allow. Returns true if the per-turn limit was reached and more may
- * remain. */
+/* Sends queued items as far as the routes' windows allow. Returns true if it stopped at the limit for one event loop
+ * iteration, so more items may be ready. */
 bool store_outbox_advance(store_outbox *ob, mesh_time now, mesh_out *out);
-void store_outbox_routes_start(store_outbox *ob);             /* builds the routes from the current ring */
-void store_outbox_routes_ring(store_outbox *ob);              /* updates them after a ring change */
-uint64_t store_outbox_oldest(store_outbox *ob, bool waiting); /* ts_ms of the oldest queued or open item; 0 if none */
+void store_outbox_routes_start(store_outbox *ob); /* builds the routes from the current ring */
+void store_outbox_routes_ring(store_outbox *ob);  /* updates the routes after a ring change */
+/* Returns the timestamp of the oldest queued item if `waiting` is set, and otherwise of the oldest open delivery.
+ * Returns 0 if there is none. */
+uint64_t store_outbox_oldest(store_outbox *ob, bool waiting);
 
 /* ---- outbox_send.c: deliveries ---- */
 
@@ -165,8 +167,10 @@ void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now,
 void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out);
 /* retries all rejected deliveries without further backoff */
 void store_outbox_retry_now(store_outbox *ob, mesh_time now);
-void store_outbox_close_delivery(store_outbox *ob, store_delivery *d); /* closes d but keeps its item held */
-void store_outbox_confirm(store_outbox *ob, store_delivery *d);        /* closes d and releases its item */
+/* removes delivery d; its item stays pending */
+void store_outbox_close_delivery(store_outbox *ob, store_delivery *d);
+/* removes delivery d and marks its item as done on this route */
+void store_outbox_confirm(store_outbox *ob, store_delivery *d);
 /* Sends d to the recipients in share. */
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,
                       mesh_out *out);

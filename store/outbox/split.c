@@ -20,7 +20,7 @@ struct store_split {
     Mesh__Recipient **list; /* the recipients of all routes, grouped by route */
     size_t n, cap;
     size_t n_routes;
-    size_t *share_of; /* by route: 1 + the index of its share, or 0 */
+    size_t *share_of; /* indexed by route: 1 + the index of the route's store_share, or 0 if it has none */
     store_share *shares;
     size_t n_shares;
 };

@@ -16,7 +16,7 @@ typedef struct store_share { /* the recipients on one route */
 
 typedef struct store_split store_split;
 
-/* ring and eras are borrowed. eras holds the inbox era of each slot; 0 means the shard's own era. */
+/* Borrows ring and eras. `eras` is store_fsm.eras: the history ID of each slot's inboxes, or 0 for the shard's own. */
 store_split *store_split_new(const mesh_ring *ring, size_t n_peers, const uint64_t *eras);
 void store_split_destroy(store_split **split_p);
 

@@ -88,7 +88,7 @@ mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time no
     for (size_t n = 0; n < STORE_PUSH_TURN && !TAILQ_EMPTY(&p->ready); n++) {
         mesh_peer node = store_push_choose_node(p, up, false);
         if (node == MESH_NO_PEER) {
-            return MESH_NEVER; /* a response or a new link triggers the next turn */
+            return MESH_NEVER; /* the scheduler runs again when a push node responds or connects */
         }
         push_user *user = TAILQ_FIRST(&p->ready);
         TAILQ_REMOVE(&p->ready, user, link);

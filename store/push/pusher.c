@@ -101,7 +101,8 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
     } else if (user->state == PUSH_OUT || user->state == PUSH_LOGGED) {
         user->again = true;
     } else if (user->state == PUSH_WAITS && user->due > now.mono + STORE_PUSH_ACTIVE_MS) {
-        begin(p, user, now); /* some devices are deferred, but others may be notified now */
+        /* the user was waiting for a deferred device, but other devices can be notified sooner */
+        begin(p, user, now);
     }
 }
 
@@ -146,8 +147,9 @@ static void take_back(store_pusher *p, push_user *user)
     node->alone = false;
 }
 
-/* Returns true if this delivery result must be written to the Raft log. `late` means that the job has since been
- * reassigned, in which case only irreversible results are written. */
+/* Returns true if this push result must be written to the Raft log. `late` means that the job has since been
+ * reassigned. In that case only results that cannot be undone are written: a sent notification or a removed
+ * registration. */
 static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
 {
     switch (fate->verdict) {
@@ -295,7 +297,7 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
         fate->reason = (char *)(uintptr_t) "push_nodes_died";
         fate->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
     }
-    user->crashes = 2; /* allows one more attempt, in isolation, after the suspension */
+    user->crashes = 2; /* after the suspension, the job gets one more attempt on an otherwise idle node */
     user->blamed = MESH_NO_PEER;
     store_push_wait(p, user, now.mono + STORE_PUSH_SUSPEND_MS, now);
     return log->n_fates > 0;
@@ -315,7 +317,7 @@ bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__
 
 /* ---- the turn ---- */
 
-/* Asks each router which of its users have an active session, batching the users of this turn. */
+/* Asks each router which of its users have an active session. All users who need this query are sent in batches. */
 static void ask_routers(store_pusher *p, const uint64_t *up, mesh_arena *arena, mesh_out *out)
 {
     while (!TAILQ_EMPTY(&p->asks)) {

@@ -31,10 +31,13 @@
 #define STORE_PUSH_TIMEOUT_MS 60000
 #define STORE_PUSH_OUT_MAX 1000  /* jobs in flight per push node */
 #define STORE_PUSH_USERS 100000  /* maximum users in memory */
-#define STORE_PUSH_SCAN_ROWS 100 /* registrations scanned per turn */
-#define STORE_PUSH_TURN 4        /* jobs built per turn; kept low so that messages are not delayed */
-#define STORE_PUSH_ASK 1000      /* users per PushAwake query */
-#define STORE_PUSH_HOLD_MS 60000 /* deferrals longer than this go into the Raft log, for later leaders */
+#define STORE_PUSH_SCAN_ROWS 100 /* registrations scanned per event loop iteration */
+/* jobs built per event loop iteration; kept low so that messages are not delayed */
+#define STORE_PUSH_TURN 4
+#define STORE_PUSH_ASK 1000 /* users per PushAwake query */
+/* A notification that is deferred for longer than this is recorded in the Raft log, so that a new leader knows of
+ * it. */
+#define STORE_PUSH_HOLD_MS 60000
 #define STORE_PUSH_RETRY_MS 1000 /* retry delay for a job that a push node returned */
 #define STORE_PUSH_ALONE_MS 5000 /* how long a job that must run alone waits for an idle node before reserving one */
 #define STORE_PUSH_SUSPEND_MS (24LL * 3600 * 1000)
@@ -45,8 +48,8 @@ store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowe
 void store_pusher_destroy(store_pusher **p_p);
 
 void store_pusher_scan(store_pusher *p); /* starts a scan of all registrations */
-/* Schedules a check of the users who may need a push notification after the entry that was just applied (fsm->rings).
- * Call it after applying a locally submitted entry. */
+/* Schedules a check of the users who may need a push notification after the entry that was just applied
+ * (fsm->push_candidates). Call it after applying a log entry that this leader submitted. */
 void store_pusher_noted(store_pusher *p, mesh_time now);
 /* Handles a router's response, which lists the users that have no active session. */
 void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake);

@@ -1,5 +1,5 @@
-/* Finds users with pending push notifications by scanning the device registrations, a few per turn. A new leader starts
- * with this scan. */
+/* Finds users with pending push notifications by scanning the device registrations, a few per event loop iteration.
+ * A new leader starts with this scan. */
 #include <string.h>
 
 #include "mesh/num.h"

@@ -12,19 +12,20 @@ typedef enum push_state { PUSH_WAITS, PUSH_READY, PUSH_OUT, PUSH_LOGGED } push_s
 typedef struct push_user {
     push_state state;
     size_t place;     /* 1-based heap position; 0 if not in the heap */
-    mesh_ms due;      /* WAITS: end of the wait; OUT: response timeout */
-    mesh_ms since;    /* WAITS: when the message arrived; READY: when the user became due */
-    mesh_peer node;   /* OUT: the node that has the job */
-    uint64_t corr;    /* OUT: correlation ID of the job */
-    size_t devices;   /* OUT: number of devices in the job */
-    mesh_ms held;     /* LOGGED: when deferred devices may be notified; MESH_NEVER if none */
+    mesh_ms due;      /* in state PUSH_WAITS: end of the delay; in PUSH_OUT: response deadline */
+    mesh_ms since;    /* in PUSH_WAITS: when the message arrived; in PUSH_READY: when the user became due */
+    mesh_peer node;   /* in PUSH_OUT: the push node that has the job */
+    uint64_t corr;    /* in PUSH_OUT: correlation ID of the job */
+    size_t devices;   /* in PUSH_OUT: number of devices in the job */
+    mesh_ms held;     /* in PUSH_LOGGED: when deferred devices may be notified; MESH_NEVER if there are none */
     unsigned crashes; /* number of push nodes that went down with this job */
     /* The last push node that went down with this job; MESH_NO_PEER if none, or if only its link failed. */
     mesh_peer blamed;
-    bool again;   /* OUT, LOGGED: another message has arrived since the job was built */
-    bool looked;  /* OUT: the user has seen all messages of earlier notifications */
-    bool test;    /* WAITS, READY: the next job is an operator's test notification */
-    bool unasked; /* WAITS: in `asks`, because the router has not been queried yet */
+    bool again;  /* in PUSH_OUT and PUSH_LOGGED: another message has arrived since the job was built */
+    bool looked; /* in PUSH_OUT: the user has seen all messages that earlier notifications announced */
+    bool test;   /* in PUSH_WAITS and PUSH_READY: the next job is an operator's test notification */
+    /* in PUSH_WAITS: the router has not been asked about active sessions yet, so the user is in `asks` */
+    bool unasked;
     /* Links the user into one list: `asks` while `unasked` is set; `ready`, `alone` or `to_suspend` in state READY; the
      * push node's `out` list in state OUT. */
     TAILQ_ENTRY(push_user) link;
@@ -75,8 +76,8 @@ void store_pusher_remove_user(store_pusher *p,
                               push_user *user); /* frees the user, which must not be in a list other than `asks` */
 
 /* assign.c */
-/* Returns the push node with the fewest jobs among those with capacity, or MESH_NO_PEER. With idle, the node must have
- * no jobs. */
+/* Returns the push node with the fewest jobs among those with capacity, or MESH_NO_PEER. If `idle` is set, only
+ * nodes without jobs are considered. */
 mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle);
 /* Assigns the jobs of ready users. Returns the next deadline. */
 mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);

@@ -73,7 +73,7 @@ void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
 {
     (void)h;
     if (mesh_table_get(q->chats, mesh_table_str(id)) != NULL) {
-        return; /* already queued; its rows are read again before it is dropped */
+        return; /* the chat is already queued, and its rows are checked again before it leaves the queue */
     }
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS) {
         q->rescan = true;
@@ -173,7 +173,8 @@ void store_webhooks_noted(store_webhooks *h)
 {
     for (const store_webhook_pending *hooked = h->fsm->webhook_chats; hooked != NULL; hooked = hooked->next) {
         hook_queue *q = find(h, hooked->hook);
-        if (q != NULL) { /* otherwise the next turn opens the queue and its scan finds this row */
+        /* If the webhook has no queue yet, store_webhooks_turn creates one, and its initial scan finds this chat. */
+        if (q != NULL) {
             store_webhooks_add(h, q, hooked->chat);
         }
     }
@@ -205,8 +206,8 @@ static void recover(hook_queue *q)
     q->paused_until = 0;
 }
 
-/* The webhook's failure count is not reset. A paused webhook therefore sends a single job to probe the backend, and if
- * that job fails, the backoff continues where it was. */
+/* The webhook's failure count is not reset. A paused webhook therefore sends a single job to probe the backend. If
+ * that job fails, the backoff keeps growing from its previous value. */
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
@@ -219,9 +220,9 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
     }
 }
 
-/* Returns true if this failed delivery counts toward pausing the whole webhook. Repeated rejections of one chat do not
- * count, because they say nothing about the other chats. While the webhook is paused, failures of jobs sent before the
- * pause do not count either, but a failed probe does. */
+/* Returns true if this failed delivery counts toward pausing the whole webhook. Repeated rejections of one chat do
+ * not count, because they say nothing about the other chats. While the webhook is paused, only a failed probe
+ * counts, and jobs that were sent before the pause are ignored. */
 static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
     if (q->failures >= STORE_WEBHOOKS_FAILURES) {
@@ -410,11 +411,12 @@ static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, 
     for (; n < STORE_WEBHOOKS_TURN && !TAILQ_EMPTY(&q->ready) && now.mono >= q->paused_until && q->n_out < limit; n++) {
         mesh_peer node = choose_node(h, up);
         if (node == MESH_NO_PEER) {
-            return mesh_earlier(next, next_due(q)); /* a new link triggers the next turn */
+            return mesh_earlier(next, next_due(q)); /* the scheduler runs again when a push node connects */
         }
         assign_job(h, q, node, now, arena, out);
     }
-    if (!TAILQ_EMPTY(&q->ready) && q->n_out < limit) { /* otherwise a response triggers the next turn */
+    /* At the concurrency limit no timer is needed, because the scheduler runs again when a job finishes. */
+    if (!TAILQ_EMPTY(&q->ready) && q->n_out < limit) {
         next = mesh_earlier(next, mesh_later(now.mono, q->paused_until));
     }
     return mesh_earlier(next, next_due(q));

@@ -32,10 +32,12 @@
 
 #define STORE_WEBHOOKS_CHATS 10000   /* chats in memory per webhook */
 #define STORE_WEBHOOKS_OUT 16        /* jobs in flight per webhook */
-#define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per turn and webhook */
-#define STORE_WEBHOOKS_TURN 4        /* jobs built per turn and webhook; kept low so that messages are not delayed */
-#define STORE_WEBHOOKS_UNDELIVERED_SCANS 20 /* scans for undelivered messages per `undelivered` period */
-#define STORE_WEBHOOKS_TIMEOUT_MS 60000     /* job timeout; the push node's own request times out after 20 s */
+#define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per webhook in one event loop iteration */
+/* jobs built per webhook in one event loop iteration; kept low so that messages are not delayed */
+#define STORE_WEBHOOKS_TURN 4
+/* number of scans for undelivered messages within one `undelivered` delay of the webhook */
+#define STORE_WEBHOOKS_UNDELIVERED_SCANS 20
+#define STORE_WEBHOOKS_TIMEOUT_MS 60000 /* job timeout; the push node's own request times out after 20 s */
 #define STORE_WEBHOOKS_FAILURES 3
 #define STORE_WEBHOOKS_BACKOFF_MS 1000 /* initial backoff; doubles up to STORE_WEBHOOKS_BACKOFF_MAX_MS */
 #define STORE_WEBHOOKS_BACKOFF_MAX_MS (5 * 60 * 1000)
@@ -48,7 +50,8 @@ store_webhooks *store_webhooks_new(store_fsm *fsm, uint64_t seed); /* fsm is bor
 void store_webhooks_destroy(store_webhooks **h_p);
 
 void store_webhooks_scan(store_webhooks *h); /* starts a scan of all rows */
-/* Queues the chats in fsm->webhook_chats, which have new events. Call it after applying a locally submitted entry. */
+/* Queues the chats in fsm->webhook_chats, which have new events. Call it after applying a log entry that this leader
+ * submitted. */
 void store_webhooks_noted(store_webhooks *h);
 /* Handles a push node's result for job `corr`. */
 void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, const Mesh__HookAnswer *answer,
@@ -60,8 +63,8 @@ void store_webhooks_down(store_webhooks *h, mesh_peer node);
  * `log`, allocated from arena. `tenants` is true if all voters support per-tenant webhooks. If it is false, such
  * webhooks are omitted, because an older voter would send them the events of all tenants. */
 bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log);
-/* Returns the next packed Msg to append to the log in *packed_p, or false if there is none. The bytes are valid until
- * the next call to this module. */
+/* Stores in *packed_p the next serialized Msg that the caller must append to the Raft log. Returns false if there is
+ * none. The bytes are valid until the next call to this module. */
 bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p);
 
 /* Assigns the jobs that are ready and continues the scan. up holds the boot ID of each peer, or 0 if its link is down.

@@ -1,5 +1,5 @@
-/* Finds chats with pending webhook events by scanning the queue rows, a few per turn. A new leader starts with this
- * scan. Also deletes the rows of webhooks that have been removed. */
+/* Finds chats with pending webhook events by scanning the queue rows, a few per event loop iteration. A new leader
+ * starts with this scan. Also deletes the rows of webhooks that have been removed. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -61,7 +61,7 @@ void store_webhooks_save_position(mesh_buf *after, mesh_slice key)
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now)
 {
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2) {
-        return MESH_NEVER; /* the event that frees capacity triggers the next turn */
+        return MESH_NEVER; /* no timer is needed: the scan continues when a chat leaves the queue */
     }
     if (!q->scanning && q->rescan) {
         q->scanning = true;

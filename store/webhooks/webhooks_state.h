@@ -15,14 +15,14 @@ typedef enum hook_state { HOOK_READY, HOOK_WAITS, HOOK_OUT, HOOK_TO_LOG, HOOK_LO
 
 typedef struct hook_chat {
     hook_state state;
-    mesh_ms due;                 /* WAITS: end of the backoff; OUT: response timeout */
-    mesh_peer node;              /* OUT: the node that has the job */
-    uint64_t corr;               /* OUT: correlation ID of the job */
+    mesh_ms due;                 /* in state HOOK_WAITS: end of the backoff; in HOOK_OUT: response deadline */
+    mesh_peer node;              /* in HOOK_OUT: the push node that has the job */
+    uint64_t corr;               /* in HOOK_OUT: correlation ID of the job */
     unsigned failures;           /* consecutive failures */
-    mesh_ms failing_since;       /* wall time of the first of these failures */
-    mesh_buf done;               /* OUT, TO_LOG: the packed HookDone to log */
-    size_t events;               /* OUT: number of events in the job */
-    TAILQ_ENTRY(hook_chat) link; /* in the list for its state; LOGGED has no list */
+    mesh_ms failing_since;       /* wall-clock time of the first of the consecutive failures */
+    mesh_buf done;               /* in HOOK_OUT and HOOK_TO_LOG: the serialized HookDone to write to the Raft log */
+    size_t events;               /* in HOOK_OUT: number of events in the job */
+    TAILQ_ENTRY(hook_chat) link; /* links the chat into the list for its state; HOOK_LOGGED has no list */
     char id[];
 } hook_chat;
 TAILQ_HEAD(hook_list, hook_chat);
@@ -55,9 +55,10 @@ struct store_webhooks {
     mesh_buf clean_after;
     mesh_buf cleanup_msg; /* a packed Msg for the Raft log that deletes a removed webhook's events */
     /* webhooks_undelivered.c */
-    mesh_ms missed_at;                         /* time of the next scan */
-    mesh_buf missed_after;                     /* scan position */
-    mesh_buf undelivered[STORE_WEBHOOKS_TURN]; /* packed Msgs for the Raft log, one per chat that is due */
+    mesh_ms missed_at;     /* time of the next scan */
+    mesh_buf missed_after; /* scan position */
+    /* serialized Msgs for the Raft log, one per chat whose messages must be checked for delivery */
+    mesh_buf undelivered[STORE_WEBHOOKS_TURN];
     size_t n_undelivered;
 };
 
@@ -71,10 +72,12 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now);
 /* Returns the chat ID in a row's key and sets *hook_p to the webhook name. Both are NUL-terminated strings inside the
  * key. */
 const char *store_webhooks_chat_of(mesh_slice key, const char **hook_p);
-unsigned store_webhooks_kind_of(mesh_slice key); /* the kind of update; 0 for the row that tracks the chat's entries */
+/* Returns the kind of event in a queue row's key, or 0 for the row that holds the webhook's cursor in the chat. */
+unsigned store_webhooks_kind_of(mesh_slice key);
 /* Returns an iterator over the webhook queue rows, starting at `after`, or at the first row if `after` is empty. */
 store_kv_iter *store_webhooks_rows_after(const store_webhooks *h, const mesh_buf *after);
-bool store_webhooks_close_rows(store_webhooks *h, store_kv_iter **it_p); /* true if the iterator had reached the end */
+/* Destroys the iterator. Returns true if it had reached the end. */
+bool store_webhooks_close_rows(store_webhooks *h, store_kv_iter **it_p);
 void store_webhooks_save_position(mesh_buf *after, mesh_slice key);
 
 /* webhooks_undelivered.c: returns the next deadline */

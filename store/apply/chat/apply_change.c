@@ -26,7 +26,7 @@ typedef struct change {
     Mesh__Entry *message; /* the target message, as stored */
     Mesh__Entry *entry;   /* the new entry that announces the change to the members */
     bool changed;         /* false if the request had no effect */
-    size_t copies;        /* legacy inbox rows read to update the message */
+    size_t copies;        /* number of legacy inbox rows that were read to apply the change */
 } change;
 
 /* ---- permissions ---- */
@@ -87,7 +87,8 @@ static void rewrite_message(store_fsm *fsm, change *c)
     }
 }
 
-/* Copies the message's `count` to the entry, so that each member's shard can tell whether the message is unread. */
+/* Copies the target message's position in the chat (`count`) to the new entry. Each member's shard compares it with
+ * the member's read position to tell whether the message is unread. */
 static void put_ref_count(const store_fsm *fsm, change *c)
 {
     if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && c->message->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
@@ -245,7 +246,7 @@ static bool is_late(const store_fsm *fsm, const change *c)
     return ends && c->message != NULL && is_author(c) && !is_in_time(fsm, c);
 }
 
-/* Returns the detail from which the edge words the error message. */
+/* Returns a keyword that describes the error more precisely. The edge uses it to choose the error message. */
 static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
 {
     static char late[] = FAULT_DETAIL_LATE, reactions[] = FAULT_DETAIL_REACTIONS, pins[] = FAULT_DETAIL_PINS;

@@ -389,14 +389,16 @@ static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Ent
 void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
-    if (store_notice_budget_spent(fsm)) { /* removing a member can send receipts, which use the notice budget */
+    /* Removing a member can trigger receipts for other shards, and one log entry may send only a limited number of
+     * those. */
+    if (store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
     Mesh__ChatEdit content = *request;
     content.user_name = empty;
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
-    /* A decline has no request ID of its own, and is idempotent. */
+    /* A request to decline a group has no client_msg_id, and repeating it is harmless. */
     bool declines = request->op == MESH__EDIT_OP__EDIT_DECLINE;
     if (!declines &&
         store_entry_dedupe_check(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {

@@ -101,8 +101,8 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         reject(fsm, send, fault, answer);
         return;
     }
-    /* Messages can be imported only until the chat has its first regular message. All imported messages therefore have
-     * a `count` of 0, so they are never unread and trigger no notifications. */
+    /* Messages can be imported only until the chat has its first regular message. Imported messages therefore always
+     * have a `count` (running message total) of 0, so they are never unread and trigger no notifications. */
     if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
@@ -134,7 +134,8 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     answer->sent->bytes = send->forwarded != NULL ? (uint32_t)send->body.len : 0;
 }
 
-/* Returns true if the imported message is older than the message before it. Only the response depends on this. */
+/* Returns true if the imported message is older than the message before it. The result is only reported in the
+ * response and does not change what is stored. */
 static bool is_out_of_order(store_fsm *fsm, const Mesh__Sent *sent)
 {
     for (uint64_t back = 1; back < sent->seq && back <= ORDER_CHECK_ROWS; back++) {

@@ -39,11 +39,11 @@ static void go_away(store_chat *chat, store_member *member)
     member->frozen_read_seq = member->read_seq;
     store_chat_part(chat, member, chat->head_seq);
     const store_span *last = &member->spans[member->n_spans - 1];
-    member->n_spans -= last->from > last->to ? 1 : 0; /* drop the span if no entry was added during it */
+    member->n_spans -= last->from > last->to ? 1 : 0; /* discard the membership range if it contains no entry */
 }
 
-/* Merges the member's two oldest spans if the member has reached the span limit. The member can then also read the
- * entries between those spans. */
+/* A span is the range of seqs of one period of membership. If the member has the maximum number of spans, merges the
+ * two oldest. The member can then also read the entries between them. */
 static void merge_oldest_spans(store_member *member)
 {
     if (member->n_spans >= STORE_SPANS_MAX) {
@@ -57,7 +57,8 @@ static void merge_oldest_spans(store_member *member)
 static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     store_span *last = member->n_spans > 0 ? &member->spans[member->n_spans - 1] : NULL;
-    if (last != NULL && last->to == chat->head_seq) { /* no entries were missed, so reopen the span */
+    /* the member missed no entries, so continue the previous membership range */
+    if (last != NULL && last->to == chat->head_seq) {
         last->to = 0;
         member->role = MESH__ROLE__ROLE_MEMBER;
         chat->member_count++;
@@ -168,8 +169,8 @@ mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user)
     return is_odd(member->block) ? FAULT_DENIED : FAULT_NONE;
 }
 
-/* Sets the member's message request counter. While it is odd (request pending), others do not see the member's delivery
- * and read receipts. */
+/* Sets the member's message request counter. An odd value means that the request is pending, and other members then
+ * do not see this member's delivery and read receipts. */
 static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t request)
 {
     store_receipts_change change;

@@ -22,7 +22,8 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
 /* Makes the user leave a direct chat. */
 void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user);
 
-/* Applies the block, message request and name in a notice from a user. `chat` is NULL if it does not exist yet. */
+/* Applies a notice from a user's shard, which can update the member's block, message request state and name. `chat`
+ * is NULL if the chat does not exist yet. */
 void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks);
 /* Returns true if the member has left this direct chat or blocks the peer. */
 bool store_direct_chat_is_away(const store_chat *chat, const store_member *member);

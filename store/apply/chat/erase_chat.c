@@ -20,7 +20,7 @@ typedef struct store_erase_job {
     const Mesh__Marks *marks;
 } store_erase_job;
 
-typedef struct budget { /* the remaining budget of the current log entry */
+typedef struct budget { /* How much erasure work the current log entry may still do. */
     size_t rows, bytes, texts, copies;
 } budget;
 
@@ -43,7 +43,8 @@ static size_t subtract(size_t left, size_t used)
 
 /* ---- one chat ---- */
 
-/* Flags the departure among the entries that were queued from index `from` on, so that clients remove the name. */
+/* Finds the entry that announces the user's departure in fsm->pending, starting at index `from`. Marks it as part of
+ * an erasure, so that clients remove the user's name. */
 static void flag_departure(store_fsm *fsm, const store_chat *chat, size_t from)
 {
     for (size_t i = from; i < fsm->n_pending && fsm->level >= STORE_GROUP_LEVEL_REFERENCES; i++) {
@@ -56,7 +57,7 @@ static void flag_departure(store_fsm *fsm, const store_chat *chat, size_t from)
     }
 }
 
-/* Removes the user from the chat. Returns false if the notice budget of this log entry is used up. */
+/* Removes the user from the chat. Returns false if this log entry may not send any more notices. */
 static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *marks)
 {
     static char none[] = "";
@@ -121,10 +122,12 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     }
 }
 
-/* Has the other shards remove the user's name from their copies of the chat's entries. The name can be there even if
- * the user has no message to delete. The last entry of the user's membership is marked and delivered again, because a
- * delivery follows the recipients through slot moves, and is accepted only after the entries before it. Returns false
- * if the budget is used up. */
+/* Tells the other shards to remove the user's name from their copies of the chat's entries. The copies can contain
+ * the name even if the user has no message to delete. Returns false if the budget is used up.
+ *
+ * To reach those shards, this function adds the user to `erased_users` in the last entry of the user's membership,
+ * and delivers that entry again. A delivery suits this purpose for two reasons. It finds its recipients even if
+ * their slots move, and an inbox accepts it only after all earlier entries. */
 static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget *left)
 {
     Mesh__Entry *entry;
@@ -211,8 +214,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 void store_erase_chat_settle(store_fsm *fsm)
 {
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
-    /* Each deletion or departure can add two entries to the outbox row. If they might not fit, leave them to a later
-     * log entry. */
+    /* Each deletion or departure can add two chat entries to this log entry's outbox row. If the row might overflow,
+     * postpone the deletions and departures to a later log entry. */
     if (fsm->n_pending + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
         left.texts = 0;
     }

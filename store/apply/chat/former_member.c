@@ -25,8 +25,8 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg)
     return rejects;
 }
 
-/* Returns the requesting user if this type of request can succeed without creating an entry. Returns NULL for other
- * types, whose ack always refers to the user's own entry. */
+/* Returns the requesting user if this type of request can succeed without creating a chat entry. Returns NULL for
+ * other types. Their ack describes the entry that the user just created, so it reveals nothing. */
 static const char *user_of(const Mesh__Msg *msg)
 {
     if (msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE) {

@@ -7,10 +7,11 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if msg is a former member's request to delete "for me" an entry that was created after they left. The
- * leader rejects such a request without logging it. Applying the request would reveal whether the message exists. The
- * store writes a dedupe row only for an existing message, and the user could detect that row by reusing the
- * client_msg_id. Call only between log entries. */
+/* Returns true if a former member asks to delete "for me" an entry that was created after they left. The leader
+ * rejects such a request without writing it to the log. Call only between log entries.
+ *
+ * Applying the request would reveal whether the message exists: the store records the request's client_msg_id only
+ * for an existing message, and the user could detect that record by reusing the ID. */
 bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg);
 
 /* Keeps an ack from revealing the chat's latest entry to a former member. A request that changes nothing is normally

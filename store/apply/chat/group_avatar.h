@@ -11,7 +11,7 @@
 
 /* Returns true if the entry set an avatar, even if it was deleted later. */
 bool store_group_avatar_is_entry(const Mesh__Entry *entry);
-/* Returns true if seq is the entry of the current avatar, and is kept although it has expired. */
+/* Returns true if the entry seq has expired but is still stored because it set the current avatar. */
 bool store_group_avatar_is_retained(const store_chat *chat, uint64_t seq);
 /* Sets the group's avatar, or removes it if seq is 0. Copies ref. The caller saves the chat. */
 void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref);

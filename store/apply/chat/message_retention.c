@@ -60,8 +60,7 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
 }
 
 /* Returns true if the current log entry has changed or replied to a message of the chat. Expiry must then wait for a
- * later log entry. Iterators cannot see the rows that the current log entry wrote, so expiry would fail to delete those
- * rows. */
+ * later log entry, because it finds rows with iterators, which cannot see rows written by the current log entry. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
     for (size_t i = 0; i < fsm->n_pending; i++) {

@@ -36,15 +36,16 @@
 #define STORE_KEEP_DAYS_MAX 36500                        /* a chat period of at least this many days means no limit */
 #define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
 #define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
-/* Reaction rows deleted per log entry. The message that reaches this limit is still deleted completely. */
+/* Limit on the reaction rows deleted per log entry. All rows of one message are deleted together, even if that
+ * exceeds the limit. */
 #define STORE_MESSAGE_RETENTION_REACTIONS 20000
 #define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
 
 /* Sets the chat's retention period. A period shorter than the current one takes effect only after a grace period. The
  * caller saves the chat. */
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);
-/* While either user of a direct chat blocks the other, keeps a pending shorter retention period from taking effect.
- * Unblocking restarts the grace period. Call it after a block changes or a period is set. The caller saves the chat. */
+/* Postpones a pending shorter retention period for as long as one user of a direct chat blocks the other. Unblocking
+ * restarts the grace period. Call it after a block changes or a period is set. The caller saves the chat. */
 void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat);
 
 /* Runs the queued expiry jobs. Call it after all other messages of a log entry, because they can affect what

@@ -115,7 +115,8 @@ static size_t find_count(const store_fsm *fsm, const Store__NoteRow *note, const
     return i;
 }
 
-/* Adds up the counts of one reaction's spellings, which rows from lower levels keep apart. The first spelling stays. */
+/* Merges reactions that differ only in variation selectors, and adds up their counts. Rows written at older feature
+ * levels count such spellings separately. The first spelling is kept. */
 static void merge_spellings(const store_fsm *fsm, Store__NoteRow *note)
 {
     size_t n = note->n_reactions;

@@ -18,8 +18,8 @@ typedef struct store_message_ref { /* a message and its chat */
 } store_message_ref;
 
 /* Adds the user's reaction, or removes it if `off` is set. *changed is false if that had no effect. For
- * FAULT_UNAVAILABLE, see fsm->error. If the message has the reaction in another spelling, *reaction_p is set to that
- * spelling, so that clients can compare reactions exactly. */
+ * FAULT_UNAVAILABLE, see fsm->error. If the message already has the same emoji with other variation selectors,
+ * *reaction_p is set to that stored form, so that clients can compare reactions byte by byte. */
 mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, char **reaction_p,
                                  const char *as_sent /* see Change.reaction_as_sent */, bool off, bool *changed);
 /* Deletes the message for this user only. */

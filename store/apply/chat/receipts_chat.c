@@ -58,8 +58,9 @@ static void lowest_add(store_lowest *l, uint64_t value)
     }
 }
 
-/* Updates the two lowest positions after one member moved from `from` to `to`. Returns false if the move leaves no
- * member at one of the two positions. The caller must then recompute both positions from all members. */
+/* `l` caches the two lowest receipt positions among the members. Updates it after one member has moved from `from`
+ * to `to`. Returns false if no member is left at one of the cached positions. The caller must then recompute both
+ * from all members. */
 static bool lowest_move(store_lowest *l, uint64_t from, uint64_t to)
 {
     if (from == to) {
@@ -113,11 +114,11 @@ static void widen(rise *r, uint64_t before, uint64_t after)
 }
 
 /* Widens `r` to include the messages whose receipts changed when one member moved from position `from` to `to`.
- * `before` and `after` are the chat's lowest positions around that move.
+ * `before` and `after` are the chat's two lowest positions before and after that move.
  *
- * An author's receipt is the lowest position among the other members. Usually that is the chat's lowest position. For
- * an author who is alone at the lowest position, it is the second lowest. The member who moved is skipped, because
- * their own move does not change their receipts. */
+ * An author's receipt is the lowest position among the other members. Usually that is the chat's lowest position. If
+ * only the author is at the lowest position, the receipt is the second lowest. The member who moved is skipped,
+ * because their own move does not change their receipts. */
 static void find_rise(rise *r, const store_lowest *before, const store_lowest *after, uint64_t from, uint64_t to)
 {
     widen(r, before->first, after->first);
@@ -283,7 +284,7 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
         store_receipts_chat_begin(chat, member, &change);
     }
     member->read_seq = seq;
-    if (err == MESH_NOT_FOUND) { /* without the entry's `count`, the unread count cannot be updated */
+    if (err == MESH_NOT_FOUND) { /* the entry is missing, so read_count cannot be derived from it */
         store_entry_log_missing(fsm, chat->id, seq);
     } else if (entry->count > member->read_count) {
         member->read_count = entry->count;

@@ -140,8 +140,8 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     }
     store_key key;
     store_key_report(&key, fsm->slot, done->chat, done->seq);
-    /* A deletion is not visible until the batch is committed, so also cache an empty value for later messages of this
-     * log entry. */
+    /* Reads do not see a deletion until the write batch is committed. Also cache an empty value, so that later
+     * messages of this log entry treat the row as deleted. */
     store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, &key);
     fsm->needs_purge = true;

@@ -17,7 +17,7 @@
 typedef struct late {
     uint64_t last;          /* seq of the newest overdue message; 0 if none */
     const store_member *by; /* author of `last` */
-    uint64_t last_others;   /* seq of the newest overdue message not written by `by`; 0 if none */
+    uint64_t last_others;   /* seq of the newest overdue message from an author other than `by`; 0 if none */
     Mesh__HookNews next;    /* where the next check starts; seq is 0 if nothing is left */
 } late;
 

@@ -1,12 +1,12 @@
-/* Reads, writes and counts the shard's copies of chat entries. */
+/* Reads and writes this shard's copies of chat entries, and maintains their reference counts. */
 #include "store/apply/common/copy.h"
 
 #include "mesh/num.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry_resolve.h"
 
-/* A longer entry gets its own row. Danger: this value affects how log entries are applied. To change it, follow rule 6
- * in proto/README.md. */
+/* A chat entry longer than this is stored in a separate row from its reference count. Danger: this value affects how
+ * log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define INLINE_BYTES 1024
 
 typedef struct copy {
@@ -36,7 +36,7 @@ static copy locate(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t
     return (copy){ fsm, arena, chat, mesh_id_slot(fsm->hash_key, chat), seq, false, STORE__COPY_ROW__INIT };
 }
 
-/* Loads the count row. A missing row is not an error. */
+/* Loads the row that holds the copy's reference count. A missing row is not an error. */
 static mesh_err load(copy *c)
 {
     ProtobufCMessage *row;
@@ -63,7 +63,8 @@ static bool has_entry(const copy *c)
     return c->row.is_long || c->row.entry.len > 0;
 }
 
-/* Errors: MESH_NOT_FOUND if the copy has only a count; MESH_CORRUPT. */
+/* Loads the chat entry that the copy holds. Errors: MESH_NOT_FOUND if the copy has a reference count but no entry;
+ * MESH_CORRUPT. */
 static mesh_err load_entry(const copy *c, Mesh__Entry **entry_p)
 {
     ProtobufCMessage *entry = NULL;
@@ -115,8 +116,9 @@ static void set_entry(copy *c, const Mesh__Entry *entry)
     }
 }
 
-/* Inbox rows that are not converted yet are not counted, but they need the copies too. Until the
- * conversion ends, a copy is therefore kept even without references (store/apply/user/inbox_sweep.h). */
+/* Writes the copy, or deletes it if nothing references it. Legacy inbox rows use copies without being included in
+ * the reference count. An unreferenced copy is therefore kept until all legacy rows are converted
+ * (store/apply/user/inbox_sweep.h). */
 static void save(copy *c)
 {
     store_key key;
@@ -135,8 +137,8 @@ static void save(copy *c)
 
 /* ---- originals ---- */
 
-/* Returns true if the originals on this shard are current. Those of a leaving slot are not, because the new shard may
- * have changed them. */
+/* Returns true if the chat's own entry rows on this shard are up to date. They may be stale while the chat's slot is
+ * moving away, because the new shard may have changed the entries. */
 static bool originals_are_current(const copy *c)
 {
     return store_fsm_owns(c->fsm, c->slot) || c->fsm->slots[c->slot].state == STORE_SLOT_ARRIVING;
@@ -196,7 +198,9 @@ void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__
     bool was_changed = from != NULL && (from->deleted || from->edited_seq > 0);
     if (!c.exists && refs == 0 && !store_fsm_has_legacy_inboxes(fsm)) {
         if (was_changed) {
-            save(&c); /* Deleting the key again makes the purge cover an earlier copy that is still in a file. */
+            /* A deleted copy with the old text may still be in a LevelDB file. Deleting the key again includes it in
+             * the next purge from disk. */
+            save(&c);
         }
         return;
     }

@@ -1,12 +1,14 @@
 /* This shard's copies of chat entries, which its inbox rows reference (store/apply/user/inbox_row.h).
  *
- * There is at most one copy per chat and seq, in table 'X'. The row counts the inbox rows that reference the entry, and
- * is deleted with the last of them. It contains the entry only while the chat's own row (the original) is on another
- * shard. Entries of local chats are counted too, so that a chat that moves away leaves behind exactly the entries that
- * are still needed. A cluster with one shard counts nothing until it gets a second one
+ * There is at most one copy per chat and seq, in table 'X'. Its row holds a reference count: the number of inbox
+ * rows that reference the entry. The copy is deleted when that count reaches 0. The row also holds the entry itself,
+ * but only while the chat's own row (the original) is on another shard.
+ *
+ * References to chats on this shard are counted too. When such a chat moves away, the counts show which of its
+ * entries must stay behind as copies. A cluster with one shard counts no references until it gets a second shard
  * (store/apply/user/inbox_sweep.h).
  *
- * A long entry is stored in a second row (table 'Y'), so that a change of the count does not rewrite its text.
+ * A long entry is stored in a second row (table 'Y'), so that updating the count does not rewrite its text.
  *
  * The functions that write set fsm->error if a row is unreadable. */
 #ifndef STORE_COPY_H
@@ -14,24 +16,27 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if references to the entry must be counted. */
+/* Returns true if inbox rows that reference this entry must be included in a reference count. */
 bool store_copy_is_needed(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Adds `refs` references to a copy, and merges `from` into it (store/apply/common/copy_merge.h). `from` may be NULL. If
- * refs is 0, no copy is created unless inbox rows are being converted. */
+/* Adds `refs` references to a copy, and merges `from` into it (store/apply/common/copy_merge.h). `from` may be NULL.
+ * If refs is 0, only an existing copy is updated, except that a copy is also created while legacy inbox rows are
+ * being converted. */
 void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Entry *from, uint64_t refs);
 
 /* Removes `refs` references from a copy, and deletes it if none is left. */
 void store_copy_release(store_fsm *fsm, const char *chat, uint64_t seq, uint64_t refs);
 
-/* Removes the entry from its copy, because the original has arrived with its slot. The count stays. */
+/* Removes the entry from its copy and keeps the reference count. Call it when the chat has moved to this shard,
+ * where the chat's own row now provides the entry. */
 void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq);
 
 /* Removes the user's display name and mentions from a copy. Returns the number of bytes read. */
 size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, const char *user);
 
-/* Reads the newest state of an entry that this shard has, from the original or the copy. The result is in its stored
- * form and may be partial. Errors: MESH_NOT_FOUND, which a missing database file also causes; MESH_CORRUPT. */
+/* Reads the newest version of an entry that this shard has, from the chat's own row or from the copy. Quotes and
+ * names are not filled in, and a copy may hold only part of the entry. Errors: MESH_NOT_FOUND if the entry or its
+ * database file is missing; MESH_CORRUPT. */
 MESH_MUST mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                    Mesh__Entry **entry_p);
 

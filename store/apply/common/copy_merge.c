@@ -43,7 +43,8 @@ static bool is_partial(const Mesh__Entry *copy)
     return copy->kind == MESH__ENTRY_KIND__ENTRY_NONE;
 }
 
-/* Measures how much of one version's text the copy has. A quote lacks the mentions and the time of the edit. */
+/* Returns a score that is higher for the more complete of two copies of the same message version. For example, a
+ * copy made from a quote lacks the mentions and the time of the edit. */
 static size_t completeness(const Mesh__Entry *copy)
 {
     return copy->body.len + copy->n_mentions + (copy->mention_all ? 1 : 0) + (copy->edited_ms != 0 ? 1 : 0);

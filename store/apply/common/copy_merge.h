@@ -16,7 +16,8 @@ bool store_copy_merge_is_change(const Mesh__Entry *entry);
  * none. */
 uint64_t store_copy_merge_target_seq(const Mesh__Entry *entry);
 
-/* Returns the partial copy of the target that a resolved entry contains. The result borrows from entry. */
+/* Builds a partial copy of the message that `entry` quotes, edits or deletes, from what `entry` says about it.
+ * `entry` must have its references filled in (store/apply/common/entry_resolve.h). The result borrows from entry. */
 Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry);
 
 /* Merges `other` into `copy`, which then borrows from `other` and arena. Returns true if `copy` changed.

@@ -77,7 +77,7 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
     const Store__DedupeRow *old = (const Store__DedupeRow *)row;
     Mesh__Entry *entry;
     if (store_retention_rules_is_expired(fsm, chat, old->seq)) {
-        return false; /* treat it as a new request: the dedupe row has outlived its expired entry */
+        return false; /* the original request's entry has expired, so treat this as a new request */
     }
     if (old->hash != hash) {
         mesh_stats_add(fsm->stats, STORE_M_CONFLICTS, 1);

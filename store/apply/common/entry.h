@@ -25,7 +25,7 @@ void store_entry_log_missing(store_fsm *fsm, const char *chat, uint64_t seq);
  * store_entry_respond_corrupt. */
 void store_entry_respond_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t seq, Mesh__Msg *answer);
 
-/* Responds with a Sent for the entry. `dup` means that this request did not create it. */
+/* Responds with a Sent for the entry. `dup` means that the entry existed before this request. */
 void store_entry_respond_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client_msg_id, bool dup,
                               Mesh__Msg *answer);
 
@@ -59,8 +59,8 @@ MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot
 MESH_MUST mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                                Mesh__Entry **entry_p);
 
-/* Reads an entry exactly as stored, from the chat's row or else from the legacy copy. Errors: MESH_NOT_FOUND, which a
- * missing database file also causes; MESH_CORRUPT. */
+/* Reads an entry exactly as stored, from the chat's row or else from the legacy copy. Errors: MESH_NOT_FOUND if the
+ * entry or its database file is missing; MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                         Mesh__Entry **entry_p);
 

@@ -25,7 +25,8 @@ MESH_MUST mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, 
  * provides. */
 Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote);
 
-/* Removes text that comes from edits after entry `upto`. A member who has left must not receive later edits. */
+/* Removes the entry's text if that text comes from an edit after seq `upto`. A member who has left must not receive
+ * later edits. */
 void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto);
 /* Prepares an entry for a member who left after entry `end`: removes later edits, reactions and the reply count. */
 void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end);
@@ -40,11 +41,11 @@ void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__E
 
 /* Creates a quote of the message in its current state. If `closed` is set, the quote has no text. */
 Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed);
-/* Builds the new state of a message from the EDITED or DELETED entry `by` that changed it. The result has the message's
- * seq, and all its other fields come from `by`. */
+/* Returns the message as it is after the edit or deletion `by`. The result has the seq of the changed message, and
+ * all its other fields come from `by`. */
 Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);
-/* Returns true if a change to the message `now` affects `copy`. That is the case if `copy` is the same message, an edit
- * of it or a reply to it. It is also the case if `copy` contains the name of a sender who is being erased. */
+/* `now` is a message that has just been edited or deleted. Returns true if `copy` must be updated as a result: it is
+ * the same message, an edit of it or a reply to it, or it contains the name of a sender who is being erased. */
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now);
 /* Updates a copy for which store_entry_resolve_concerns is true: sets the message's current text, or marks it as
  * deleted. The copy borrows from `now` and arena. */
@@ -59,7 +60,8 @@ bool store_entry_resolve_erase_mention(Mesh__Entry *entry, const char *user);
  * mentions. Returns true if the entry changed. */
 bool store_entry_resolve_erase_user(Mesh__Entry *copy, const char *user, uint32_t level);
 
-/* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */
+/* Hides the time of an edit from a member whose membership ended at seq `end`. If the edit came later, its time is
+ * replaced with the time of the original message. */
 void store_entry_resolve_hide_edit_time(Mesh__Entry *entry, uint64_t end);
 
 #endif

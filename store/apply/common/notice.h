@@ -11,8 +11,8 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-/* Maximum messages to read in order to find the authors who need a new receipt. If more messages are affected, every
- * member is treated as an author. */
+/* Maximum messages to read in order to find the authors who need a new receipt. If more messages are affected,
+ * receipts are sent to all members instead. */
 #define STORE_RECEIPTS_AUTHORS 256
 /* The notice budget of one log entry. STORE_NOTICE_WORK limits messages read plus notices applied, and
  * STORE_NOTICE_BYTES limits the size of queued notices. Once either is reached, requests that would create notices fail
@@ -20,8 +20,8 @@
 #define STORE_NOTICE_WORK 20000
 #define STORE_NOTICE_BYTES (256u * 1024)
 #define STORE_NOTICES_PER_ITEM 1000 /* notices per outbox item */
-/* Maximum inbox entries to read in order to send the delivery receipts for one ack. For a larger ack, the user's chats
- * are scanned instead. */
+/* Maximum inbox entries to read in order to send the delivery receipts for one ack. If an ack covers more entries,
+ * the receipts are derived from a scan of the user's chats instead. */
 #define STORE_RECEIPTS_INBOX 1024
 #define STORE_SCAN_CHATS 100   /* chats notified per scan step */
 #define STORE_SCAN_ROWS 2000   /* chats examined per scan step */

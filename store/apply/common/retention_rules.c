@@ -1,4 +1,4 @@
-/* Computes retention cutoffs, and turns expired head rows into tombstones. */
+/* Computes retention cutoffs. Also turns the expired last row of a chat or inbox into a tombstone. */
 #include "store/apply/common/retention_rules.h"
 
 #include "mesh/num.h"
@@ -16,9 +16,9 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uin
     return now_ms < keep_from_ms ? keep_was : keep_days;
 }
 
-/* While one user of a direct chat blocks the other, a shorter retention period is postponed indefinitely (keep_from_ms
- * is UINT64_MAX). The postponement applies only to the chat's own rows. Inbox rows are just copies, so the entry tells
- * the inboxes to apply the shorter period as soon as the usual grace period ends. */
+/* Inboxes ignore the postponement that a block causes. While one user of a direct chat blocks the other, the chat
+ * postpones a shorter retention period indefinitely (keep_from_ms is UINT64_MAX). Inbox rows only duplicate the
+ * chat's rows, so they adopt the shorter period as soon as the usual grace period ends. */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);

@@ -10,8 +10,8 @@
  * retention clock may lag. */
 #define STORE_RETENTION_RULES_GRACE_MS (73 * 3600 * 1000ull)
 
-/* Returns the retention period in days that is in effect at now_ms: keep_was before keep_from_ms, and keep_days from
- * then on. */
+/* Returns the retention period in days that is in effect at now_ms: previous_keep_days before keep_from_ms, and
+ * keep_days from then on. */
 uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms);
 
 /* Copies the chat's retention rule into a new entry, for the inboxes (store/apply/user/inbox_retention.h). */
@@ -28,8 +28,9 @@ bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_m
 /* Returns true if the entry was deleted by retention. This is known only for chats on this shard. */
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Returns true if retention explains why the entry that this inbox row references is missing. A chat can expire before
- * the inbox does and then move to another shard. For such a chat, any entry that is old enough counts as expired. */
+/* Call for an inbox row whose chat entry is missing. Returns true if the entry has expired, as opposed to being
+ * lost. The chat may have moved to another shard after the entry expired. In that case this shard cannot check, so
+ * any entry that is old enough counts as expired. */
 bool store_retention_rules_reference_expired(store_fsm *fsm, const Mesh__Entry *row);
 
 /* Returns true if the row has content that expiry must remove. Used for the last row of a chat or inbox, which is

@@ -59,7 +59,8 @@ mesh_err store_state_feed_read(store_fsm *fsm, mesh_arena *arena, const store_ke
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Returns the current log entry's view of the user's feed. Returns NULL and sets fsm->error on failure. */
+/* Returns the part of the user's state feed that the current log entry has in memory. Returns NULL and sets
+ * fsm->error on failure. */
 static store_state *state_of(store_fsm *fsm, store_user *user)
 {
     uint64_t head;

@@ -79,7 +79,8 @@ void store_apply_webhooks(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- queuing events ---- */
 
-/* Builds the key of an event row. Every report gets its own row. Other events keep only the latest value per member. */
+/* Builds the key of an event row. The key of an abuse report includes the message's seq, so each report has its own
+ * row. For other kinds, a member's new event overwrites the previous one. */
 static void event_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
                       const Mesh__HookNews *news)
 {
@@ -93,7 +94,8 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
     ProtobufCMessage *row;
     mesh_err err = store_rows_get(fsm->rows, key, false, &value);
     *row_p = NULL;
-    if (err == MESH_NOT_FOUND || (err == MESH_OK && value.size == 0)) { /* an empty row was deleted by this log entry */
+    /* an empty value marks a row that this log entry has deleted */
+    if (err == MESH_NOT_FOUND || (err == MESH_OK && value.size == 0)) {
         return MESH_OK;
     }
     if (err != MESH_OK || mesh_wire_unpack(&mesh__hook_news__descriptor, value, fsm->arena, &row) != MESH_OK) {
@@ -105,8 +107,8 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
 
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
-    /* A deletion is not visible until the batch is committed, so also cache an empty value for later messages of this
-     * log entry. */
+    /* Reads do not see a deletion until the write batch is committed. Also cache an empty value, so that later
+     * messages of this log entry treat the row as deleted. */
     store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, key);
 }
@@ -208,8 +210,9 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
             fsm->error = MESH_CORRUPT;
             return;
         }
-        /* Create the webhook's cursor, or move it back to this entry. It can be ahead only if salvaging a damaged
-         * database lost the chat's last entries. */
+        /* Create the webhook's cursor at this entry. An existing cursor that is past this entry is moved back. That
+         * happens only if salvaging a damaged database lost the chat's last entries, so that their seqs are used
+         * again. */
         if (before == NULL || before->seq > entry->seq) {
             row.seq = entry->seq;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);

@@ -35,7 +35,8 @@
 /* Row kind that records that an `undelivered` event was already queued for a user, so that it is not repeated. */
 #define STORE_WEBHOOK_QUEUE_REPORTED 0xf1u
 
-/* Resolution of Hook.ok_ms. Danger: this value affects how log entries are applied. */
+/* Granularity of Hook.ok_ms, the stored time of a webhook's last successful request. Danger: this value affects how
+ * log entries are applied. */
 #define STORE_WEBHOOK_QUEUE_OK_MS (60 * 1000)
 
 /* A chat for which the current log entry queued a webhook event. Allocated in fsm->arena. */

@@ -68,7 +68,8 @@ void store_chats_destroy(store_chats **chats_p)
     *chats_p = NULL;
 }
 
-/* Recounts the chat's share of the cache. This runs on every use, because a cached chat can gain members. */
+/* Updates the number of members that this chat counts toward the cache's limit. This runs on every use, because a
+ * cached chat can gain members. */
 static void count_members(store_chats *chats, store_chat *chat)
 {
     chats->members -= chat->cache_weight;
@@ -250,7 +251,7 @@ uint64_t store_member_end(const store_member *member, uint64_t head)
 {
     for (size_t i = member->n_spans; i-- > 0;) {
         const store_span *span = &member->spans[i];
-        if (span->from <= head) { /* skips a span that has no entries yet */
+        if (span->from <= head) { /* skip a membership range that has no entries yet */
             return span->to == 0 ? head : span->to;
         }
     }

@@ -1,9 +1,10 @@
-/* The in-memory form of a chat: its kind, name and head, and all current and former members.
+/* The in-memory form of a chat: its kind, name and last entry (the head), and all current and former members.
  *
- * A member's spans [from, to] determine which entries the member receives: those whose seq lies in a span. For an entry
- * with seq s, `prev` is the entry that the member received before it. This is normally s - 1. If s is the first seq of
- * a span, `prev` is the last seq of the previous span. Only the last span ever changes, so a member never loses access
- * to an old entry.
+ * A span is the range of seqs [from, to] of one period of membership. A member receives exactly the entries in their
+ * spans. Only the last span ever changes, so a member never loses access to an old entry.
+ *
+ * For an entry with seq s, `prev` is the entry that the member received before it. This is normally s - 1. If s is
+ * the first seq of a span, `prev` is the last seq of the previous span.
  *
  * Chats are kept in an LRU cache, and none is evicted while a log entry is being applied. The rows are
  * authoritative. */
@@ -36,7 +37,7 @@ typedef struct store_span {
 typedef struct store_member {
     Mesh__Role role; /* ROLE_NONE after removal */
     uint64_t read_seq, read_count;
-    uint64_t delivered_seq; /* at least one device has received everything up to here; read implies delivered */
+    uint64_t delivered_seq; /* one of the member's devices has received or read all entries up to this seq */
     uint64_t hide;          /* increasing counter; odd while the member hides read receipts */
     /* Blocking and message requests; see store/apply/user/blocks.h. */
     uint32_t block;           /* increasing counter; odd while the member blocks the peer of this direct chat */
@@ -45,8 +46,10 @@ typedef struct store_member {
     uint64_t frozen_read_seq; /* read_seq when the member left or blocked this direct chat; the peer sees this value */
     char *name;               /* display name; NULL if unknown */
     uint32_t name_version;    /* version of the profile name; 0 if the name came from the member's own entries */
-    bool app;                 /* the user belongs to an API key, so undelivered messages are not reported */
-    unsigned n_spans;         /* 0 if never a member: the user blocked the peer before the chat was created */
+    bool app;                 /* the member is an API key's user, for whom no `undelivered` webhook event is sent */
+    /* Number of membership periods. It is 0 if the user blocked the peer before the direct chat was created, and so
+     * was never a member. */
+    unsigned n_spans;
     store_span *spans;
     char user[];
 } store_member;
@@ -78,7 +81,7 @@ typedef struct store_chat {
     uint32_t previous_keep_days; /* the retention period that applies until keep_from_ms */
     uint64_t keep_from_ms;
     uint64_t expired_seq;   /* entries up to this seq have expired; the last entry is always kept */
-    uint64_t expired_count; /* the message `count` of the last expired entry */
+    uint64_t expired_count; /* number of the chat's messages up to expired_seq */
     uint64_t picture_seq;   /* the entry that set the group's avatar; 0 if there is none */
     char *picture;          /* file ref of the avatar; NULL if there is none */
     /* Seq and author of the last message (last_by is NULL if the author is not a member). Loading a chat initializes
@@ -88,7 +91,8 @@ typedef struct store_chat {
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
     size_t cache_weight;    /* the amount that this chat counts toward STORE_CHATS_MEMBERS_MAX */
-    bool lowest_known;      /* `delivered` and `read` are valid; see store/apply/chat/receipts_chat.c */
+    /* the cached lowest positions `delivered` and `read` are up to date; see store/apply/chat/receipts_chat.c */
+    bool lowest_known;
     store_lowest delivered, read;
 } store_chat;
 
@@ -118,9 +122,9 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
 
 /* Returns a current or former member, or NULL if the user never was one. */
 store_member *store_chat_member(const store_chat *chat, const char *user);
-/* Returns the user's member record, creating it if needed. Unlike store_chat_member, this also finds the record of a
- * user who blocked the peer of a direct chat and was never a member. A new record has no span, so the user is not a
- * member yet. */
+/* Returns the user's member record, creating it if needed. Creating a record does not make the user a member. Unlike
+ * store_chat_member, this also finds the record of a user who blocked the peer of a direct chat and was never a
+ * member. */
 store_member *store_chat_ensure_member(store_chat *chat, const char *user);
 void store_member_rename(store_member *member, const char *name);
 /* Returns the index of the first member whose ID sorts after `user`. */
@@ -143,7 +147,8 @@ void store_chat_unpin(store_chat *chat, uint64_t seq);
 
 bool store_member_present(const store_member *member);
 bool store_member_entitled(const store_member *member, uint64_t seq);
-/* Returns the last seq below `seq` that the member was entitled to, or 0 if there is none. `seq` must lie in a span. */
+/* Returns the last seq below `seq` that the member may receive, or 0 if there is none. The member must have been in
+ * the chat at `seq`. */
 uint64_t store_member_prev(const store_member *member, uint64_t seq);
 /* Returns the first seq above `seq` that the member is entitled to, or 0 if none is known. Never 0 for a current
  * member. */

@@ -1,4 +1,4 @@
-/* Queries on the state of a shard: slot ownership and inbox eras. Also evicts from its caches. */
+/* Reports which slots a shard owns and the history ID (era) of their inboxes. Also evicts from the shard's caches. */
 #include "store/apply/model/fsm_state.h"
 
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot)

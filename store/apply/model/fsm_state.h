@@ -51,10 +51,9 @@
 #define STORE_ENTRY_EXTRA_ITEMS 48
 /* Additional outbox items that carry notices. The limits in store/apply/common/notice.h bound their number. */
 #define STORE_ENTRY_NOTICE_ITEMS 64
-/* Limit on direct inbox delivery. A log entry appends its new chat entries directly to the inboxes on this shard
- * (store_apply_inboxes). It does so for at most this many chat members in total, counting former members. The outbox
- * delivers to the remaining inboxes. Danger: this value affects how log entries are applied. To change it, follow rule
- * 6 in proto/README.md. */
+/* A log entry appends its new chat entries directly to the inboxes on this shard (store_apply_inboxes). This is the
+ * maximum number of current and former chat members that it processes in total. The outbox delivers to the remaining
+ * inboxes. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_ENTRY_APPENDS_MAX 4096
 #define STORE_ROWS_HOT 200000 /* maximum rows in the hot cache, which holds inbox positions per user and chat */
 
@@ -62,8 +61,8 @@
 typedef struct store_pending_entry {
     Mesh__Entry *entry;
     uint64_t trace; /* trace ID of the request that created it */
-    /* Indexed like the chat's members: the entry's inbox_seq if the member's inbox already has it, otherwise 0. NULL if
-     * no inbox has it. */
+    /* One element per chat member, in the chat's order: the entry's position in that member's inbox, or 0 if it is
+     * not there yet. NULL if no inbox has the entry. */
     uint64_t *inbox_seqs;
 } store_pending_entry;
 
@@ -95,11 +94,11 @@ typedef struct store_sweep {
     store_sweep_phase phase;
     store_key next;     /* the key at which the phase continues; empty at its start */
     uint64_t step_ms;   /* stamp of the last step */
-    bool counting;      /* the log shows a second shard, so references to local chats are counted too */
-    bool has_name_jobs; /* false only if no names are waiting to be erased */
+    bool counting;      /* the cluster has a second shard, so references to chats on this shard are counted too */
+    bool has_name_jobs; /* true if jobs that remove erased users' names may exist */
 } store_sweep;
 
-typedef struct store_sweep_budget { /* what a step may still read */
+typedef struct store_sweep_budget { /* The remaining budget of one step of background work. */
     size_t rows, bytes;
 } store_sweep_budget;
 
@@ -117,19 +116,22 @@ typedef struct store_fsm {
     store_rows *rows;
     store_chats *chats;
     store_users *users;
-    uint64_t era; /* 0 until genesis is applied */
+    /* random ID of the history of this shard's inboxes; 0 until the first log entry (genesis) is applied */
+    uint64_t era;
     uint64_t applied, term, last_id;
     store_retention_clock retention_clock;
     uint64_t purge_index; /* index of the last log entry that deleted text, or 0; see store/purge.h */
     uint32_t level;       /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
-    store_slot *slots;         /* indexed by slot */
-    uint64_t eras[MESH_SLOTS]; /* inbox era of each slot that moved here; 0 means the shard's `era` */
+    store_slot *slots; /* indexed by slot */
+    /* per slot: the `era` that its inboxes brought from another shard; 0 to use this shard's */
+    uint64_t eras[MESH_SLOTS];
     store_webhook hooks[MESH_HOOKS_MAX];
     size_t n_hooks;
     bool sharded; /* the cluster has several shards; otherwise every slot is stored here */
     mesh_ring *ring;
-    bool has_copies; /* false only if table 'X' is empty, which saves lookups (store/apply/common/copy.h) */
+    /* true if copies of chat entries may exist; false saves looking them up (store/apply/common/copy.h) */
+    bool has_copies;
     store_sweep sweep;
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     mesh_arena *arena;
@@ -141,14 +143,16 @@ typedef struct store_fsm {
     const Mesh__Fault *quota_fault; /* the error to return for an exhausted daily quota, or NULL */
     char **fault_users;             /* users to report in an ask_room or no_such_user error */
     size_t n_fault_users;
-    mesh_slot slot;   /* slot of the current message's key */
-    uint64_t read_ms; /* wall-clock time of the read request being served; handlers must use `stamp` */
+    mesh_slot slot; /* slot of the current message's key */
+    /* wall-clock time of the read request being served; log entry handlers must use `stamp` instead */
+    uint64_t read_ms;
     bool needs_purge; /* this entry deletes or replaces text, which must be purged from disk */
     bool ring_changed;
     bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
     mesh_slot *moved;   /* slots for store_slot_settle to process after the last message */
     size_t n_moved, cap_moved;
-    bool adopted_outbox_row; /* this log entry has already taken one row of a moved slot's pending deliveries */
+    /* this log entry has already moved one 'w' row (a slot's pending deliveries) into the outbox */
+    bool adopted_outbox_row;
     bool absent_logged;
     store_pending_entry *pending; /* chat entries for the outbox, in creation order */
     size_t n_pending;
@@ -161,10 +165,11 @@ typedef struct store_fsm {
     struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
     Mesh__Marks **notices;                          /* queued notices; store/apply/common/notice.h */
     size_t n_notices, cap_notices;
-    size_t notice_work, notice_bytes; /* notice budget used by this entry */
-    mesh_arena *row_arena;            /* scratch space for one row at a time */
-    mesh_arena *copy_arena;           /* scratch space of store/apply/common/copy.c */
-    uint64_t ticket;                  /* identifies the last applied entry's write batch (store_kv_write) */
+    /* work and bytes that this log entry has spent on notices, both of which are limited */
+    size_t notice_work, notice_bytes;
+    mesh_arena *row_arena;  /* scratch space for one row at a time */
+    mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
+    uint64_t ticket;        /* identifies the last applied entry's write batch (store_kv_write) */
     mesh_err error;
     mesh_buf scratch;
 } store_fsm;
@@ -177,10 +182,11 @@ void store_fsm_evict(store_fsm *fsm);
  * the log. */
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot);
 bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
-/* Returns the era of the inboxes in the slot. */
+/* Returns the era of the slot's inboxes: a random ID of their history. A cursor from another era is invalid. */
 uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot);
 
-/* Returns true while inbox rows may need copies without being counted in them (store/apply/user/inbox_sweep.h). */
+/* Returns true until the background conversion has finished. Until then, inbox rows may use copies of chat entries
+ * without being included in their reference counts (store/apply/user/inbox_sweep.h). */
 bool store_fsm_has_legacy_inboxes(const store_fsm *fsm);
 /* Returns true if a background step has budget left and no error has occurred. */
 bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left);

@@ -62,7 +62,8 @@ void store_placeholder_user_wake(store_user *user, store_rows *rows)
     if (user->head == 0) {
         return;
     }
-    /* The last inbox row defines the inbox head, so one row must exist. It is empty, and no device ever reads it. */
+    /* The inbox's position is stored as the key of its last row, so write one row. It is empty, and no device reads
+     * it. */
     Mesh__Entry last = MESH__ENTRY__INIT;
     store_key key;
     store_key_inbox(&key, user->slot, user->id, user->head);

@@ -18,7 +18,8 @@
 #include "store/apply/model/user.h"
 
 /* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
-/* a placeholder with this many chats becomes a regular user (from STORE_GROUP_LEVEL_APPS on) */
+/* A placeholder with this many chats becomes a regular user. Applies at feature level STORE_GROUP_LEVEL_APPS and
+ * above. */
 #define STORE_PLACEHOLDER_USER_CHATS_MAX 5000
 
 /* Loads a user who has neither a user row nor an inbox row. If the user also has no device, marks the user as a

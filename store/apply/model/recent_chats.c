@@ -160,7 +160,8 @@ static const char *id_of(const store_recent *recent, const place *p)
     return (const char *)recent->ids.data + p->chat;
 }
 
-/* Returns the list's number for an inbox position, which moves up by one for each import that began after it. */
+/* Converts an inbox position to the number by which the chat list is sorted. Imported chats take the lowest numbers,
+ * so the position is increased by one for each import that began after it. See recent_chats.h. */
 static uint64_t renumber(const store_recent *recent, uint64_t inbox_seq)
 {
     size_t low = 0;

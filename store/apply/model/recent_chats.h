@@ -1,15 +1,17 @@
 /* In-memory index of a user's chats, ordered by their last inbox entry. It serves pagination of the chat list.
  *
  * A user's chat rows are sorted by chat ID, so finding the most recent chats requires reading all of them. The first
- * page request reads them into a list, which store/apply/user/apply_inbox.c then keeps sorted. The cost of a later page
- * depends only on the page size. Delivering to a user whose list is not loaded takes no extra work. The list is not
- * persisted: it can be dropped at any time and is rebuilt on demand.
+ * page request reads them into a list, which store/apply/user/apply_inbox.c then keeps sorted. The cost of a later
+ * page depends only on the page size. Delivering to a user whose list is not loaded takes no extra work. The list is
+ * not persisted: it can be dropped at any time and is rebuilt on demand.
  *
- * Imported chats come last, ordered by the time of their last message, until they get a regular message. Clients sort
- * and paginate by inbox_seq, so the list renumbers the inbox positions. The positions of the first imported message of
- * N chats are taken out, the positions below them move up to close the gaps, and the N chats get the numbers 1 to N.
- * A chat with a regular message leaves its number unused. The numbering therefore changes only during an import, and
- * other traffic cannot make a paginating client skip or repeat a chat. */
+ * Chats that contain only imported messages come last, ordered by the time of their last message. Clients sort and
+ * paginate by inbox_seq, so the list reports adjusted inbox_seqs. With N imported chats, it reserves the numbers 1
+ * to N for them. To free those numbers, it increases every other inbox_seq by the number of imports that began after
+ * it.
+ *
+ * When an imported chat gets a regular message, its reserved number stays unused. The numbering therefore changes
+ * only during an import, and other traffic cannot make a paginating client skip or repeat a chat. */
 #ifndef STORE_RECENT_CHATS_H
 #define STORE_RECENT_CHATS_H
 
@@ -17,8 +19,9 @@
 
 #include "mesh/buf.h"
 
-/* Maximum chats per list. The limits in store/apply/model/user.h keep regular users below it, even with chats that were
- * in flight when a limit was reached. An application user may have more, and then gets a partial list. */
+/* Maximum chats per list. Regular users stay below it because of the limits in store/apply/model/user.h, even if
+ * concurrent requests exceed those limits slightly. An API key's user may have more chats, and then gets a partial
+ * list. */
 #define STORE_RECENT_LIST_MAX 17000
 #define STORE_RECENT_KEEP_MIN 100 /* minimum length of a cached list; shorter ones are cheap to rebuild */
 /* Maximum chats in all lists together. The least recently read list is evicted first. */

@@ -15,7 +15,7 @@ typedef struct row {
     bool removed;  /* deleted by the current log entry */
     bool dirty;    /* listed in store_rows.dirty */
     bool deferred; /* not in the batch yet; store_rows_commit writes it */
-    bool is_new;   /* the key of a deferred row does not exist yet */
+    bool is_new;   /* the row is deferred, and its key is not in the database yet */
     mesh_buf value;
     size_t key_size;
     uint8_t key[];

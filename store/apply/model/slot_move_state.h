@@ -55,7 +55,7 @@ typedef struct store_slot {
     store_slot_state state;
     uint32_t shard;  /* the new shard while leaving, the old shard while arriving */
     uint64_t move;   /* number of the last move known to this shard */
-    uint64_t mapped; /* on shard 0: number of the last move reflected in the map */
+    uint64_t mapped; /* shard 0 only: the highest `move` of this slot that has been applied to the slot map */
     mesh_buf after;  /* while arriving: the last key received */
 } store_slot;
 

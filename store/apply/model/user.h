@@ -20,7 +20,8 @@
 /* At this number of unanswered chats, the user cannot be added to more groups. It is lower than STORE_USER_ASKED_MAX so
  * that group invitations cannot crowd out direct messages. */
 #define STORE_USER_INVITED_MAX 4000
-#define STORE_USER_RULES 4          /* retention rules tracked per inbox; see store/apply/user/inbox_retention.h */
+/* maximum distinct chat retention periods tracked per inbox; see store/apply/user/inbox_retention.h */
+#define STORE_USER_RULES 4
 #define STORE_USER_BLOCKS_MAX 10000 /* maximum users ever blocked by one user; more fail with FAULT_INVALID */
 /* Limits on current contacts, and on current plus removed ones. Removed contacts are kept so that devices learn of the
  * removal. Exceeding either limit fails with FAULT_INVALID. */
@@ -37,7 +38,7 @@
 /* A device's push notification registration; see store/apply/user/push.h. */
 typedef struct store_push {
     uint64_t number;        /* identifies the registration */
-    uint64_t first;         /* `number` of the earliest registration since the target last changed */
+    uint64_t first;         /* `number` of the first registration that used the current push target */
     uint64_t notified_upto; /* inbox entries up to here have had their notification or need none */
     uint64_t notified_ms, held_until_ms;
     uint32_t unseen;   /* notifications sent since the user was last active */
@@ -49,7 +50,8 @@ typedef struct store_push {
 typedef struct store_device {
     char id[MESH_ID_MAX + 1];
     uint64_t cursor, generation, used_ms;
-    uint64_t seen;    /* inbox position when the user was last active on this device; only for push */
+    /* inbox position when the user was last active on this device; entries up to it need no push */
+    uint64_t seen;
     store_push *push; /* NULL if not registered for push notifications */
     uint64_t attempt; /* Hello.attempt of the device's current session; 0 if it sent none */
     uint64_t session; /* ID of the device's current session; 0 if unknown */
@@ -66,7 +68,8 @@ typedef struct store_revoked {
 
 /* Danger: these values are stored on disk. */
 typedef enum store_standing {
-    STORE_STANDING_OLD = 0, /* the row predates this field and counts toward no limit */
+    /* the row was written before chats had a standing, so the chat counts toward no limit */
+    STORE_STANDING_OLD = 0,
     STORE_STANDING_ASKED = 1,
     STORE_STANDING_ANSWERED = 2,
     STORE_STANDING_LEFT = 3
@@ -85,7 +88,7 @@ typedef enum store_erase_phase {
 typedef struct store_erasing {
     uint64_t number; /* identifies the erasure: its start time in ms, always increasing */
     store_erase_phase phase;
-    uint32_t chats, unfinished_chats; /* chats notified, and how many of them are unfinished */
+    uint32_t chats, unfinished_chats; /* number of chats asked to erase the user, and how many have not finished */
     char after[MESH_QID_MAX + 1];     /* the last contact or chat processed */
 } store_erasing;
 
@@ -103,7 +106,7 @@ typedef struct store_user {
     uint32_t blocked_ever;  /* number of users ever blocked */
     uint32_t contacts;      /* current contacts */
     uint32_t contacts_ever; /* current plus removed contacts */
-    uint64_t seen_ms;       /* last-seen time, apart from the devices' own seen_ms */
+    uint64_t seen_ms;       /* last-seen time from reads and offline reports; each device has its own seen_ms */
     uint64_t hidden_from_ms, hidden_until_ms;
     uint64_t revoked_ms; /* all tokens issued up to this time are revoked */
     size_t n_revoked;
@@ -114,7 +117,7 @@ typedef struct store_user {
     uint64_t rule_from_ms[STORE_USER_RULES];
     store_erasing *erasing;    /* NULL if the user was never erased; see store/apply/user/erase.h */
     uint32_t n_push_devices;   /* number of devices registered for push notifications */
-    uint64_t seen;             /* highest `seen` among deleted devices */
+    uint64_t seen;             /* highest store_device.seen of any deleted device */
     bool push_scheduled;       /* the user is already listed in fsm->push_candidates */
     bool push_log_loaded;      /* `push_log_head` is loaded */
     uint64_t push_log_head;    /* number of the last line in the notification log */

@@ -1,4 +1,5 @@
-/* Searches a chat's log for messages by following Entry.plain. */
+/* Searches a chat's log for messages. It skips edits, reactions and other changes by following Entry.plain, the seq
+ * of the previous message. */
 #include "store/apply/read/message_finder.h"
 
 #include "mesh/num.h"
@@ -39,7 +40,8 @@ uint64_t store_message_finder_upto(store_message_finder *finder, uint64_t seq)
     }
     const Mesh__Entry *row = (const Mesh__Entry *)message;
     uint64_t at = store_key_number(store_kv_iter_key(finder->it));
-    /* The minimum guarantees progress even if the row is damaged. */
+    /* `plain` is the seq of the previous message. Capping it at `at - 1` guarantees progress even if the row is
+     * damaged. */
     return row->kind < MESH__ENTRY_KIND__ENTRY_EDITED ? at : mesh_min(row->plain, at - 1);
 }
 
@@ -49,8 +51,8 @@ uint64_t store_message_finder_from(store_message_finder *finder, uint64_t seq)
     if (seq > last) {
         return 0;
     }
-    /* The result is between low and high. Short runs of changes are the common case, so the search first doubles its
-     * step from seq, and bisects only after it has passed a message. */
+    /* The result is between low and high. The next message is usually close, so use an exponential search: double
+     * the step from seq until it passes a message, and then bisect. */
     uint64_t low = seq, high = last;
     for (uint64_t step = 0; low < high && finder->error == MESH_OK; step = mesh_min(2 * step + 1, high - low)) {
         uint64_t probe = low + mesh_min(step, (high - low) / 2);

@@ -26,7 +26,8 @@ static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 
 size_t store_read_elements(const Mesh__Entry *entry)
 {
-    return 2 + mesh_wire_elements(entry); /* the entry itself, and its wrapper in an inbox page */
+    /* one element for the entry, and one for the item that wraps it in an inbox page */
+    return 2 + mesh_wire_elements(entry);
 }
 
 /* ---- members ---- */
@@ -87,8 +88,8 @@ static void summary_peer(store_fsm *fsm, mesh_arena *arena, const store_chat *ch
     }
 }
 
-/* Finds the entry that the chat list previews for this member: the last one that is not a change to a message. If that
- * entry has expired, a deleted message takes its place. */
+/* Finds the entry that the chat list previews for this member: the last entry other than an edit, reaction or
+ * similar change. If that entry has expired, the preview shows a deleted message. */
 static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const store_member *member,
                            Mesh__Entry **last_p)
 {

@@ -47,7 +47,7 @@ static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user,
         err = mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), arena, &message);
         const char *chat = err == MESH_OK ? ((const Mesh__Entry *)message)->chat : "";
         if (chat[0] == '\0') {
-            continue; /* the empty head row of a former placeholder user */
+            continue; /* the empty row that store_placeholder_user_wake writes belongs to no chat */
         }
         store_key_user_chat(&key, user->slot, user->id, chat);
         err = store_entry_user_chat(fsm, arena, &key, false, &row);
@@ -83,8 +83,8 @@ static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, u
     return err;
 }
 
-/* Loads the user's chats into a new list. An application user may have any number of chats (Begin.apps). Its list gets
- * the most recently active chats first, and is then filled up with others. */
+/* Loads the user's chats into a new list. An API key's user (Begin.apps) may have more chats than the list can hold.
+ * In that case the most recently active chats are loaded first, and other chats fill the remaining space. */
 static mesh_err load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
 {
     uint64_t upto = UINT64_MAX;

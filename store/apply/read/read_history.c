@@ -25,8 +25,9 @@ typedef struct view { /* the part of a chat that one user may see */
     mesh_arena *arena;
     const store_chat *chat;
     const char *user;
-    uint64_t left;                          /* the last entry that a former member received; 0 for a current member */
-    bool names;                             /* export: mark others' changes to the user's messages */
+    uint64_t left; /* the last entry that a former member received; 0 for a current member */
+    /* for exports: identify the target when another user changed or reacted to this user's message */
+    bool names;
     uint64_t thread;                        /* only this message and its replies; 0 for all entries */
     store_message_finder *messages;         /* skips changes; NULL unless the request has messages_only */
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
@@ -95,8 +96,8 @@ static uint64_t reply_at(const view *v, uint64_t seq, bool up)
     return found;
 }
 
-/* Returns the first seq >= seq that may pass the request's filter, or 0 if there is none. A thread's ID is the seq of
- * its first message. */
+/* Returns the first seq at or above `seq` that may match the request's `thread` and `messages_only` filters, or 0 if
+ * there is none. A thread's ID is the seq of its first message. */
 static uint64_t wanted_from(const view *v, uint64_t seq)
 {
     uint64_t next = v->thread == 0 ? seq : seq <= v->thread ? v->thread : reply_at(v, seq, true);
@@ -112,7 +113,7 @@ static uint64_t wanted_upto(const view *v, uint64_t seq)
     return next == seq && v->messages != NULL ? store_message_finder_upto(v->messages, seq) : next;
 }
 
-/* Like shown_from, but restricted to the thread and to messages, if the request says so. */
+/* Like shown_from, but also applies the request's `thread` and `messages_only` filters. */
 static uint64_t visible_from(const view *v, uint64_t seq)
 {
     for (uint64_t next = shown_from(v, seq); next != 0; next = shown_from(v, seq)) {

@@ -76,7 +76,8 @@ static uint32_t visibility(const Mesh__Audience *audience, const relation *r, co
            (is_visible_to(audience->last_seen, r, watcher) ? STORE_MAY_LAST_SEEN : 0u);
 }
 
-/* Fills in the user's status and last seen time, as far as any of the watchers may see them. */
+/* Fills in the user's status and last seen time. Each is included only if at least one watcher may see it. `any` is
+ * the union of the watchers' permissions. */
 static mesh_err fill(store_fsm *fsm, mesh_arena *arena, store_user *user, uint32_t any, Mesh__Permits *permits)
 {
     Mesh__StateItem item;

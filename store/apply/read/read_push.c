@@ -99,7 +99,7 @@ static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
     return load_chat(m, w, entry->chat);
 }
 
-/* Sets *size_p to the size of the message's text. */
+/* Sets *gone_p if the inbox row's message was deleted or no longer exists. Sets *size_p to the size of its text. */
 static mesh_err is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p, size_t *size_p)
 {
     Mesh__Entry copy = *row, *entry = &copy;
@@ -117,8 +117,8 @@ mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool
     return is_deleted(fsm, row, gone_p, &ignored);
 }
 
-/* Like store_read_push_is_deleted, but stops looking up entries after STORE_PUSH_REFERENCED long ones per job. Further
- * entries are assumed not to be deleted. */
+/* Like store_read_push_is_deleted, but with a limit on the work per job. After it has read STORE_PUSH_REFERENCED
+ * long messages, it assumes that all further messages still exist. */
 static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     size_t size = 0;
@@ -154,7 +154,8 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     return err;
 }
 
-/* Returns the inbox_seq up to which notifications are handled for every registered device. */
+/* Returns the lowest notified_upto among the registered devices. No device needs a notification for entries up to
+ * it. */
 static uint64_t notified_all(const store_user *user)
 {
     uint64_t upto = user->head;
@@ -299,7 +300,8 @@ static mesh_err put_device(const builder *m, const store_device *device, bool lo
     return MESH_OK;
 }
 
-/* Adds the devices that have a pending notification which is not deferred. */
+/* Adds to the job each device whose notification is due now. Sets *later_ms to the earliest time at which a deferred
+ * notification becomes due. */
 static mesh_err put_devices(const builder *m, const sums *all, bool looked, Mesh__PushJob *job, uint64_t *later_ms)
 {
     mesh_err err = MESH_OK;

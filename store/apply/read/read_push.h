@@ -5,10 +5,10 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL and *later_ms is the time at
- * which a deferred notification becomes due, or 0. Sets *looked if the user has seen everything that earlier
- * notifications covered. With `test`, the job covers all registered devices, even if nothing is pending. Errors:
- * MESH_CORRUPT. */
+/* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL. *later_ms is then the
+ * time at which a deferred notification becomes due, or 0 if there is none. Sets *saw_earlier if the user has seen
+ * all messages that earlier notifications announced. With `test`, the job covers all registered devices, even if
+ * nothing is pending. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
                                        Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked);
 

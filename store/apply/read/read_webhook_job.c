@@ -34,8 +34,8 @@ static bool fits(const builder *m, size_t bytes, size_t elements)
                       m->elements + elements <= STORE_PAGE_ELEMENTS);
 }
 
-/* Adds the author and the start of the text of message seq, which saves the backend a lookup. *of_p is that message, or
- * NULL if it no longer exists. */
+/* Adds the author and the start of the text of message seq to the job, so that the backend does not have to fetch
+ * them. *of_p is that message, or NULL if it no longer exists. */
 static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
@@ -121,7 +121,8 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
         store_kv_iter_next(it);
     }
     *whole = !store_kv_iter_valid(it);
-    m->done->upto = *whole ? head : m->done->upto; /* use the head, since rows at the end may be missing */
+    /* If no rows remain, advance to the chat's last seq, even if the rows of the last entries are missing. */
+    m->done->upto = *whole ? head : m->done->upto;
     if (err == MESH_OK) {
         err = store_kv_iter_status(it);
     }
@@ -140,7 +141,7 @@ static mesh_err add_event(builder *m, mesh_slice value)
     bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
                    (m->chat == NULL || store_webhook_undelivered_is_resolved(m->chat, news));
     if (reached || !store_webhook_queue_covers_chat(m->hook, m->job->chat)) {
-        m->done->news[m->done->n_news++] = news; /* obsolete: acknowledge it without sending */
+        m->done->news[m->done->n_news++] = news; /* the event is obsolete, so mark it as done without sending it */
         return MESH_OK;
     }
     if (fits(m, value.size, 1)) {

@@ -67,7 +67,7 @@ mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_us
 static bool has_activity(store_fsm *fsm, const store_user *user)
 {
     store_key key;
-    mesh_slice row; /* the account row; only the user and the backend cause it to be written */
+    mesh_slice row; /* the account row counts as activity, because other users cannot cause it to be written */
     store_key_person(&key, user->slot, user->id);
     return store_rows_get(fsm->rows, &key, false, &row) != MESH_NOT_FOUND || user->answered_chats > 0 ||
            user->name[0] != '\0' || user->blocked_ever > 0 || user->contacts_ever > 0;
@@ -234,7 +234,8 @@ void store_apply_card_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     store_entry_respond_done(fsm->arena, answer);
 }
 
-/* Reads a profile. *card_p is NULL if `known` is set and the user is not registered. Errors: MESH_CORRUPT. */
+/* Reads a user's profile. If `known` is set, only registered users have a profile, and *card_p is NULL for any other
+ * user. Errors: MESH_CORRUPT. */
 static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known, Mesh__Card **card_p)
 {
     Store__PersonRow row;

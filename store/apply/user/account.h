@@ -21,8 +21,9 @@
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_QUOTA_PERIOD_MS (24u * 3600 * 1000) /* quota period; it starts with the first counted request */
-/* Number of charged requests to remember (8 bytes each), so that a retry is charged only once. A session has at most
- * this many requests in flight (EDGE_REQUESTS_MAX), so everything that it retries during an outage is covered. */
+/* Number of recently charged request IDs to remember (8 bytes each), so that a retried request is charged only once.
+ * A session has at most this many requests in flight (EDGE_REQUESTS_MAX), so the list covers every request that it
+ * may retry after an outage. */
 #define STORE_QUOTA_REQUESTS 128
 
 #define STORE_PASSWORD_MAX 127 /* maximum hash length; libsodium uses 128 bytes including the NUL */

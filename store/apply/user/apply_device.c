@@ -90,8 +90,9 @@ static bool is_outdated(const store_fsm *fsm, const store_device *device, const 
     return recent && attach->attempt > 0 && attach->attempt < device->attempt;
 }
 
-/* Assigns the device to this session and updates its generation. Returns NULL if a newer session holds the device. With
- * `once`, a duplicate hello gets the same generation as the original. */
+/* Assigns the device to this session and updates the device's generation, a counter that orders its sessions.
+ * Returns NULL if a newer session holds the device. If `once` is set, a repeated hello gets the same generation as
+ * the original. */
 static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__Attach *attach, bool once)
 {
     store_device *device = store_user_device(user, attach->device);
@@ -162,8 +163,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     bool hides;
     bool resync = !attach->has_cursor || attach->era != store_fsm_era(fsm, user->slot) || attach->after > user->head ||
                   attach->after < user->trimmed;
-    /* The cursor is the inbox position that the device has stored. A new session reports it in `after`. When a running
-     * session reattaches, `after` is the last entry sent, which may not be stored yet, so `acked` is used instead. */
+    /* Determine the inbox position that the device has stored. A new session reports it in `after`. For a running
+     * session that reattaches, `after` is the last entry sent, which the device may not have stored yet, so use
+     * `acked` instead. */
     uint64_t kept = attach->fresh || attach->acked > attach->after ? attach->after : attach->acked;
     uint64_t cursor = resync ? user->head : kept;
     device->cursor = cursor > device->cursor ? cursor : device->cursor;
@@ -179,8 +181,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (attach->marks) {
         send_delivery_receipts(fsm, user, had, cursor, resync);
     } else if (first && all_know) {
-        /* Until the first attach, the user had no state feed. Scanning the user's chats with an empty Sweep copies each
-         * chat's unread mentions into the new feed. */
+        /* Before the first attach, the user had no state feed. A scan of the user's chats copies each chat's unread
+         * mentions into the new feed. The Sweep is empty because the scan has nothing to send to the chats. */
         Mesh__Sweep mentions = MESH__SWEEP__INIT;
         store_receipts_scan(fsm, user, &mentions);
     }
@@ -304,9 +306,9 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             device->seen_ms = fsm->stamp;
         }
         if (fsm->level < STORE_GROUP_LEVEL_ATTACH_ONCE) {
-            /* This shard does not record sessions yet, but device->session can be set if the slot moved here from a
-             * shard that does. A voter running the previous version would write the row without that field, so clear it
-             * to keep the replicas identical. */
+            /* At this feature level, device rows do not record the session. device->session can still be set if the
+             * slot came from a shard at a higher level. A replica running the previous version would drop that
+             * field, so clear it to keep the replicas identical. */
             device->session = 0;
         }
         store_user_save_device(user, device, fsm->rows);

@@ -53,8 +53,8 @@ static uint64_t expiry_cutoff(const store_fsm *fsm)
     return now > keep ? now - keep : 0;
 }
 
-/* Deletes the rows up to `acked` and those older than `before`, at most `rows` in total. The last row is kept because
- * it defines the head. */
+/* Deletes inbox rows up to inbox_seq `acked` and rows older than the time `before`, at most `rows` in total. The
+ * last row is kept, because its key records the inbox's position (the head). */
 static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t before, uint64_t rows)
 {
     uint64_t last = user->trimmed + rows;
@@ -113,7 +113,7 @@ static void tombstone_head(store_fsm *fsm, const store_key *key, Mesh__Entry *ro
     store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
 }
 
-/* Removes the content of the head row. */
+/* Removes the content of the last inbox row, which cannot be deleted. */
 static void blank_head(store_fsm *fsm, const store_user *user)
 {
     static char none[] = "";
@@ -167,9 +167,9 @@ typedef struct delivery {
     const Mesh__Entry *entry;
     mesh_buf *row; /* the serialized inbox row */
     store_row_use use;
-    bool counted;  /* the rows are counted in copies */
+    bool counted;  /* the new inbox rows must be added to the reference count of the entry's copy */
     uint64_t rows; /* inbox rows written so far */
-    bool accepted; /* at least one recipient was neither rejected nor missing earlier entries */
+    bool accepted; /* at least one recipient accepted the entry or already had it */
 } delivery;
 
 static delivery begin_delivery(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, store_row_use use)
@@ -180,12 +180,14 @@ static delivery begin_delivery(store_fsm *fsm, const Mesh__Entry *entry, size_t 
     } else if (entry->n_marks == 0) {
         d.counted = store_inbox_row_pack(fsm, entry, d.row);
     }
-    /* This log entry may still trim a counted row, and must then read it to release its references. */
+    /* Keep reference-counted rows readable for the rest of this log entry. If it trims one of them, it must read the
+     * row to release its references. */
     d.use = d.counted ? STORE_ROW_ENTRY : use;
     return d;
 }
 
-/* Updates the copies once for all recipients. */
+/* Updates this shard's copies of the entry and of the message that it refers to. This runs once per delivery, not
+ * once per recipient. */
 static void end_delivery(store_fsm *fsm, const delivery *d)
 {
     if (d->counted && d->accepted) {
@@ -265,7 +267,7 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
     store_rows_add(fsm->rows, &key, mesh_buf_slice(d->row), d->use);
     d->rows++;
     if (user->head % TRIM_EVERY == 0) {
-        /* Nothing else trims the inbox of a user who never acks. */
+        /* Acks normally trim the inbox. Trim here too, or the inbox of a user who never acks would grow forever. */
         trim(fsm, user, 0, expiry_cutoff(fsm), TRIM_ROWS_OLD);
     }
     return fsm->error;
@@ -315,9 +317,9 @@ static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Re
     return err;
 }
 
-/* Applies notices that arrive in an append, which has one recipient per notice. The epoch is not checked: no session
- * depends on notices, so any router may deliver them. Success is reported as DUP, so that the router does not look for
- * a new inbox entry. */
+/* Applies the notices in an append, which has one recipient per notice. The router's ring epoch is not checked:
+ * notices are not forwarded to sessions, so even an outdated router may deliver them. Success is reported as DUP, so
+ * that the router does not look for a new inbox entry. */
 static void apply_notices(store_fsm *fsm, const Mesh__Append *append, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {
@@ -369,12 +371,11 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 
 /* ---- entries created by the current log entry ---- */
 
-/* Appends the entry to the inboxes of the chat's members on this shard. The fence is not checked, because it guards
- * against outdated routers and no router is involved here.
+/* Appends the entry to the inboxes of the chat's members on this shard. No router is involved, so the check for
+ * outdated routers (the slot's fence) is skipped.
  *
- * GAP means that an earlier entry of the chat is still in flight to the inbox. The outbox then delivers both in order.
- * The remaining members probably lack the earlier entry too, so this function skips them and leaves them to the
- * outbox. */
+ * If an inbox reports GAP, an earlier entry of the chat is still on its way there, and the outbox will deliver both
+ * in order. The remaining members probably lack the earlier entry too, so this function leaves them to the outbox. */
 static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const store_chat *chat)
 {
     delivery d = begin_delivery(fsm, owed->entry, chat->n_members, STORE_ROW_ONLY);

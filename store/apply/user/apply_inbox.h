@@ -11,12 +11,12 @@ store_fsm_handler store_apply_append;
  * earlier entry of the chat. */
 void store_apply_inboxes(store_fsm *fsm);
 
-/* Call when a device's cursor moves from `from` to `to`. Periodically trims the inbox up to by_all, the position that
- * all devices have reached. */
+/* Call when a device's cursor moves from `from` to `to`. Periodically trims the inbox up to by_all, the lowest
+ * cursor among the user's devices. */
 void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t to, uint64_t by_all);
 
-/* Deletes at most `rows` of the user's inbox rows. Returns true once only the head row is left, with its content
- * removed. */
+/* Deletes at most `rows` of the user's inbox rows. Returns true when it is finished: only the last row is left, and
+ * its content is removed. */
 bool store_inbox_drop(store_fsm *fsm, store_user *user, uint64_t rows);
 
 /* Deletes at most `rows` inbox rows that are older than before_ms. An expired head row becomes a tombstone. */

@@ -184,7 +184,7 @@ static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim
             store_rows_delete(fsm->rows, &key);
         }
     } else if (claim->number < row.number) {
-        if (!same) { /* a late claim: another device has registered the token since */
+        if (!same) { /* this claim arrived late: another device has registered the token in the meantime */
             notify_displaced(fsm, claim->user, claim->device, claim->number);
         }
     } else {
@@ -397,7 +397,8 @@ static bool apply_result(store_fsm *fsm, store_user *user, store_device *device,
         return false;
     }
     if (is_outdated(push, fate)) {
-        store_push_schedule(fsm, user); /* the job used an earlier token, so notify the device again */
+        /* the notification went to a push token that has since been replaced, so send it again */
+        store_push_schedule(fsm, user);
         return fate->verdict == MESH__PUSH_VERDICT__PUSH_SENT;
     }
     if (push->number == fate->number && fate->refused) {

@@ -145,7 +145,8 @@ static mesh_fault apply_set(store_fsm *fsm, store_user *user, const Mesh__StateS
     }
 }
 
-/* Returns the detail that tells the edge which limit an invalid request has reached, or "" if none. */
+/* Returns a keyword for the limit that an invalid request has reached, or "" if none. The edge uses it to choose the
+ * error message. */
 static char *limit_of(const Mesh__StateSet *set)
 {
     static char blocks[] = FAULT_DETAIL_BLOCKS, contacts[] = FAULT_DETAIL_CONTACTS, none[] = "";

@@ -71,7 +71,8 @@ static void update_feed(store_fsm *fsm, store_user *user, const char *chat, bool
     }
 }
 
-/* Records that the user has answered the chat by writing in it, accepting it or leaving it. */
+/* Records that the user has responded to the chat by writing in it, accepting it or leaving it. The chat then no
+ * longer counts as unanswered. */
 static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *position,
                    store_standing standing)
 {
@@ -115,8 +116,8 @@ static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Stor
     }
 }
 
-/* Sends the user's name to a chat that is new to the user. If the notice budget is used up, the chat learns the name
- * from the user's first entry there instead. */
+/* Sends the user's name to a chat that is new to the user. If this log entry may not send any more notices, the chat
+ * learns the name from the user's first entry in that chat instead. */
 static void notify_name(store_fsm *fsm, const store_user *user, const char *chat)
 {
     if (user->name[0] != '\0' && !store_notice_budget_spent(fsm)) {

@@ -21,8 +21,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Updates the chat's standing when an entry is appended to the user's inbox. Changes `position`, which the caller
- * saves. */
+/* Call when an entry is appended to the user's inbox. Updates whether the chat counts as asked, answered or left in
+ * `position`, the user's row for the chat. The caller saves that row. */
 void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
 /* Returns true if the user has written a message in this direct chat. */
 bool store_blocks_has_written(const Store__UserChatRow *position);

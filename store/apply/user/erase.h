@@ -30,7 +30,7 @@
 #define STORE_ERASE_ROWS 1000                /* chat entries examined per log entry */
 #define STORE_ERASE_BYTES (4u * 1024 * 1024) /* bytes of chat entries examined per log entry */
 #define STORE_ERASE_TEXTS 32                 /* messages deleted per log entry */
-#define STORE_ERASE_COPIES 20000             /* legacy inbox rows searched per log entry */
+#define STORE_ERASE_COPIES 20000             /* legacy inbox rows searched for the user's text per log entry */
 
 /* If an erasure is still unfinished after this long, a new erase request restarts it. An erasure can stall when a
  * restored backup lacks the notice that triggers its next batch. */

@@ -28,7 +28,7 @@ static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
     store_key key;
     mesh_slot slot = mesh_id_slot(fsm->hash_key, entry->chat);
     if (store_fsm_owns(fsm, slot) || !mesh_qid_valid(user)) {
-        return; /* the copies of a local chat contain no entries */
+        return; /* the chat is on this shard, so its copies hold only reference counts and no names */
     }
     store_key_erase_name(&key, slot, entry->chat, user);
     if (load_job(fsm, &key, &job) == MESH_CORRUPT) {
@@ -40,7 +40,7 @@ static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
     job.upto = mesh_max(job.upto, entry->seq);
     store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
     fsm->sweep.has_name_jobs = true;
-    fsm->needs_purge = true; /* a copy that was deleted earlier may still be in a file */
+    fsm->needs_purge = true; /* a deleted copy with the name may still be in a LevelDB file */
 }
 
 void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)

@@ -16,8 +16,8 @@ void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry);
  * unreadable. */
 bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left);
 
-/* Removes from a resolved entry the names that unfinished jobs would remove from its copy. Jobs stay on this shard, so
- * call it for each inbox row that moves to another one. Errors: MESH_CORRUPT. */
+/* Removes the names of erased users from the entry, if a pending job would remove them from its copy. Call it for
+ * each inbox row that moves to another shard, because the jobs do not move with the row. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 #endif

@@ -8,7 +8,8 @@
 /* Call for each entry that is appended to the user's inbox, before `position` and the inbox head are updated. */
 void store_import_order_on_entry(const store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
                                  Store__UserChatRow *position);
-/* Returns the time by which the chat is listed, or 0 if it is listed by its last inbox entry. */
+/* Returns the time of the chat's last imported message, by which the chat list sorts it. Returns 0 if the chat is
+ * sorted by its last inbox entry instead. */
 uint64_t store_import_order_ms(const Store__UserChatRow *position);
 
 #endif

@@ -55,8 +55,8 @@ static bool keep_copy(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes)
     return true;
 }
 
-/* An inbox row is normally the full entry. If the entry is long or shared and this shard stores it, the row only
- * references it (body_elsewhere). */
+/* An inbox row normally contains the full entry. It only references the entry (body_elsewhere) if two conditions
+ * hold: the entry is long or marked `shared`, and this shard stores it. */
 void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out)
 {
     Mesh__Entry row = *entry;
@@ -119,7 +119,7 @@ typedef struct rewrite {
     size_t rows;     /* remaining budget of rows to read */
 } rewrite;
 
-/* Starts a rewrite for `by`, an EDITED or DELETED entry, which is borrowed. */
+/* Prepares to rewrite the inbox rows of the message that `by` edits or deletes. Borrows `by`. */
 static rewrite rewrite_begin(store_fsm *fsm, const Mesh__Entry *by, size_t inboxes)
 {
     fsm->needs_purge = true;

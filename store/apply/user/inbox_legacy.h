@@ -12,18 +12,19 @@
 /* Serializes the row for an entry that goes to `inboxes` inboxes. */
 void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
 
-/* Call before deleting an entry of a slot that has moved away. Keeps a legacy copy if a legacy row may need it, and
- * returns true in that case. */
+/* Call before deleting a chat entry whose slot has moved away. If a legacy inbox row may still reference the entry,
+ * saves a copy of it and returns true. */
 bool store_inbox_legacy_keep_entry(store_fsm *fsm, mesh_slice key, mesh_slice value);
 
-/* Rewrites the rows of a message that the entry `by` changes in a local chat. `shared` is the message's flag. Returns
- * the number of rows read. Sets fsm->error if a row is unreadable. */
+/* Rewrites the legacy inbox rows of the message that `by` edits or deletes, for a chat on this shard. `shared` is
+ * that message's Entry.shared flag. Returns the number of rows read. Sets fsm->error if a row is unreadable. */
 size_t store_inbox_legacy_changed(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *by, bool shared);
 
 /* Rewrites the recipients' rows if the appended entry is an edit or deletion. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_legacy_appended(store_fsm *fsm, const Mesh__Append *append);
 
-/* The same for a pending delivery that moved here with its chat. Errors: MESH_CORRUPT. */
+/* Like store_inbox_legacy_appended, for a pending delivery that moved to this shard with its chat. Errors:
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_legacy_adopted(store_fsm *fsm, const Mesh__Entry *entry);
 
 #endif

@@ -10,8 +10,9 @@
 #define DAY_MS (24 * HOUR_MS)
 #define KEEP_DAYS ((uint32_t)(STORE_INBOX_KEEP_MS / (int64_t)DAY_MS))
 
-/* Returns the time of the first row with content, skipping a tombstone that was kept as the head
- * (store/apply/chat/message_retention.h). Rows written by this log entry are not found, and count as current. */
+/* Returns the time of the first inbox row with content. It skips a tombstone that was kept only because it was the
+ * last row (store/apply/chat/message_retention.h). Rows written by this log entry are not readable yet, and count as
+ * written now. */
 static uint64_t first_row_ms(store_fsm *fsm, const store_user *user)
 {
     for (uint64_t seq = user->trimmed + 1;; seq++) {
@@ -53,8 +54,8 @@ static void drop_ended(store_fsm *fsm, store_user *user)
     }
 }
 
-/* Inserts a rule, keeping the strictest first. If the list is full, the rule is merged with a neighbor and the stricter
- * period applies to both. A merged rule takes the earlier start time. */
+/* Inserts a retention period into the user's list, which is sorted shortest first. If the list is full, the new rule
+ * is merged with a neighbor. The merged rule has the shorter period and the earlier start time. */
 static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t from)
 {
     size_t at = 0;
@@ -77,8 +78,9 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* The rule is recorded as covering all inbox rows until the end of the day, so that the user's row is not rewritten for
- * every message. An hour is added first, because the entry's timestamp may come from a shard whose clock is ahead. */
+/* Record the retention period as covering all inbox rows until the end of the day, so that the user's row is not
+ * rewritten for every message. An hour is added before rounding up, because the entry's timestamp may come from a
+ * shard whose clock is ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;

@@ -44,7 +44,8 @@ void store_inbox_row_link(mesh_buf *row, uint64_t before)
     mesh_put_u32le(at + 4, (uint32_t)(before >> 32));
 }
 
-/* An entry that is still a reference was missing when its row was expanded, so it has nothing to merge. */
+/* If `entry` is still only a reference, its content could not be found. The references are then counted, but nothing
+ * is merged into the copies. */
 void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t rows)
 {
     Mesh__Quote quote;
@@ -52,7 +53,8 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
     Mesh__Entry target = store_copy_merge_target(entry);
     target.id = fsm->level >= STORE_GROUP_LEVEL_CHANNELS ? entry->id : 0;
     bool missing = entry->reference || entry->body_elsewhere;
-    own.n_user_names = entry->n_user_names; /* only the chat's shard can look them up */
+    /* keep the names in the copy, because only the chat's shard can look them up */
+    own.n_user_names = entry->n_user_names;
     store_copy_add(fsm, entry->chat, entry->seq, missing ? NULL : &own, rows);
     if (target.seq != 0) {
         store_copy_add(fsm, entry->chat, target.seq, missing ? NULL : &target, rows);
@@ -60,8 +62,9 @@ void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t row
     store_erase_names_schedule(fsm, entry);
 }
 
-/* Returns true for a whole entry that is not a message, changes no copy and has no name or avatar. Below
- * STORE_GROUP_LEVEL_REFERENCES, an erasure reduces the last row of the user's inbox to this form. */
+/* Returns true if the row is a complete entry without user content: it is not a message, edit or deletion, and it
+ * has no names or attachments. Below STORE_GROUP_LEVEL_REFERENCES, erasing a user reduces the last row of their
+ * inbox to this form. */
 static bool is_bare_event(const Mesh__Entry *row)
 {
     return row->kind != MESH__ENTRY_KIND__ENTRY_TEXT && !store_copy_merge_is_change(row) && !row->body_elsewhere &&
@@ -75,7 +78,8 @@ bool store_inbox_row_is_blank(const Mesh__Entry *row)
            (!row->reference && row->sender_name[0] == '\0' && (row->deleted || is_bare_event(row)));
 }
 
-/* A blank row must not be merged. It may look like a deleted message although only this inbox has dropped it. */
+/* A row without content is stored as it is and is not merged into the shard's copy. It can look like a deleted
+ * message, so merging it would delete the message for every inbox on this shard. */
 void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry)
 {
     Mesh__Entry row = *entry;
@@ -137,7 +141,7 @@ static mesh_err resolve(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Applies to a legacy row's entry the changes that were made since the row was last rewritten. */
+/* Updates the entry from a legacy inbox row with the edits and deletions made since that row was last written. */
 static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
 {
     Mesh__Entry *current;

@@ -13,8 +13,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Serializes the row for a resolved entry. store_inbox_row_link completes it for each inbox. Returns true if the
- * caller must count the rows with store_inbox_row_hold. */
+/* Serializes the inbox row that references the entry. Call store_inbox_row_link on the result for each inbox.
+ * Returns true if the caller must also add the rows to the reference count with store_inbox_row_hold. */
 bool store_inbox_row_pack(store_fsm *fsm, const Mesh__Entry *entry, mesh_buf *out);
 
 /* Sets the `before` field of a serialized row: the inbox_seq of the chat's previous entry in the same inbox. */
@@ -24,14 +24,15 @@ void store_inbox_row_link(mesh_buf *row, uint64_t before);
  * rows is 0, only existing copies are updated. */
 void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t rows);
 
-/* Writes one row for an entry from store_inbox_row_expand, with its references. It must not replace a counted row. */
+/* Writes an inbox row for an entry from store_inbox_row_expand, and updates the reference counts. Any existing row
+ * with this key must not be included in a reference count, because it is overwritten without being released. */
 void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry);
 
 /* Releases the references of the row with this key. Call it once, before the row is deleted or replaced. Resets
  * fsm->row_arena. */
 void store_inbox_row_release(store_fsm *fsm, const store_key *key);
 
-/* Returns true if the row has no content and never gets any. */
+/* Returns true if the row has no content of its own and references no entry. */
 bool store_inbox_row_is_blank(const Mesh__Entry *row);
 
 /* Replaces the row in *entry_p, which may be a legacy row, with the resolved entry in its current state. No text is

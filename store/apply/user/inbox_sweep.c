@@ -28,7 +28,8 @@ static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice
         fsm->error = MESH_CORRUPT;
         return 0;
     }
-    /* A later deletion purges only the chat's slot, not the slots of these rows. */
+    /* Purge the legacy row's text from disk now. If the message is deleted later, that purge covers only the chat's
+     * slot, not the slot of this inbox. */
     fsm->needs_purge = fsm->needs_purge || legacy;
     store_inbox_row_put(fsm, key, entry);
     return mesh_wire_size(entry);
@@ -83,7 +84,8 @@ static void convert(store_fsm *fsm, store_sweep_budget *left)
     while (fsm->sweep.phase < STORE_SWEEP_DONE && store_fsm_sweep_may_continue(fsm, left)) {
         run_phase(fsm, left);
     }
-    if (resumed == (fsm->sweep.phase == STORE_SWEEP_DONE)) { /* a conversion of one step is not worth reporting */
+    /* Log the start and the end, but only for a conversion that takes more than one step. */
+    if (resumed == (fsm->sweep.phase == STORE_SWEEP_DONE)) {
         mesh_log(MESH_INFO, "inbox_conversion", "shard=%u state=%s", fsm->shard, resumed ? "finished" : "started");
     }
 }
@@ -131,7 +133,8 @@ bool store_inbox_sweep_pending(const store_fsm *fsm)
            (fsm->sweep.phase < STORE_SWEEP_DONE || fsm->sweep.has_name_jobs);
 }
 
-/* Names are removed only after the conversion, which would otherwise bring them back from legacy rows. */
+/* Erased users' names are removed only after the conversion has finished. Otherwise converting a legacy row could
+ * restore a name. */
 void store_inbox_sweep_step(store_fsm *fsm)
 {
     store_sweep *sweep = &fsm->sweep;

@@ -30,7 +30,8 @@ bool store_inbox_sweep_pending(const store_fsm *fsm);
  * fsm->error if a row is unreadable. */
 void store_inbox_sweep_step(store_fsm *fsm);
 
-/* Call at the end of a log entry. Restarts the conversion if the entry revealed the second shard. */
+/* Call at the end of a log entry. If the entry added the cluster's second shard, restarts the conversion in order to
+ * count the existing references. */
 void store_inbox_sweep_settle(store_fsm *fsm);
 
 #endif

@@ -42,7 +42,8 @@
 typedef struct store_presence_update {
     struct store_presence_update *next;
     char *user;
-    bool only_widened; /* visibility only widened, so the update can be skipped while the user is offline */
+    /* more users may now see the presence and none lost access, so an offline user's update can be skipped */
+    bool only_widened;
 } store_presence_update;
 
 enum { STORE_MAY_ONLINE = 1, STORE_MAY_LAST_SEEN = 2 }; /* bits of Permits.may */

@@ -30,17 +30,20 @@
 
 /* Danger: the next two limits affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_PUSH_LOG_MAX 100
-/* A job examines at most this many of the newest inbox entries. Acks do not trim these entries from the inbox while
- * they still await a notification. */
+/* A push job examines at most this many of the newest inbox entries. An ack does not trim those entries while they
+ * still await a notification. */
 #define STORE_PUSH_ENTRIES 500
 
 #define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
-#define STORE_PUSH_BEHIND 100                /* entries by which notified_upto may lag when there is nothing to send */
-#define STORE_PUSH_REFERENCED 100            /* long entries read per job */
-#define STORE_PUSH_CHATS 20                  /* chats per job, those with the newest messages */
-#define STORE_PUSH_BADGE_CHATS 1000          /* chats counted for the badge */
-#define STORE_PUSH_CLEAR_MS (30 * 60 * 1000) /* minimum interval between clearing pushes to a device */
-#define STORE_PUSH_PREVIEW 500               /* bytes of the newest message's text, if previews are enabled */
+/* If there is nothing to send, a device's notified_upto is advanced only when it is this many entries behind the
+ * inbox. */
+#define STORE_PUSH_BEHIND 100
+#define STORE_PUSH_REFERENCED 100   /* maximum long messages that one job reads to check for deletion */
+#define STORE_PUSH_CHATS 20         /* maximum chats per job; those with the newest messages are chosen */
+#define STORE_PUSH_BADGE_CHATS 1000 /* chats counted for the badge */
+/* minimum interval between silent pushes that clear a device's notification */
+#define STORE_PUSH_CLEAR_MS (30 * 60 * 1000)
+#define STORE_PUSH_PREVIEW 500 /* bytes of the newest message's text, if previews are enabled */
 
 /* A user who received messages in the current log entry and has registered devices. Allocated in fsm->arena. */
 typedef struct store_push_candidate {

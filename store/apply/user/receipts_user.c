@@ -51,8 +51,8 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
     }
 }
 
-/* Applies a read position to the user's row for the chat, and loads that row into *position. `state` is NULL for a
- * placeholder user. Returns false on failure (see fsm->error). */
+/* Applies a read position to the user's row for the chat, and returns that row in *position. `state` is NULL for a
+ * user who has never attached a device. Returns false on failure (see fsm->error). */
 static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, const Mesh__ChatState *state,
                         Store__UserChatRow *position)
 {
@@ -80,7 +80,8 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     Store__UserChatRow position;
     raise_to(&chat->read_seq, marks->read_seq, &item->changed);
     raise_to(&chat->read_count, marks->read_count, &item->changed);
-    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* ignore a read from before the chat was marked */
+    /* Clear "marked as unread" only if the user read the chat after setting that flag. */
+    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) {
         chat->marked_unread = false;
         chat->marked_ms = 0;
         item->changed = true;
@@ -202,7 +203,8 @@ static void update_mentions(store_fsm *fsm, const char *user, const Mesh__Entry 
     }
 }
 
-/* Replaces update_mentions below STORE_GROUP_LEVEL_REFERENCES, where any entry of the user clears the mentions. */
+/* The variant of update_mentions for feature levels below STORE_GROUP_LEVEL_REFERENCES. At those levels, any entry
+ * that the user creates clears the user's unread mentions. */
 static void update_mentions_legacy(store_fsm *fsm, const char *user, const Mesh__Entry *entry, bool mentioned,
                                    const Mesh__ChatState *state, Store__UserChatRow *position)
 {

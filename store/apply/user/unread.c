@@ -6,8 +6,9 @@
 #include "mesh/num.h"
 #include "store/apply/common/state_feed.h"
 
-/* While no unread message is deleted, the state feed's read_count is a position, and a read updates only the feed.
- * Otherwise that value includes the deleted messages, and the row holds the position. */
+/* The read position is the highest of the values in the row and in the state feed, because a read normally updates
+ * only the feed. If unread messages were deleted, the feed's read_count includes them and is not a position, so only
+ * the row is used. */
 uint64_t store_unread_position(const Store__UserChatRow *row, const Mesh__ChatState *state)
 {
     uint64_t in_feed = state != NULL && row->deleted_unread == 0 ? state->read_count : 0;
@@ -49,7 +50,7 @@ bool store_unread_is_deletion(const Mesh__Entry *entry, const char *user)
 
 /* ---- the row ---- */
 
-/* Returns the number of remembered deletions up to `count`. */
+/* Returns how many elements of row->deleted_counts are at most `count`. */
 static size_t deleted_up_to(const Store__UserChatRow *row, uint64_t count)
 {
     size_t n = 0;
@@ -70,7 +71,8 @@ bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState 
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
         return is_unread(row, state, entry->count);
     }
-    if (entry->ref_count == 0 && !entry->ref_imported) { /* the chat's shard was at a lower level */
+    /* a shard at an older feature level omits ref_count, so compare seqs instead */
+    if (entry->ref_count == 0 && !entry->ref_imported) {
         return entry->ref_seq > (state != NULL ? state->read_seq : 0);
     }
     return is_unread(row, state, entry->ref_count);
@@ -88,7 +90,8 @@ bool store_unread_advance(Store__UserChatRow *row, uint64_t count)
         row->n_deleted_counts -= passed;
     }
     row->read_count = count;
-    /* The second value is higher only if the list has overflowed. It keeps `seen` from decreasing. */
+    /* deleted_counts lists only the newest deletions, so its length can be too low. In that case the second argument
+     * is higher, and it keeps store_unread_seen from decreasing. */
     row->deleted_unread = mesh_max(row->n_deleted_counts, seen - mesh_min(seen, count));
     return true;
 }
@@ -106,8 +109,9 @@ void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh_
     row->read_count = store_unread_position(row, state);
     row->n_deleted_counts = mesh_min(n, STORE_UNREAD_DELETED_MAX);
     row->deleted_counts = counts + (n - row->n_deleted_counts);
-    /* A message that has dropped out of the list can be deleted twice: for this user, and then for everyone. The limit
-     * keeps that from hiding a future message. */
+    /* A message that no longer fits into deleted_counts can be counted twice: once when it is deleted for this user,
+     * and again when it is deleted for everyone. Never count more deletions than there are messages after the read
+     * position, or a future message would not show as unread. */
     row->deleted_unread += row->read_count + row->deleted_unread < row->count ? 1 : 0;
 }
 
@@ -116,7 +120,8 @@ void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh_
 void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *row)
 {
     bool deletes = store_unread_is_deletion(entry, user->id);
-    /* For the user's own message, the caller sets own_count. That is enough unless there are deletions to forget. */
+    /* Move the read position to this entry. For the user's own message, the caller already does that by setting
+     * own_count, so advance here only if the list of deleted unread messages must be cleared. */
     if (store_unread_is_cleared_by(entry, user->id) &&
         (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || row->deleted_unread > 0)) {
         (void)store_unread_advance(row, entry->count);

@@ -1,13 +1,12 @@
 /* Unread counts on the user's shard. docs/reference/derived-state.md has the rules.
  *
- * Every entry carries `count`, the running total of the chat's messages, so a new message needs no extra write:
+ * Every entry carries `count`, the running total of the chat's messages, so a new message needs no extra write. The
+ * unread count is the `count` of the last entry minus `seen`. `seen` is the `count` at the read position plus the
+ * number of deleted messages after that position.
  *
- *     unread = count of the last entry - seen
- *     seen   = count at the read position + deleted messages after that position
- *
- * `seen` never decreases. The state feed publishes it as `read_count` when it rises for a reason that a client cannot
- * derive from an entry. The user's row for the chat lists the deleted messages, so that they are not subtracted twice
- * when the read position passes them.
+ * `seen` never decreases. Clients derive some of its increases from the entries that they receive. For all other
+ * increases, the state feed publishes the new value as `read_count`. The user's row for the chat lists the deleted
+ * messages, so that they are not subtracted twice when the read position passes them.
  *
  * In all functions, `state` is the chat's item in the state feed, or NULL if there is none. */
 #ifndef STORE_UNREAD_H
@@ -19,23 +18,23 @@
  * this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_UNREAD_DELETED_MAX 100
 
-/* Returns the `count` at the user's read position. */
+/* Returns the number of the chat's messages up to the user's read position. */
 uint64_t store_unread_position(const Store__UserChatRow *row, const Mesh__ChatState *state);
-/* Returns the number of the chat's messages that are not unread. */
+/* Returns the number of the chat's messages that the user has read, plus the unread ones that were deleted. */
 uint64_t store_unread_seen(const Store__UserChatRow *row, const Mesh__ChatState *state);
 
-/* Returns true if the entry moves the read position to itself: it is the user's own message, or it starts or ends the
- * user's membership. */
+/* Returns true if the entry marks the whole chat as read for the user. That is the case for the user's own message,
+ * and for an entry that starts or ends the user's membership. */
 bool store_unread_is_cleared_by(const Mesh__Entry *entry, const char *user);
 /* Returns true if the entry deletes a message for everyone or for this user. */
 bool store_unread_is_deletion(const Mesh__Entry *entry, const char *user);
-/* Returns true if the message that the entry is or changes is unread. */
+/* Returns true if the entry is an unread message, or a change to an unread message. */
 bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState *state, const Mesh__Entry *entry);
 
 /* Moves the read position forward to `count`. Returns true if the row changed. */
 bool store_unread_advance(Store__UserChatRow *row, uint64_t count);
-/* Records that the message with this `count` was deleted, unless it was read or is already recorded. The row borrows
- * from arena. */
+/* Records the deletion of the message at position `count`. Does nothing if the message was read or its deletion is
+ * already recorded. The row borrows from arena. */
 void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count);
 
 /* Applies an entry that is appended to the user's inbox. The caller saves the row. Requires
