@@ -16,7 +16,7 @@
  * is fetching a snapshot or has just returned. Step 3 is then postponed by one interval. If that replica has still not
  * caught up, it must start over with a new snapshot.
  *
- * Store__AppliedRow.forgot records the last entry that deleted text. If the log still contains that entry after a
+ * Store__AppliedRow.purge_index records the last entry that deleted text. If the log still contains that entry after a
  * crash, the replica resumes at step 2. */
 #ifndef STORE_PURGE_H
 #define STORE_PURGE_H

@@ -118,12 +118,12 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     if (row == NULL) {
         return false;
     }
-    uint32_t days = store_retention_rules_period(row->keep_days, row->keep_was, row->keep_from_ms, f->now_ms);
+    uint32_t days = store_retention_rules_period(row->keep_days, row->previous_keep_days, row->keep_from_ms, f->now_ms);
     uint64_t before = store_retention_rules_cutoff(f->now_ms, f->e->keep_days, days);
     if (before == 0) {
         return false;
     }
-    store_key_entry(&key, slot, f->id, row->gone + 1);
+    store_key_entry(&key, slot, f->id, row->expired_seq + 1);
     return is_expired(f, &key, before);
 }
 

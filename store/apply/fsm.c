@@ -73,9 +73,9 @@ static void write_applied_row(store_fsm *fsm)
     row.term = fsm->term;
     row.last_id = fsm->last_id;
     row.level = fsm->level;
-    row.calendar_ms = fsm->retention_clock.ms;
-    row.doubted_from_ms = fsm->retention_clock.untrusted_since_ms;
-    row.forgot = fsm->purge_index;
+    row.retention_clock_ms = fsm->retention_clock.ms;
+    row.untrusted_since_ms = fsm->retention_clock.untrusted_since_ms;
+    row.purge_index = fsm->purge_index;
     store_key key;
     store_key_applied(&key);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);

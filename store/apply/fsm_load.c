@@ -38,8 +38,8 @@ static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
         fsm->term = applied->term;
         fsm->last_id = applied->last_id;
         fsm->level = applied->level;
-        fsm->purge_index = applied->forgot;
-        fsm->retention_clock = (store_retention_clock){ applied->calendar_ms, applied->doubted_from_ms };
+        fsm->purge_index = applied->purge_index;
+        fsm->retention_clock = (store_retention_clock){ applied->retention_clock_ms, applied->untrusted_since_ms };
     }
     if (fsm->level > STORE_GROUP_LEVEL) {
         snprintf(why, why_size,

@@ -25,21 +25,21 @@ static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row,
 
 /* Dispatches a new outbox item to each route that has recipients for it. The item is sent immediately if the route's
  * queue is empty and its window has room, and is queued otherwise. */
-static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_pending_entry *owed,
+static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_pending_entry *pending,
                      mesh_time now, mesh_out *out)
 {
     size_t n;
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
-    const store_share *shares =
-        owed->entry->n_marks > 0
-            ? store_outbox_share_notices(ob, owed->entry, STORE_SPLIT_ALL, &n)
-            : store_outbox_share(ob, owed->entry->chat, owed->entry->seq, STORE_SPLIT_ALL, owed->inbox_seqs, &n);
+    const store_share *shares = pending->entry->n_marks > 0
+                                    ? store_outbox_share_notices(ob, pending->entry, STORE_SPLIT_ALL, &n)
+                                    : store_outbox_share(ob, pending->entry->chat, pending->entry->seq, STORE_SPLIT_ALL,
+                                                         pending->inbox_seqs, &n);
     for (size_t i = 0; i < n; i++) {
         store_outbox_hold(row, id);
         if (ob->routes[shares[i].route].n == 0 && store_outbox_may_send(ob, shares[i].route)) {
             mesh_arena_reset(ob->arena);
-            Mesh__Entry *entry = store_outbox_notices_of(ob, owed->entry, shares[i].route);
-            store_outbox_send(ob, &shares[i], row, id, entry, owed->trace, now, out);
+            Mesh__Entry *entry = store_outbox_notices_of(ob, pending->entry, shares[i].route);
+            store_outbox_send(ob, &shares[i], row, id, entry, pending->trace, now, out);
         } else {
             store_outbox_wait(ob, shares[i].route, id);
         }

@@ -48,7 +48,7 @@ static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time
     mesh_arena_reset(arena);
     bool test = user->test;
     user->test = false;
-    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, test, &job, &later_ms, &user->looked) !=
+    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, test, &job, &later_ms, &user->saw_earlier) !=
         MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
         store_pusher_remove_user(p, user);

@@ -150,16 +150,16 @@ static void take_back(store_pusher *p, push_user *user)
 /* Returns true if this push result must be written to the Raft log. `late` means that the job has since been
  * reassigned. In that case only results that cannot be undone are written: a sent notification or a removed
  * registration. */
-static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
+static bool is_logged(const Mesh__PushFate *result, mesh_ms more, bool late)
 {
-    switch (fate->verdict) {
+    switch (result->verdict) {
     case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE:
         return false;
     case MESH__PUSH_VERDICT__PUSH_SENT:
     case MESH__PUSH_VERDICT__PUSH_REMOVED:
         return true;
     case MESH__PUSH_VERDICT__PUSH_HELD:
-        return !late && (fate->refused || more > STORE_PUSH_HOLD_MS);
+        return !late && (result->refused || more > STORE_PUSH_HOLD_MS);
     default:
         return !late;
     }
@@ -171,13 +171,13 @@ static mesh_ms filter_results(const Mesh__PushFates *fates, bool late, mesh_time
 {
     mesh_ms held = MESH_NEVER;
     for (size_t i = 0; i < fates->n_fates; i++) {
-        Mesh__PushFate *fate = fates->fates[i];
-        mesh_ms more = (mesh_ms)fate->until_ms - now.wall;
-        bool holds = fate->verdict == MESH__PUSH_VERDICT__PUSH_HELD;
-        if (is_logged(fate, more, late)) {
-            log->fates[log->n_fates++] = fate;
+        Mesh__PushFate *result = fates->fates[i];
+        mesh_ms more = (mesh_ms)result->until_ms - now.wall;
+        bool holds = result->verdict == MESH__PUSH_VERDICT__PUSH_HELD;
+        if (is_logged(result, more, late)) {
+            log->fates[log->n_fates++] = result;
         }
-        if (fate->verdict == MESH__PUSH_VERDICT__PUSH_VERDICT_NONE || holds) {
+        if (result->verdict == MESH__PUSH_VERDICT__PUSH_VERDICT_NONE || holds) {
             held = mesh_earlier(held, now.mono + mesh_later(more, STORE_PUSH_RETRY_MS));
         }
     }
@@ -192,7 +192,7 @@ bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const
     *log = *fates;
     log->n_fates = 0;
     log->fates = mesh_arena_alloc(arena, (fates->n_fates + 1) * sizeof *log->fates);
-    log->looked = open && user->looked;
+    log->looked = open && user->saw_earlier;
     mesh_ms held = filter_results(fates, !open, now, log);
     if (!open) { /* the job was reassigned, but notifications that were sent must still be recorded */
         return log->n_fates > 0;
@@ -275,12 +275,13 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
     push_user *user = TAILQ_FIRST(&p->to_suspend);
     Mesh__PushJob *job = NULL;
     uint64_t later;
-    bool looked;
+    bool saw_earlier;
     if (user == NULL) {
         return false;
     }
     TAILQ_REMOVE(&p->to_suspend, user, link);
-    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, false, &job, &later, &looked) != MESH_OK) {
+    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, false, &job, &later, &saw_earlier) !=
+        MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
     }
     mesh__push_fates__init(log);
@@ -289,13 +290,13 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
     log->n_fates = job != NULL ? job->n_devices : 0;
     log->fates = mesh_arena_alloc(arena, (log->n_fates + 1) * sizeof *log->fates);
     for (size_t i = 0; i < log->n_fates; i++) {
-        Mesh__PushFate *fate = log->fates[i] = mesh_arena_alloc(arena, sizeof *fate);
-        mesh__push_fate__init(fate);
-        fate->device = job->devices[i]->device;
-        fate->number = job->devices[i]->number;
-        fate->verdict = MESH__PUSH_VERDICT__PUSH_HELD;
-        fate->reason = (char *)(uintptr_t) "push_nodes_died";
-        fate->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
+        Mesh__PushFate *result = log->fates[i] = mesh_arena_alloc(arena, sizeof *result);
+        mesh__push_fate__init(result);
+        result->device = job->devices[i]->device;
+        result->number = job->devices[i]->number;
+        result->verdict = MESH__PUSH_VERDICT__PUSH_HELD;
+        result->reason = (char *)(uintptr_t) "push_nodes_died";
+        result->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
     }
     user->crashes = 2; /* after the suspension, the job gets one more attempt on an otherwise idle node */
     user->blamed = MESH_NO_PEER;

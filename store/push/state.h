@@ -21,9 +21,9 @@ typedef struct push_user {
     unsigned crashes; /* number of push nodes that went down with this job */
     /* The last push node that went down with this job; MESH_NO_PEER if none, or if only its link failed. */
     mesh_peer blamed;
-    bool again;  /* in PUSH_OUT and PUSH_LOGGED: another message has arrived since the job was built */
-    bool looked; /* in PUSH_OUT: the user has seen all messages that earlier notifications announced */
-    bool test;   /* in PUSH_WAITS and PUSH_READY: the next job is an operator's test notification */
+    bool again;       /* in PUSH_OUT and PUSH_LOGGED: another message has arrived since the job was built */
+    bool saw_earlier; /* in PUSH_OUT: the user has seen all messages that earlier notifications announced */
+    bool test;        /* in PUSH_WAITS and PUSH_READY: the next job is an operator's test notification */
     /* in PUSH_WAITS: the router has not been asked about active sessions yet, so the user is in `asks` */
     bool unasked;
     /* Links the user into one list: `asks` while `unasked` is set; `ready`, `alone` or `to_suspend` in state READY; the

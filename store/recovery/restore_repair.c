@@ -397,7 +397,7 @@ static mesh_err raise_member(repairer *m, const char *chat, const char *user, St
     store_key_chat(&key, mesh_ring_slot(m->ring, chat), chat);
     mesh_err err = get_row(m, &m->shards[m->at], &key, &store__chat_row__descriptor, &message);
     const Store__ChatRow *row = err == MESH_OK ? (const Store__ChatRow *)message : NULL;
-    if (row == NULL || row->gone == 0 || count > row->gone_count) {
+    if (row == NULL || row->expired_seq == 0 || count > row->expired_count) {
         member.read_seq = mesh_max(member.read_seq, seq);
         member.read_count = mesh_max(member.read_count, count);
         store_key_member(&key, mesh_ring_slot(m->ring, chat), chat, user);

@@ -292,7 +292,7 @@ static mesh_err note_chat(checker *c, const row_key *at, const ProtobufCMessage 
         size_t size = strlen(at->id) + 1;
         noted *n = mesh_alloc(sizeof *n + size);
         n->slot = at->slot;
-        n->gone = row != NULL ? ((const Store__ChatRow *)row)->gone : 0;
+        n->gone = row != NULL ? ((const Store__ChatRow *)row)->expired_seq : 0;
         memcpy(n->id, at->id, size);
         mesh_table_put(c->chats, mesh_table_str(n->id), n);
     }

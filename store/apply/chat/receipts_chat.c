@@ -272,7 +272,8 @@ void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat)
     }
 }
 
-mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells)
+mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq,
+                                  bool notify_authors)
 {
     Mesh__Entry *entry;
     store_receipts_change change;
@@ -280,7 +281,7 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         return err;
     }
-    if (tells) {
+    if (notify_authors) {
         store_receipts_chat_begin(chat, member, &change);
     }
     member->read_seq = seq;
@@ -290,10 +291,10 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
         member->read_count = entry->count;
     }
     store_chat_save_member(chat, member, fsm->rows);
-    if (tells && member->hide % 2 == 0) {
+    if (notify_authors && member->hide % 2 == 0) {
         store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_READ, member->user, seq, "");
     }
-    if (tells) {
+    if (notify_authors) {
         store_receipts_chat_end(fsm, chat, &change);
     } else {
         chat->lowest_known = false;

@@ -11,9 +11,10 @@ static uint32_t shorter(uint32_t a, uint32_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms)
+uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t previous_keep_days, uint64_t keep_from_ms,
+                                      uint64_t now_ms)
 {
-    return now_ms < keep_from_ms ? keep_was : keep_days;
+    return now_ms < keep_from_ms ? previous_keep_days : keep_days;
 }
 
 /* Inboxes ignore the postponement that a block causes. While one user of a direct chat blocks the other, the chat

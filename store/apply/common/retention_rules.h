@@ -12,7 +12,8 @@
 
 /* Returns the retention period in days that is in effect at now_ms: previous_keep_days before keep_from_ms, and
  * keep_days from then on. */
-uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms);
+uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t previous_keep_days, uint64_t keep_from_ms,
+                                      uint64_t now_ms);
 
 /* Copies the chat's retention rule into a new entry, for the inboxes (store/apply/user/inbox_retention.h). */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);

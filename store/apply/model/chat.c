@@ -323,10 +323,10 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.n_pinned = chat->n_pinned;
     row.pinned = chat->pinned;
     row.keep_days = chat->keep_days;
-    row.keep_was = chat->previous_keep_days;
+    row.previous_keep_days = chat->previous_keep_days;
     row.keep_from_ms = chat->keep_from_ms;
-    row.gone = chat->expired_seq;
-    row.gone_count = chat->expired_count;
+    row.expired_seq = chat->expired_seq;
+    row.expired_count = chat->expired_count;
     row.picture_seq = chat->picture_seq;
     row.picture = chat->picture != NULL ? chat->picture : row.picture;
     store_key key;
@@ -356,9 +356,9 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
     row.block = member->block;
     row.request = member->request;
     row.left = member->left;
-    row.held_seq = member->frozen_read_seq;
+    row.frozen_read_seq = member->frozen_read_seq;
     row.name = member->name != NULL ? member->name : row.name;
-    row.named = member->name_version;
+    row.name_version = member->name_version;
     row.app = member->app;
     store_key key;
     store_key_member(&key, chat->slot, chat->id, member->user);
@@ -395,10 +395,10 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->required_role[STORE_PIN] = (Mesh__Role)row->may_pin;
     chat->required_role[STORE_POST] = (Mesh__Role)row->may_post;
     chat->keep_days = row->keep_days;
-    chat->previous_keep_days = row->keep_was;
+    chat->previous_keep_days = row->previous_keep_days;
     chat->keep_from_ms = row->keep_from_ms;
-    chat->expired_seq = row->gone;
-    chat->expired_count = row->gone_count;
+    chat->expired_seq = row->expired_seq;
+    chat->expired_count = row->expired_count;
     store_chat_set_avatar(chat, row->picture_seq, row->picture);
     for (size_t i = 0; i < row->n_pinned; i++) {
         store_chat_pin(chat, row->pinned[i]);
@@ -455,9 +455,9 @@ static mesh_err load_member(store_chats *chats, store_chat *chat, mesh_slice use
     member->block = row->block;
     member->request = row->request;
     member->left = row->left;
-    member->frozen_read_seq = row->held_seq;
+    member->frozen_read_seq = row->frozen_read_seq;
     member->name = row->name[0] != '\0' ? mesh_strdup(row->name) : NULL;
-    member->name_version = row->named;
+    member->name_version = row->name_version;
     member->app = row->app;
     for (size_t i = 0; i < row->n_spans; i++) {
         span_add(member, row->spans[i]->from, row->spans[i]->to);

@@ -43,10 +43,10 @@ static mesh_err load_positions(store_kv *kv, mesh_arena *arena, store_user *user
 mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user)
 {
     store_key devices;
-    bool came;
+    bool has_device;
     store_key_devices(&devices, user->slot, user->id);
-    mesh_err err = has_row(kv, &devices, &came);
-    if (err != MESH_OK || came) {
+    mesh_err err = has_row(kv, &devices, &has_device);
+    if (err != MESH_OK || has_device) {
         return err;
     }
     user->is_placeholder = true;

@@ -142,11 +142,11 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     user->chats = row->chats;
     user->answered_chats = row->answered;
     user->unanswered_chats = row->asked;
-    user->name_version = row->named;
-    user->blocked_ever = row->people;
-    user->n_push_devices = row->rung;
+    user->name_version = row->name_version;
+    user->blocked_ever = row->blocked_ever;
+    user->n_push_devices = row->n_push_devices;
     user->seen = row->seen;
-    user->name_from_token = row->lent_name;
+    user->name_from_token = row->name_from_token;
     user->contacts = row->contacts;
     user->contacts_ever = row->contacts_ever;
     user->seen_ms = row->seen_ms;
@@ -244,7 +244,7 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
         *device->push = (store_push){ .number = row->push->number,
                                       .first = row->push->first,
                                       .notified_upto = row->push->notified_upto,
-                                      .notified_ms = row->push->rang_ms,
+                                      .notified_ms = row->push->notified_ms,
                                       .held_until_ms = row->push->held_until_ms,
                                       .unseen = row->push->unseen,
                                       .refusals = row->push->refusals,
@@ -304,11 +304,11 @@ void store_user_save(const store_user *user, store_rows *rows)
     row.chats = user->chats;
     row.answered = user->answered_chats;
     row.asked = user->unanswered_chats;
-    row.named = user->name_version;
-    row.people = user->blocked_ever;
-    row.rung = user->n_push_devices;
+    row.name_version = user->name_version;
+    row.blocked_ever = user->blocked_ever;
+    row.n_push_devices = user->n_push_devices;
     row.seen = user->seen;
-    row.lent_name = user->name_from_token;
+    row.name_from_token = user->name_from_token;
     row.contacts = user->contacts;
     row.contacts_ever = user->contacts_ever;
     row.seen_ms = user->seen_ms;
@@ -342,7 +342,7 @@ void store_user_save_device(const store_user *user, const store_device *device, 
         push.number = device->push->number;
         push.first = device->push->first;
         push.notified_upto = device->push->notified_upto;
-        push.rang_ms = device->push->notified_ms;
+        push.notified_ms = device->push->notified_ms;
         push.held_until_ms = device->push->held_until_ms;
         push.unseen = device->push->unseen;
         push.refusals = device->push->refusals;

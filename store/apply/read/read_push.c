@@ -278,7 +278,7 @@ static void put_chats(builder *m, Mesh__PushJob *job)
     }
 }
 
-static mesh_err put_device(const builder *m, const store_device *device, bool looked, Mesh__PushJob *job)
+static mesh_err put_device(const builder *m, const store_device *device, bool saw_earlier, Mesh__PushJob *job)
 {
     const void *target;
     store_key key;
@@ -292,7 +292,7 @@ static mesh_err put_device(const builder *m, const store_device *device, bool lo
     to->number = device->push->number;
     to->target = (Mesh__PushTarget *)(uintptr_t)target;
     to->rang_ms = device->push->notified_ms;
-    to->unseen = looked ? 0 : device->push->unseen;
+    to->unseen = saw_earlier ? 0 : device->push->unseen;
     to->registered_ms = device->push->number;
     to->refusals = device->push->refusals;
     to->refused_since_ms = device->push->refused_since_ms;
@@ -302,7 +302,7 @@ static mesh_err put_device(const builder *m, const store_device *device, bool lo
 
 /* Adds to the job each device whose notification is due now. Sets *later_ms to the earliest time at which a deferred
  * notification becomes due. */
-static mesh_err put_devices(const builder *m, const sums *all, bool looked, Mesh__PushJob *job, uint64_t *later_ms)
+static mesh_err put_devices(const builder *m, const sums *all, bool saw_earlier, Mesh__PushJob *job, uint64_t *later_ms)
 {
     mesh_err err = MESH_OK;
     job->devices = mesh_arena_alloc(m->arena, STORE_DEVICES_MAX * sizeof *job->devices);
@@ -314,7 +314,7 @@ static mesh_err put_devices(const builder *m, const sums *all, bool looked, Mesh
         if (push->held_until_ms > m->now_ms && !job->test) {
             *later_ms = *later_ms == 0 ? push->held_until_ms : mesh_min(*later_ms, push->held_until_ms);
         } else {
-            err = put_device(m, &m->user->devices[i], looked, job);
+            err = put_device(m, &m->user->devices[i], saw_earlier, job);
         }
     }
     return err;
@@ -398,13 +398,13 @@ static mesh_err get_user(store_fsm *fsm, const char *id, store_user **user_p)
 }
 
 mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, bool test,
-                             Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked)
+                             Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier)
 {
     store_user *user;
     sums all = { 0 };
     *job_p = NULL;
     *later_ms = 0;
-    *looked = false;
+    *saw_earlier = false;
     mesh_err err = get_user(fsm, id, &user);
     if (err != MESH_OK || user->n_push_devices == 0 || !store_fsm_owns(fsm, user->slot)) {
         return err;
@@ -420,12 +420,13 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
         return err;
     }
     count_messages(&m, &all);
-    uint64_t rung = 0;
+    uint64_t last_notified = 0;
     for (size_t i = 0; i < user->n_devices; i++) {
-        rung = mesh_max(rung, user->devices[i].push != NULL ? user->devices[i].push->notified_upto : 0);
+        last_notified =
+            mesh_max(last_notified, user->devices[i].push != NULL ? user->devices[i].push->notified_upto : 0);
     }
-    *looked = all.oldest > rung;
-    err = put_devices(&m, &all, *looked, job, later_ms);
+    *saw_earlier = all.oldest > last_notified;
+    err = put_devices(&m, &all, *saw_earlier, job, later_ms);
     bool clears = false;
     for (size_t i = 0; i < user->n_devices && all.newest == 0 && !test; i++) {
         clears = clears || may_clear(&m, user->devices[i].push);

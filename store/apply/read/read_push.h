@@ -10,7 +10,7 @@
  * all messages that earlier notifications announced. With `test`, the job covers all registered devices, even if
  * nothing is pending. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
-                                       Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked);
+                                       Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier);
 
 /* Call after store_read_push_job found nothing to send. If a device's notified_upto is far behind the inbox head, fills
  * `log` with a message that the caller must write to the Raft log. Applying that message advances notified_upto, so

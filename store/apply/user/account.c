@@ -80,9 +80,9 @@ static bool has_acted(store_fsm *fsm, const store_user *user)
 
 mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, bool *never_p)
 {
-    bool came;
-    mesh_err err = store_account_is_registered(fsm, fsm->arena, user, &came);
-    *never_p = err == MESH_OK && !came && !has_activity(fsm, user);
+    bool registered;
+    mesh_err err = store_account_is_registered(fsm, fsm->arena, user, &registered);
+    *never_p = err == MESH_OK && !registered && !has_activity(fsm, user);
     return err;
 }
 
@@ -91,9 +91,9 @@ mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, bool *never_p
 static mesh_err may_create(store_fsm *fsm, store_user *user, const Store__PersonRow *row, const char *password,
                            bool *may)
 {
-    bool came;
-    mesh_err err = is_registered(fsm, user, row, &came);
-    *may = strcmp(row->password, password) == 0 || (!came && !has_acted(fsm, user));
+    bool registered;
+    mesh_err err = is_registered(fsm, user, row, &registered);
+    *may = strcmp(row->password, password) == 0 || (!registered && !has_acted(fsm, user));
     return err;
 }
 
@@ -240,16 +240,16 @@ static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, boo
 {
     Store__PersonRow row;
     store_user *user;
-    bool came = true;
+    bool registered = true;
     *card_p = NULL;
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK) {
         err = load(fsm, arena, user, &row);
     }
     if (err == MESH_OK && known) {
-        err = is_registered(fsm, user, &row, &came);
+        err = is_registered(fsm, user, &row, &registered);
     }
-    if (err == MESH_OK && came) {
+    if (err == MESH_OK && registered) {
         Mesh__Card *card = *card_p = mesh_arena_alloc(arena, sizeof *card);
         mesh__card__init(card);
         card->user = mesh_arena_strdup(arena, user->id);

@@ -376,21 +376,21 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
  *
  * If an inbox reports GAP, an earlier entry of the chat is still on its way there, and the outbox will deliver both
  * in order. The remaining members probably lack the earlier entry too, so this function leaves them to the outbox. */
-static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const store_chat *chat)
+static mesh_err append_own(store_fsm *fsm, store_pending_entry *pending, const store_chat *chat)
 {
-    delivery d = begin_delivery(fsm, owed->entry, chat->n_members, STORE_ROW_ONLY);
-    owed->inbox_seqs = mesh_arena_alloc(fsm->arena, chat->n_members * sizeof *owed->inbox_seqs);
-    memset(owed->inbox_seqs, 0, chat->n_members * sizeof *owed->inbox_seqs);
+    delivery d = begin_delivery(fsm, pending->entry, chat->n_members, STORE_ROW_ONLY);
+    pending->inbox_seqs = mesh_arena_alloc(fsm->arena, chat->n_members * sizeof *pending->inbox_seqs);
+    memset(pending->inbox_seqs, 0, chat->n_members * sizeof *pending->inbox_seqs);
     for (size_t i = 0; i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
         store_user *user;
         Mesh__AppendResult result = MESH__APPEND_RESULT__INIT;
-        if (!store_member_entitled(member, owed->entry->seq)) {
+        if (!store_member_entitled(member, pending->entry->seq)) {
             continue;
         }
         mesh_err err = store_users_get(fsm->users, member->user, &user);
         if (err == MESH_OK && store_fsm_owns(fsm, user->slot) && mesh_ring_shard(fsm->ring, user->slot) == fsm->shard) {
-            err = append_one(fsm, &d, user, store_member_prev(member, owed->entry->seq), &result);
+            err = append_one(fsm, &d, user, store_member_prev(member, pending->entry->seq), &result);
         }
         if (err != MESH_OK) {
             return err;
@@ -399,7 +399,7 @@ static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const stor
             mesh_stats_add(fsm->stats, STORE_M_LEFT, 1);
             break;
         }
-        owed->inbox_seqs[i] = result.state == MESH__APPEND_STATE__APPEND_DONE ? result.inbox_seq : 0;
+        pending->inbox_seqs[i] = result.state == MESH__APPEND_STATE__APPEND_DONE ? result.inbox_seq : 0;
     }
     end_delivery(fsm, &d);
     return MESH_OK;

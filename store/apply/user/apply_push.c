@@ -347,14 +347,14 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         store_entry_respond_fault(fsm->arena, answer, device == NULL ? FAULT_NOT_FOUND : FAULT_BUSY);
         return;
     }
-    uint32_t rung = user->n_push_devices;
+    uint32_t n_before = user->n_push_devices;
     if (set->target != NULL) {
         register_device(fsm, user, device, set->target);
     } else {
         unregister(fsm, user, device);
     }
     store_user_save_device(user, device, fsm->rows);
-    if (user->n_push_devices != rung) {
+    if (user->n_push_devices != n_before) {
         store_user_save(user, fsm->rows);
     }
     store_entry_respond_done(fsm->arena, answer);
@@ -365,14 +365,14 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 /* Returns true if the result belongs to an earlier registration and must not be applied to the current one. A SENT or
  * DROPPED result still applies if the device registered again with the same target. A REMOVED result applies only to
  * the registration that it names. */
-static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
+static bool is_outdated(const store_push *push, const Mesh__PushFate *result)
 {
-    switch (fate->verdict) {
+    switch (result->verdict) {
     case MESH__PUSH_VERDICT__PUSH_SENT:
     case MESH__PUSH_VERDICT__PUSH_DROPPED:
-        return fate->number < push->first;
+        return result->number < push->first;
     case MESH__PUSH_VERDICT__PUSH_REMOVED:
-        return fate->number != push->number;
+        return result->number != push->number;
     default:
         return false;
     }
@@ -388,23 +388,23 @@ static void apply_clear(store_push *push, const Mesh__PushFates *fates)
 
 /* Applies one delivery result. Returns true if it belongs in the notification log. */
 static bool apply_result(store_fsm *fsm, store_user *user, store_device *device, const Mesh__PushFates *fates,
-                         const Mesh__PushFate *fate)
+                         const Mesh__PushFate *result)
 {
     store_push *push = device->push;
     uint64_t upto = fates->era == store_fsm_era(fsm, user->slot) ? mesh_min(fates->upto, user->head) : 0;
-    if (fates->clear && fate->verdict != MESH__PUSH_VERDICT__PUSH_REMOVED) {
+    if (fates->clear && result->verdict != MESH__PUSH_VERDICT__PUSH_REMOVED) {
         apply_clear(push, fates);
         return false;
     }
-    if (is_outdated(push, fate)) {
+    if (is_outdated(push, result)) {
         /* the notification went to a push token that has since been replaced, so send it again */
         store_push_schedule(fsm, user);
-        return fate->verdict == MESH__PUSH_VERDICT__PUSH_SENT;
+        return result->verdict == MESH__PUSH_VERDICT__PUSH_SENT;
     }
-    if (push->number == fate->number && fate->refused) {
+    if (push->number == result->number && result->refused) {
         push->refused_since_ms = push->refusals++ == 0 ? fates->at_ms : push->refused_since_ms;
     }
-    switch (fate->verdict) {
+    switch (result->verdict) {
     case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* from store_read_push_idle: there was nothing to send */
         push->notified_upto = mesh_max(push->notified_upto, upto);
         return false;
@@ -423,7 +423,7 @@ static bool apply_result(store_fsm *fsm, store_user *user, store_device *device,
         mesh_stats_add(fsm->stats, STORE_M_PUSH_DROPPED, 1);
         return true;
     case MESH__PUSH_VERDICT__PUSH_HELD:
-        push->held_until_ms = fate->until_ms;
+        push->held_until_ms = result->until_ms;
         mesh_stats_add(fsm->stats, STORE_M_PUSH_HELD, 1);
         return true;
     case MESH__PUSH_VERDICT__PUSH_REMOVED:
@@ -446,18 +446,18 @@ void store_apply_push_results(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
         return;
     }
     for (size_t i = 0; i < fates->n_fates && fsm->error == MESH_OK; i++) {
-        const Mesh__PushFate *fate = fates->fates[i];
-        store_device *device = store_user_device(user, fate->device);
+        const Mesh__PushFate *result = fates->fates[i];
+        store_device *device = store_user_device(user, result->device);
         if (device == NULL || device->push == NULL) {
             continue;
         }
-        if (apply_result(fsm, user, device, fates, fate)) {
+        if (apply_result(fsm, user, device, fates, result)) {
             Mesh__PushLine line = MESH__PUSH_LINE__INIT;
             line.at_ms = fates->at_ms;
-            line.device = fate->device;
-            line.verdict = fate->verdict;
-            line.reason = fate->reason;
-            line.until_ms = fate->until_ms;
+            line.device = result->device;
+            line.verdict = result->verdict;
+            line.reason = result->reason;
+            line.until_ms = result->until_ms;
             line.upto = fates->upto;
             write_line(fsm, user, &line);
         }

@@ -260,14 +260,14 @@ mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person
 
 void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name)
 {
-    bool tells = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
-    if (tells) {
+    bool notify_chats = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
+    if (notify_chats) {
         /* A name that was set before name_version was introduced counts as version 1. */
         user->name_version += user->name_version == 0 && user->name[0] != '\0' ? 2 : 1;
     }
     store_user_rename(user, name);
     store_user_save(user, fsm->rows);
-    if (!tells) {
+    if (!notify_chats) {
         return;
     }
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
@@ -321,10 +321,10 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
 {
     const Mesh__Blocks *ask_for = msg->blocks;
     store_user *user;
-    bool came = false;
+    bool registered = false;
     if ((ask_for->token != NULL && store_users_get(fsm->users, ask_for->user, &user) != MESH_OK) ||
         (ask_for->token != NULL && ask_for->check_registered &&
-         store_account_is_registered(fsm, arena, user, &came) != MESH_OK)) {
+         store_account_is_registered(fsm, arena, user, &registered) != MESH_OK)) {
         store_entry_respond_corrupt(fsm, arena, answer_p);
         return;
     }
@@ -335,7 +335,7 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     store_kv_iter *it = store_state_feed_iter_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__block_list__init(list);
-    list->registered = came;
+    list->registered = registered;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;
     size_t limit = mesh_min(ask_for->limit == 0 ? STORE_PAGE_ROWS : ask_for->limit, STORE_PAGE_ROWS);
     mesh_err err = read_page(it, arena, limit, list);

@@ -21,13 +21,13 @@ static mesh_fault check_user(store_fsm *fsm, mesh_arena *arena, const char *id, 
 {
     store_user *user;
     bool own = strcmp(id, by) == 0;
-    bool came = true; /* the requester has a valid token and so counts as registered */
+    bool registered = true; /* the requester has a valid token and so counts as registered */
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK && known && !own) {
-        err = store_account_is_registered(fsm, arena, user, &came);
+        err = store_account_is_registered(fsm, arena, user, &registered);
     }
     return err != MESH_OK                           ? FAULT_UNAVAILABLE
-           : !came                                  ? FAULT_NO_SUCH_USER
+           : !registered                            ? FAULT_NO_SUCH_USER
            : !is_below_limit(fsm, user, own, group) ? FAULT_TOO_MANY_CHATS
                                                     : FAULT_NONE;
 }

@@ -343,7 +343,7 @@ static void expire_chat(store_kv_batch *batch)
 {
     store_key key;
     Store__ChatRow chat = STORE__CHAT_ROW__INIT;
-    chat.gone = 5;
+    chat.expired_seq = 5;
     store_key_chat(&key, ROOM_SLOT, "default/room");
     salvage_fixture_pack(batch, &key, &chat);
     for (uint64_t seq = 1; seq <= 5; seq++) {
