@@ -39,7 +39,8 @@ void edge_key_wait_hold_more(const mesh_turn *turn, edge_core *core, edge_sessio
 void edge_key_wait_forget(edge_core *core, uint64_t caller);
 
 /* Handles one held input. If input->caller is 0, input->body is a message of the WebSocket `session`. */
-typedef void edge_key_wait_release(const mesh_turn *turn, edge_core *core, const edge_api_request *input, edge_session_id session);
+typedef void edge_key_wait_release(const mesh_turn *turn, edge_core *core, const edge_api_request *input,
+                                   edge_session_id session);
 /* Releases the held input if the wait is over. Returns the next deadline. */
 mesh_ms edge_key_wait_turn(const mesh_turn *turn, edge_core *core, edge_key_wait_release *release);
 
