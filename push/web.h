@@ -1,5 +1,5 @@
-/* Builds Web Push requests for browsers and UnifiedPush apps. The client chooses the service's host, and the payload is
- * encrypted so that the service cannot read it.
+/* Builds Web Push requests for browsers and UnifiedPush apps. Each request goes to the push service URL that the device
+ * registered. The payload is encrypted so that the push service cannot read it.
  *
  * References: RFC 8030 (protocol), RFC 8291 (encryption), RFC 8292 (VAPID). */
 #ifndef PUSH_WEB_H

@@ -197,10 +197,10 @@ static void reject(const mesh_turn *turn, router_core *core, mesh_peer from, con
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
-/* Returns true if the edge is retrying an attach that is still pending at the store. The store's response will then be
- * sent under the retry's correlation ID. Forwarding the retry as well would add load to a slow store and invalidate the
- * first response. */
-static bool is_repeated(router_core *core, mesh_peer from, const Mesh__Msg *msg)
+/* If this attach retries one that is still pending at the store, gives the pending request the retry's correlation ID
+ * and returns true. The caller must not forward the retry, because that would add load to a slow store and invalidate
+ * the first response. */
+static bool merge_retry(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
     if (!s || s->state == ROUTER_LIVE || s->edge != from || !is_user(s, msg->attach->user) ||
@@ -281,7 +281,7 @@ void router_attach_handle(const mesh_turn *turn, router_core *core, mesh_peer fr
     } else if (!owns(core, attach->user)) {
         mesh_stats_add(core->stats, ROUTER_STAT_NOT_OWNER, 1);
         router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_NOT_OWNER);
-    } else if (!is_repeated(core, from, msg)) {
+    } else if (!merge_retry(core, from, msg)) {
         attach_session(turn, core, from, msg);
     }
 }

@@ -24,7 +24,8 @@ static size_t put_entries(store_consensus *cons, Mesh__Raft *msg, uint64_t n, si
     while (k < n && k < STORE_APPEND_ENTRIES) {
         consensus_entry entry;
         if (consensus_entry_get(cons, msg->index + 1 + k, &row, &entry) != MESH_OK) {
-            break; /* the entry was compacted; libraft finds out from the receiver's response */
+            /* The entry was compacted, so send fewer entries. The response tells libraft how many arrived. */
+            break;
         }
         if (k > 0 && (entry.type == RAFT_CHANGE || bytes + entry.payload.size > STORE_APPEND_SOFT_MAX)) {
             break;
