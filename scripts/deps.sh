@@ -3,6 +3,7 @@
 #   deps.sh [run]   to build and run parley
 #   deps.sh test    also for the tests and lint
 #   deps.sh long    also for `make check-long`
+#   deps.sh peers   to build parley and run `make bench-peers`
 # If every package is installed already, it does nothing and does not need root.
 set -euo pipefail
 
@@ -37,26 +38,30 @@ long_packages=(
     valgrind
     firefox-esr webkit2gtk-driver xvfb locales # web app tests in Firefox and WebKit
 )
+peer_packages=(
+    ejabberd erlang-p1-pgsql postgresql # the server that docs/operations/comparison.md compares parley with
+)
 # llhttp is the HTTP parser. Debian 12 ships it as source, and later releases as a library.
 if grep -q '^VERSION_ID="12"' /etc/os-release; then
     run_packages+=(node-llhttp)
 else
     run_packages+=(libllhttp-dev)
 fi
-services=(nginx haproxy caddy prometheus) # installed with their system services disabled; the tests start their own
+# These are installed with their system services disabled. The tests and benchmarks start their own instances.
+services=(nginx haproxy caddy prometheus ejabberd postgresql)
 raft_version=0.22.1
 backports_list=/etc/apt/sources.list.d/parley-backports.list
 backports_pin=/etc/apt/preferences.d/parley-backports
 
 case "${1:-run}" in
-run | test | long) ;;
+run | test | long | peers) ;;
 *)
-    echo "usage: scripts/deps.sh [run|test|long]" >&2
+    echo "usage: scripts/deps.sh [run|test|long|peers]" >&2
     exit 2
     ;;
 esac
 [ $# -le 1 ] || {
-    echo "deps.sh: expected at most one argument: run, test or long" >&2
+    echo "deps.sh: expected at most one argument: run, test, long or peers" >&2
     exit 2
 }
 
@@ -138,10 +143,11 @@ install_disabled() {
 }
 
 want=("${run_packages[@]}")
-if [ "${1:-run}" != run ]; then
-    want+=("${test_packages[@]}")
-    [ "$1" = test ] || want+=("${long_packages[@]}")
-fi
+case "${1:-run}" in
+test) want+=("${test_packages[@]}") ;;
+long) want+=("${test_packages[@]}" "${long_packages[@]}") ;;
+peers) want+=("${peer_packages[@]}") ;;
+esac
 # npm installs lit-html for the web app, the lint tools and the test dependencies.
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
 
@@ -153,7 +159,7 @@ install_from_conda() { # PACKAGE PROGRAM
     micromamba create -y -q -p "$dir" -c conda-forge "$1" >/dev/null ||
         echo "deps.sh: micromamba could not install $1; the tests that need it will be skipped" >&2
 }
-[ "${1:-run}" = run ] || install_from_conda seaweedfs weed        # S3-compatible storage
+[[ ${1:-run} =~ run|peers ]] || install_from_conda seaweedfs weed # S3-compatible storage
 [ "${1:-run}" != long ] || install_from_conda geckodriver geckodriver # drives Firefox
 
 missing=()
