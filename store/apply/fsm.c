@@ -81,6 +81,16 @@ static void write_applied_row(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
+/* Marks the ack of a write to a channel, so that the router announces the channel's new head. */
+static void mark_channel(store_fsm *fsm, Mesh__Msg *answer)
+{
+    store_chat *chat;
+    if (answer->body_case == MESH__MSG__BODY_SENT && fsm->level >= STORE_GROUP_LEVEL_CHANNELS &&
+        store_chats_get(fsm->chats, answer->sent->chat, &chat) == MESH_OK && chat->channel) {
+        answer->sent->channel = true;
+    }
+}
+
 /* Applies one message and fills in its response. A leader never logs a message with invalid fields. If the log contains
  * one anyway, it is skipped: every replica has the same log, so treating it as corruption would take down all of
  * them. */
@@ -100,6 +110,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         fsm->registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         type->apply(fsm, msg, answer);
         store_former_member_limit_ack(fsm, msg, answer);
+        mark_channel(fsm, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
             (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
             answer->fault->users = fsm->fault_users;

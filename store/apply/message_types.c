@@ -91,6 +91,19 @@ static uint32_t append_level(const Mesh__Msg *msg)
     return msg->append->entry != NULL && msg->append->entry->n_marks > 0 ? STORE_GROUP_LEVEL_CONVERSATION : 0;
 }
 
+static uint32_t chat_create_level(const Mesh__Msg *msg)
+{
+    return msg->chat_create->channel ? STORE_GROUP_LEVEL_CHANNELS : 0;
+}
+
+static uint32_t chat_edit_level(const Mesh__Msg *msg)
+{
+    const Mesh__Rules *rules = msg->chat_edit->rules;
+    bool is_new = rules != NULL && (rules->join != 0 || rules->read != 0 || rules->grow != 0 || rules->slow_s != 0 ||
+                                    rules->no_slow || rules->notify != 0);
+    return is_new ? STORE_GROUP_LEVEL_CHANNELS : 0;
+}
+
 static uint32_t hooks_level(const Mesh__Msg *msg)
 {
     for (size_t i = 0; i < msg->hooks->n_hooks; i++) {
@@ -128,14 +141,15 @@ static const store_message_type types[] = {
         .uses_outbox = always },
     [MESH__MSG__BODY_CHAT_CREATE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_create, .keyed = true,
-        .validate = store_validate_chat_create, .content = store_validate_content_chat_create, .uses_outbox = always },
+        .validate = store_validate_chat_create, .content = store_validate_content_chat_create,
+        .body_level = chat_create_level, .uses_outbox = always },
     [MESH__MSG__BODY_CHAT_EDIT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
         .content = store_validate_content_chat_edit, .uses_outbox = always },
     [MESH__MSG__BODY_CHAT_EDIT_MORE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
         .content = store_validate_content_chat_edit_more, .level = STORE_GROUP_LEVEL_CONVERSATION,
-        .uses_outbox = always },
+        .body_level = chat_edit_level, .uses_outbox = always },
     [MESH__MSG__BODY_READ] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
         .body_level = read_level, .uses_outbox = read_has_receipts },

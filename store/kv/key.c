@@ -129,6 +129,21 @@ void store_key_members(store_key *key, mesh_slot slot, const char *chat)
     prefix(key, 'p', slot, chat);
 }
 
+void store_key_subscriber(store_key *key, mesh_slot slot, const char *chat, const char *user)
+{
+    pair(key, 'S', slot, chat, user);
+}
+
+void store_key_subscribers(store_key *key, mesh_slot slot, const char *chat)
+{
+    prefix(key, 'S', slot, chat);
+}
+
+void store_key_removal(store_key *key, mesh_slot slot, const char *chat, uint64_t number)
+{
+    numbered(key, 'R', slot, chat, number);
+}
+
 void store_key_inbox(store_key *key, mesh_slot slot, const char *user, uint64_t inbox_seq)
 {
     numbered(key, 'i', slot, user, inbox_seq);

@@ -23,7 +23,7 @@
 #include "store/kv/kv_leveldb.h"
 
 /* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-format.md). */
-#define TEXT_TABLES "HXYchikmopqxz"
+#define TEXT_TABLES "HSXYchikmopqxz"
 /* The tables with copies of other shards' entries. They are compacted for all slots, because it is unknown which
  * slots hold deleted copies. A copy is stored in its chat's slot, and trimming an inbox deletes it without
  * requesting a purge. A later batch that moves or expires the inbox no longer touches that slot. */

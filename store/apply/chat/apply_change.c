@@ -6,6 +6,7 @@
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
@@ -67,6 +68,8 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
         return (is_author(c) && is_in_time(fsm, c)) || moderates(c) ? FAULT_NONE : FAULT_DENIED;
     case MESH__CHANGE_OP__CHANGE_PIN:
         return store_permissions_may(c->chat, c->by, STORE_PIN) ? FAULT_NONE : FAULT_DENIED;
+    case MESH__CHANGE_OP__CHANGE_HIDE:
+        return c->by->subscriber ? FAULT_DENIED : FAULT_NONE;
     default:
         return FAULT_NONE;
     }
@@ -211,7 +214,7 @@ static mesh_fault find(store_fsm *fsm, change *c)
         fsm->error = MESH_CORRUPT;
         return FAULT_UNAVAILABLE;
     }
-    c->by = err == MESH_OK ? store_chat_member(c->chat, c->request->user) : NULL;
+    c->by = err == MESH_OK ? store_subscriber_lookup(fsm, fsm->arena, c->chat, c->request->user) : NULL;
     if (c->by == NULL) {
         return FAULT_NOT_FOUND;
     }
@@ -283,7 +286,8 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     uint64_t seq = c.chat->head_seq;
-    if (c.changed) {
+    /* A reaction in a channel is not an entry, because the log would then grow with the number of subscribers. */
+    if (c.changed && !(c.chat->channel && request->op == MESH__CHANGE_OP__CHANGE_REACT)) {
         store_entry_append(fsm, c.chat, c.entry);
         seq = c.entry->seq;
         store_entry_respond_sent(fsm, c.entry, request->client_msg_id, false, answer);

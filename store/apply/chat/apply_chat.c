@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/channel/roster.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_rules.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/group_avatar.h"
@@ -33,18 +35,24 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     }
     store_chat *chat = store_chats_add(fsm->chats, create->chat, create->kind, create->history,
                                        direct ? "" : create->name, create->user, fsm->stamp);
-    for (size_t i = 0; i < n; i++) {
+    size_t n_members = create->channel ? 1 : n;
+    for (size_t i = 0; i < n_members; i++) {
         Mesh__Role role = i == 0 && !direct ? MESH__ROLE__ROLE_OWNER : MESH__ROLE__ROLE_MEMBER;
         store_direct_chat_add_member(fsm, chat, users[i], role, direct ? blocks[i] : 0);
     }
-    store_chat_save(chat, fsm->rows);
+    chat->channel = create->channel;
+    chat->required_role[STORE_POST] = create->channel ? MESH__ROLE__ROLE_ADMIN : MESH__ROLE__ROLE_NONE;
     Mesh__Entry *entry =
         store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_CREATED, create->user, create->user_name, create->client_msg_id);
     entry->name = chat->name;
     entry->users = users;
-    entry->n_users = n;
+    entry->n_users = n_members;
     entry->chat_kind = create->kind;
     store_entry_append(fsm, chat, entry);
+    for (size_t i = n_members; i < n; i++) {
+        store_roster_add(fsm, chat, users[i], empty);
+    }
+    store_chat_save(chat, fsm->rows);
     entry->name = mesh_arena_strdup(fsm->arena, chat->name);
     store_entry_dedupe_save(fsm, create->chat, create->user, create->client_msg_id, hash, entry->seq);
     store_entry_respond_sent(fsm, entry, create->client_msg_id, false, answer);
@@ -125,7 +133,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
         return;
     }
     char **users = distinct_members(fsm, create, &n);
-    if (n > MESH_GROUP_MAX) {
+    if (n > MESH_GROUP_MAX && !create->channel) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
         return;
     }
@@ -141,7 +149,12 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     if (store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
         return;
     }
-    if (create->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
+    if (create->channel &&
+        (create->kind != MESH__CHAT_KIND__CHAT_GROUP || create->history != MESH__HISTORY_RULE__HISTORY_ALL)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
+    } else if (create->channel && store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
+    } else if (create->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         create_direct(fsm, create, hash, answer);
     } else {
         create_group(fsm, create, hash, answer);

@@ -4,8 +4,11 @@
 
 #include <string.h>
 
+#include "store/apply/channel/roster.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/model/permissions.h"
+
+#define SLOW_S_MAX 86400
 
 static mesh_fault find_member(const store_chat *chat, const Mesh__ChatEdit *edit, store_member **member_p)
 {
@@ -48,6 +51,44 @@ static uint32_t wanted_days(const store_chat *chat, const Mesh__Rules *rules)
     return days == 0 ? chat->keep_days : days >= STORE_KEEP_DAYS_MAX ? 0 : days;
 }
 
+static uint32_t wanted_slow_s(const store_chat *chat, const Mesh__Rules *rules)
+{
+    return rules->no_slow ? 0 : rules->slow_s != 0 ? rules->slow_s : chat->slow_s;
+}
+
+/* Returns true if the request changes who can get into the chat. */
+static bool changes_access(const store_chat *chat, const Mesh__Rules *rules)
+{
+    return (rules->join != MESH__ACCESS__ACCESS_NONE && rules->join != chat->join_access) ||
+           (rules->read != MESH__ACCESS__ACCESS_NONE && rules->read != chat->read_access) ||
+           (rules->grow != MESH__SWITCH__SWITCH_NONE && rules->grow != chat->grow);
+}
+
+static bool changes_pace(const store_chat *chat, const Mesh__Rules *rules)
+{
+    return wanted_slow_s(chat, rules) != chat->slow_s ||
+           (rules->notify != MESH__NOTIFY__NOTIFY_NONE && rules->notify != chat->notify);
+}
+
+/* Only a channel can be read by anyone, and only a group with a shared history can become a channel. */
+static bool are_valid(const store_chat *chat, const Mesh__Rules *rules)
+{
+    return rules->slow_s <= SLOW_S_MAX && (chat->channel || rules->read != MESH__ACCESS__ACCESS_ANYONE) &&
+           (store_chat_is_open(chat) || rules->grow != MESH__SWITCH__SWITCH_ON);
+}
+
+static void change_access_and_pace(store_fsm *fsm, store_chat *chat, const Mesh__Rules *rules)
+{
+    if (chat->read_access == MESH__ACCESS__ACCESS_ANYONE && rules->read == MESH__ACCESS__ACCESS_MEMBERS) {
+        store_roster_log_removal(fsm, chat, "");
+    }
+    chat->join_access = rules->join != MESH__ACCESS__ACCESS_NONE ? rules->join : chat->join_access;
+    chat->read_access = rules->read != MESH__ACCESS__ACCESS_NONE ? rules->read : chat->read_access;
+    chat->grow = rules->grow != MESH__SWITCH__SWITCH_NONE ? rules->grow : chat->grow;
+    chat->notify = rules->notify != MESH__NOTIFY__NOTIFY_NONE ? rules->notify : chat->notify;
+    chat->slow_s = wanted_slow_s(chat, rules);
+}
+
 /* Checks a rule change in a direct chat. Either user may set the retention period, and no other rule can be set. */
 static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edit, bool *changes)
 {
@@ -59,20 +100,24 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
             return FAULT_DENIED;
         }
     }
+    if (changes_access(chat, edit->rules) || changes_pace(chat, edit->rules)) {
+        return FAULT_DENIED;
+    }
     *changes = wanted_days(chat, edit->rules) != chat->keep_days;
     return FAULT_NONE;
 }
 
-/* Checks a rule change in a group. The owner may change any rule. An admin may not change the retention period, nor
- * change a rule to or from "owner only". */
+/* Checks a rule change in a group. The owner may change any rule. An admin may not change the retention period or
+ * the rules `join`, `read` and `grow`, nor change a rule to or from "owner only". */
 static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (!store_permissions_manages(by)) {
         return FAULT_DENIED;
     }
-    if (edit->rules == NULL) {
+    if (edit->rules == NULL || !are_valid(chat, edit->rules)) {
         return FAULT_INVALID;
     }
+    *changes = changes_pace(chat, edit->rules);
     for (store_action a = 0; a < STORE_ACTIONS; a++) {
         Mesh__Role now = store_permissions_role(chat, a);
         Mesh__Role next = wanted(edit->rules, a);
@@ -84,7 +129,7 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
         }
         *changes = true;
     }
-    if (wanted_days(chat, edit->rules) != chat->keep_days) {
+    if (wanted_days(chat, edit->rules) != chat->keep_days || changes_access(chat, edit->rules)) {
         *changes = true;
         return by->role == MESH__ROLE__ROLE_OWNER ? FAULT_NONE : FAULT_DENIED;
     }
@@ -127,6 +172,7 @@ void store_apply_rules_change(store_fsm *fsm, store_chat *chat, store_member *by
         Mesh__Role next = wanted(edit->rules, a);
         chat->required_role[a] = next != MESH__ROLE__ROLE_NONE ? next : chat->required_role[a];
     }
+    change_access_and_pace(fsm, chat, edit->rules);
     if (wanted_days(chat, edit->rules) != chat->keep_days) {
         store_message_retention_set_rule(fsm, chat, wanted_days(chat, edit->rules));
     }

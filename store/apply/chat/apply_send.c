@@ -6,6 +6,7 @@
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/read_count.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -61,7 +62,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
     if ((*chat_p)->kind == MESH__CHAT_KIND__CHAT_DIRECT && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         return store_direct_chat_may_write(*chat_p, send->user);
     }
-    const store_member *member = store_chat_member(*chat_p, send->user);
+    const store_member *member = store_subscriber_lookup(fsm, fsm->arena, *chat_p, send->user);
     if (member == NULL) {
         return FAULT_NOT_FOUND;
     }
@@ -117,7 +118,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     entry->n_attachments = send->n_attachments;
     entry->attachments = send->attachments;
     if (msg->body_case != MESH__MSG__BODY_SEND) {
-        fault = store_reply_prepare(fsm, chat, store_chat_ensure_member(chat, send->user), send, entry);
+        const store_member *by = chat->channel ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
+                                               : store_chat_ensure_member(chat, send->user);
+        fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
     }
     if (fault != FAULT_NONE) {
         store_entry_respond_fault(fsm->arena, answer, fault);
@@ -127,6 +130,7 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_direct_chat_on_write(fsm, chat, send->user);
     }
     store_entry_append(fsm, chat, entry);
+    store_subscriber_on_post(fsm, chat, entry);
     store_reply_count(fsm, chat, entry);
     store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
     store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);

@@ -4,6 +4,7 @@
 #include "store/apply/chat/former_member.h"
 
 #include "mesh/num.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 
 static bool is_change(const Mesh__Msg *msg)
@@ -47,7 +48,7 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
         return;
     }
     Mesh__Sent *sent = answer->sent;
-    const store_member *member = store_chat_member(chat, user);
+    const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, user);
     uint64_t end = member != NULL ? store_member_end(member, sent->seq) : 0;
     if (end >= sent->seq) {
         return;

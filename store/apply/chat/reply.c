@@ -2,6 +2,7 @@
  * change refers to. */
 #include "store/apply/chat/reply.h"
 
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/common/entry.h"
@@ -50,7 +51,7 @@ void store_reply_mention(store_fsm *fsm, const store_chat *chat, char *const *us
     entry->mentions = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *entry->mentions);
     entry->n_mentions = 0;
     for (size_t i = 0; i < n; i++) {
-        const store_member *member = store_chat_member(chat, users[i]);
+        const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, users[i]);
         if (member != NULL && store_member_present(member)) {
             entry->mentions[entry->n_mentions++] = users[i];
         }

@@ -127,6 +127,11 @@ store_member *store_chat_member(const store_chat *chat, const char *user)
     return found && chat->members[i]->n_spans > 0 ? chat->members[i] : NULL;
 }
 
+uint32_t store_chat_size(const store_chat *chat)
+{
+    return chat->member_count + chat->subscribers;
+}
+
 size_t store_chat_index_after(const store_chat *chat, const char *user)
 {
     bool found;
@@ -307,9 +312,38 @@ void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref)
     chat->picture = seq > 0 ? mesh_strdup(ref) : NULL;
 }
 
+static void save_channel(const store_chat *chat, Store__ChatRow *row, Store__ChatRulesRow *rules)
+{
+    row->channel = chat->channel;
+    row->subscribers = chat->subscribers;
+    row->removals = chat->removals;
+    rules->join = (uint32_t)chat->join_access;
+    rules->read = (uint32_t)chat->read_access;
+    rules->grow = (uint32_t)chat->grow;
+    rules->slow_s = chat->slow_s;
+    rules->notify = (uint32_t)chat->notify;
+    row->rules = mesh_wire_size(rules) > 0 ? rules : NULL;
+}
+
+static void load_channel(store_chat *chat, const Store__ChatRow *row)
+{
+    chat->channel = row->channel;
+    chat->subscribers = row->subscribers;
+    chat->removals = row->removals;
+    if (row->rules != NULL) {
+        chat->join_access = (Mesh__Access)row->rules->join;
+        chat->read_access = (Mesh__Access)row->rules->read;
+        chat->grow = (Mesh__Switch)row->rules->grow;
+        chat->slow_s = row->rules->slow_s;
+        chat->notify = (Mesh__Notify)row->rules->notify;
+    }
+}
+
 void store_chat_save(const store_chat *chat, store_rows *rows)
 {
     Store__ChatRow row = STORE__CHAT_ROW__INIT;
+    Store__ChatRulesRow rules = STORE__CHAT_RULES_ROW__INIT;
+    save_channel(chat, &row, &rules);
     row.kind = (uint32_t)chat->kind;
     row.history = (uint32_t)chat->history;
     row.name = chat->name;
@@ -339,7 +373,7 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
     Store__Span spans[STORE_SPANS_MAX];
     Store__Span *list[STORE_SPANS_MAX];
     Store__MemberRow row = STORE__MEMBER_ROW__INIT;
-    assert(member->n_spans <= STORE_SPANS_MAX);
+    assert(member->n_spans <= STORE_SPANS_MAX && !member->subscriber);
     for (unsigned i = 0; i < member->n_spans; i++) {
         store__span__init(&spans[i]);
         spans[i].from = member->spans[i].from;
@@ -399,6 +433,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->keep_from_ms = row->keep_from_ms;
     chat->expired_seq = row->expired_seq;
     chat->expired_count = row->expired_count;
+    load_channel(chat, row);
     store_chat_set_avatar(chat, row->picture_seq, row->picture);
     for (size_t i = 0; i < row->n_pinned; i++) {
         store_chat_pin(chat, row->pinned[i]);

@@ -47,6 +47,7 @@ typedef struct store_member {
     char *name;               /* display name; NULL if unknown */
     uint32_t name_version;    /* version of the profile name; 0 if the name came from the member's own entries */
     bool app;                 /* the member is an API key's user, for whom no `undelivered` webhook event is sent */
+    bool subscriber;       /* a temporary record without a member row; see store/apply/channel/subscriber.h */
     /* Number of membership periods. It is 0 if the user blocked the peer before the direct chat was created, and so
      * was never a member. */
     unsigned n_spans;
@@ -84,6 +85,15 @@ typedef struct store_chat {
     uint64_t expired_count; /* number of the chat's messages up to expired_seq */
     uint64_t picture_seq;   /* the entry that set the group's avatar; 0 if there is none */
     char *picture;          /* file ref of the avatar; NULL if there is none */
+    /* Channels; see ChatRow in proto/store.proto. */
+    bool channel;
+    uint32_t subscribers;
+    uint64_t removals;
+    /* Further rules; see ChatRules in proto/client.proto. 0 selects the default. */
+    Mesh__Access join_access, read_access;
+    Mesh__Switch grow;
+    uint32_t slow_s;
+    Mesh__Notify notify;
     /* Seq and author of the last message (last_by is NULL if the author is not a member). Loading a chat initializes
      * both from its last entry, even if that entry is not a message. The next message updates them. */
     uint64_t last_seq;
@@ -120,6 +130,8 @@ void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref);
 void store_chat_save(const store_chat *chat, store_rows *rows);
 void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows);
 
+/* Returns the number of current members and subscribers. */
+uint32_t store_chat_size(const store_chat *chat);
 /* Returns a current or former member, or NULL if the user never was one. */
 store_member *store_chat_member(const store_chat *chat, const char *user);
 /* Returns the user's member record, creating it if needed. Creating a record does not make the user a member. Unlike

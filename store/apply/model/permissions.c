@@ -41,5 +41,10 @@ Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
     rules->rename = store_permissions_role(chat, STORE_RENAME);
     rules->pin = store_permissions_role(chat, STORE_PIN);
     rules->post = store_permissions_role(chat, STORE_POST);
+    rules->join = chat->join_access;
+    rules->read = chat->read_access;
+    rules->grow = chat->grow;
+    rules->slow_s = chat->slow_s;
+    rules->notify = chat->notify;
     return rules;
 }

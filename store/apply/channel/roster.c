@@ -1,0 +1,93 @@
+/* Changes the set of a channel's subscribers. */
+#include "store/apply/channel/roster.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/apply/channel/subscriber.h"
+
+/* Stores a new subscriber. Every way of becoming a subscriber ends here. */
+static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row)
+{
+    chat->subscribers++;
+    store_subscriber_save(fsm, chat, user, row);
+}
+
+static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
+{
+    store_key key;
+    store_key_subscriber(&key, chat->slot, chat->id, user);
+    store_rows_remove(fsm->rows, &key);
+    chat->subscribers--;
+}
+
+void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name)
+{
+    Store__SubscriberRow row = STORE__SUBSCRIBER_ROW__INIT;
+    row.name = (char *)(uintptr_t)name;
+    row.read_seq = chat->head_seq;
+    row.read_count = chat->head_count;
+    insert(fsm, chat, user, &row);
+}
+
+void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
+{
+    delete_row(fsm, chat, user);
+    store_roster_log_removal(fsm, chat, user);
+}
+
+void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)
+{
+    Store__SubscriberRow row = STORE__SUBSCRIBER_ROW__INIT;
+    row.name = member->name != NULL ? member->name : row.name;
+    row.read_seq = member->read_seq;
+    row.read_count = member->read_count;
+    store_chat_part(chat, member, seq);
+    store_chat_save_member(chat, member, fsm->rows);
+    insert(fsm, chat, member->user, &row);
+}
+
+bool store_roster_may_promote(const store_chat *chat, char *const *users, size_t n)
+{
+    size_t rows = chat->n_members;
+    for (size_t i = 0; i < n; i++) {
+        const store_member *member = store_chat_member(chat, users[i]);
+        if (member != NULL && member->n_spans >= STORE_SPANS_MAX) {
+            return false;
+        }
+        rows += member == NULL ? 1 : 0;
+    }
+    return rows <= STORE_MEMBER_ROWS_MAX;
+}
+
+void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq)
+{
+    store_member *member;
+    const Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, user);
+    if (row == NULL || store_chat_join(chat, user, MESH__ROLE__ROLE_MEMBER, seq, &member) != MESH_OK) {
+        return;
+    }
+    member->read_seq = mesh_max(member->read_seq, row->read_seq);
+    member->read_count = mesh_max(member->read_count, row->read_count);
+    if (row->name[0] != '\0') {
+        store_member_rename(member, row->name);
+    }
+    store_chat_save_member(chat, member, fsm->rows);
+    delete_row(fsm, chat, user);
+}
+
+void store_roster_log_removal(store_fsm *fsm, store_chat *chat, const char *user)
+{
+    Store__RemovalRow row = STORE__REMOVAL_ROW__INIT;
+    store_key key;
+    if (!chat->channel) {
+        return;
+    }
+    row.user = (char *)(uintptr_t)user;
+    store_key_removal(&key, chat->slot, chat->id, ++chat->removals);
+    store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
+    if (chat->removals > STORE_REMOVALS_MAX) {
+        store_key_removal(&key, chat->slot, chat->id, chat->removals - STORE_REMOVALS_MAX);
+        store_rows_delete(fsm->rows, &key);
+    }
+}

@@ -1,0 +1,38 @@
+/* Adds and removes the subscribers of a channel, and keeps the removal log (table 'R').
+ *
+ * These changes are not chat entries. The removal log lists the users
+ * who most recently lost access, so that an edge can drop them from its viewers before it delivers later entries.
+ *
+ * The caller checks permissions and saves the chat afterwards (store_chat_save). */
+#ifndef STORE_ROSTER_H
+#define STORE_ROSTER_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_STAFF_MAX 100     /* maximum current members of a channel: its owner, admins and bots */
+#define STORE_REMOVALS_MAX 1000 /* rows kept in a channel's removal log */
+
+/* Subscribes a user who is neither a subscriber nor a current member. Earlier posts are not unread. `name` is the
+ * user's display name, and may be empty. */
+void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name);
+
+/* Unsubscribes a subscriber, and records that in the removal log. */
+void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user);
+
+/* Turns a current member into a subscriber with the same read position. seq is the last entry that the member's inbox
+ * receives. */
+void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq);
+
+/* Returns true if the chat's limits on member rows and spans allow these subscribers to become members. */
+bool store_roster_may_promote(const store_chat *chat, char *const *users, size_t n);
+
+/* Turns a subscriber into a member with the same read position. seq is the first entry that the member's inbox
+ * receives. Call store_roster_may_promote first. */
+void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq);
+
+/* Records that a user has lost access. An empty `user` tells the edges to check all viewers again. Does nothing if the
+ * chat is not a channel. */
+void store_roster_log_removal(store_fsm *fsm, store_chat *chat, const char *user);
+
+#endif

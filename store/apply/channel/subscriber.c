@@ -1,0 +1,109 @@
+/* Reads and writes the rows of a channel's subscribers. */
+#include "store/apply/channel/subscriber.h"
+
+#include <string.h>
+
+Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+{
+    store_key key;
+    mesh_slice value;
+    ProtobufCMessage *row = NULL;
+    if (!chat->channel) {
+        return NULL;
+    }
+    store_key_subscriber(&key, chat->slot, chat->id, user);
+    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+    if (err == MESH_NOT_FOUND) {
+        return NULL;
+    }
+    if (err != MESH_OK || mesh_wire_unpack(&store__subscriber_row__descriptor, value, arena, &row) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return NULL;
+    }
+    return (Store__SubscriberRow *)row;
+}
+
+void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *user, const Store__SubscriberRow *row)
+{
+    store_key key;
+    store_key_subscriber(&key, chat->slot, chat->id, user);
+    store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
+}
+
+static store_member *temporary_member(mesh_arena *arena, const char *user, Mesh__Role role)
+{
+    size_t size = strlen(user) + 1;
+    store_member *member = mesh_arena_alloc(arena, sizeof *member + size);
+    memcpy(member->user, user, size);
+    member->subscriber = true;
+    member->role = role;
+    member->spans = mesh_arena_alloc(arena, sizeof *member->spans);
+    member->spans[member->n_spans++] = (store_span){ 1, 0 };
+    return member;
+}
+
+store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+{
+    store_member *member = store_chat_member(chat, user);
+    if (member != NULL && store_member_present(member)) {
+        return member;
+    }
+    const Store__SubscriberRow *row = store_subscriber_get(fsm, arena, chat, user);
+    if (row == NULL) {
+        return member;
+    }
+    member = temporary_member(arena, user, MESH__ROLE__ROLE_MEMBER);
+    member->name = row->name[0] != '\0' ? row->name : NULL;
+    member->read_seq = row->read_seq;
+    member->read_count = row->read_count;
+    return member;
+}
+
+store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                             const char *user)
+{
+    store_member *member = store_subscriber_lookup(fsm, arena, chat, user);
+    if ((member != NULL && store_member_present(member)) || !chat->channel ||
+        chat->read_access != MESH__ACCESS__ACCESS_ANYONE) {
+        return member;
+    }
+    member = temporary_member(arena, user, MESH__ROLE__ROLE_NONE);
+    member->read_count = chat->head_count;
+    return member;
+}
+
+size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after, char **users,
+                             size_t limit)
+{
+    store_key prefix, key;
+    size_t n = 0;
+    store_key_subscribers(&prefix, chat->slot, chat->id);
+    store_key_subscriber(&key, chat->slot, chat->id, after);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    for (store_kv_iter_seek(it, store_key_slice(&key)); n < limit && store_kv_iter_valid(it); store_kv_iter_next(it)) {
+        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+        char *user = mesh_arena_alloc(arena, id.size + 1);
+        memcpy(user, id.data, id.size);
+        if (mesh_qid_valid(user) && strcmp(user, after) != 0) {
+            users[n++] = user;
+        }
+    }
+    if (store_kv_iter_status(it) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    }
+    store_kv_iter_destroy(&it);
+    return n;
+}
+
+void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+{
+    Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, entry->sender);
+    if (row == NULL) {
+        return;
+    }
+    row->name = entry->sender_name[0] != '\0' ? entry->sender_name : row->name;
+    row->posted_ms = entry->ts_ms;
+    row->read_seq = entry->seq;
+    row->read_count = entry->count;
+    store_subscriber_save(fsm, chat, entry->sender, row);
+}

@@ -1,0 +1,37 @@
+/* The subscribers of a channel (docs/internals/channels.md).
+ *
+ * Each subscriber has one row in table 'S'. The table is never loaded whole. A user is either a current member of the
+ * chat (the staff) or a subscriber, never both. store/apply/channel/roster.h adds and removes subscribers.
+ *
+ * If a row is unreadable, these functions set fsm->error and behave as if the row did not exist. */
+#ifndef STORE_SUBSCRIBER_H
+#define STORE_SUBSCRIBER_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Returns the user's row, allocated in arena. Returns NULL if the user is not a subscriber. */
+Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
+void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *user, const Store__SubscriberRow *row);
+
+/* Looks a user up in any kind of chat: as a current member, else as a subscriber, else as a former member. Returns NULL
+ * if the user is none of these.
+ *
+ * For a subscriber, the result is a temporary record in arena that has `subscriber` set. It describes a member who has
+ * been in the chat since its first entry. It must not be saved with store_chat_save_member. */
+store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
+
+/* Like store_subscriber_lookup, for requests that only read. If anyone may read the channel, a user who is not in it
+ * gets a temporary record with ROLE_NONE. */
+store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                             const char *user);
+
+/* Lists at most `limit` subscribers whose IDs sort after `after`, in ascending order, and returns their number. The IDs
+ * are allocated in arena. The list omits subscribers that the current log entry has added. */
+size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after, char **users,
+                             size_t limit);
+
+/* Call after appending a message. If its sender is a subscriber, records the sender's name and the time, and marks the
+ * channel as read. */
+void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
+
+#endif
