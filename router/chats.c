@@ -303,6 +303,28 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
     begin_list(turn, core, req, &heads);
 }
 
+void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    Mesh__UserChatPage page = MESH__USER_CHAT_PAGE__INIT;
+    page.n_chats = msg->heads->n_chats;
+    page.chats = msg->heads->chats;
+    Mesh__Heads heads = rows_of(turn, core, &page);
+    if (heads.n_chats == 0 || strcmp(msg->heads->user, msg->key) != 0) {
+        mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        return;
+    }
+    heads.user = msg->heads->user;
+    heads.readable_only = true;
+    /* The client's list replaces step 1, so this request only describes the requester. */
+    const router_request requester = { .shard = mesh_ring_shard_of(core->ring, msg->key),
+                                       .from = from,
+                                       .from_corr = msg->corr,
+                                       .trace = msg->trace,
+                                       .deadline = turn->now.mono + (msg->ttl_ms != 0 ? msg->ttl_ms : core->ttl_ms) };
+    begin_list(turn, core, &requester, &heads);
+}
+
 /* Returns the summaries of the requested chats, one per chat. Other summaries are counted as malformed. */
 static Mesh__ChatList filter_requested(const mesh_turn *turn, router_core *core, const Mesh__Heads *asked,
                                        const Mesh__ChatList *got)

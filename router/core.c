@@ -234,6 +234,9 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
     case ROUTER_HANDLE_CHATS:
         router_chats_handle(turn, core, from, msg);
         break;
+    case ROUTER_HANDLE_HEADS:
+        router_chats_selected(turn, core, from, msg);
+        break;
     case ROUTER_HANDLE_ATTACH:
         router_attach_handle(turn, core, from, msg);
         break;

@@ -47,9 +47,13 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_STATE_SET] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_PUSH_SET] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_PUSH_ASK] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_CHANNEL_READ] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_CHAT_CONVERT] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_CHAT_NOTIFY] = { ROW(EDGE, FORWARD) },
 
     /* Messages from edges that the router handles itself. */
     [MESH__MSG__BODY_CHATS] = { ROW(EDGE, CHATS) },
+    [MESH__MSG__BODY_HEADS] = { ROW(EDGE, HEADS) },
     [MESH__MSG__BODY_ATTACH] = { ROW(EDGE, ATTACH), .full_ttl = true },
     [MESH__MSG__BODY_DETACH] = { ROW(EDGE, DETACH), .keyless = true },
     [MESH__MSG__BODY_REVOKE] = { ROW(EDGE | OPERATOR, REVOKE) },

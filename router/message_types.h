@@ -18,6 +18,7 @@ typedef enum router_handler {
     ROUTER_HANDLE_RELAY_ROWS,   /* relayed to the shard in SlotRows.shard */
     ROUTER_HANDLE_RELAY_TO_MAP, /* relayed to shard 0, which maintains the ring */
     ROUTER_HANDLE_CHATS,
+    ROUTER_HANDLE_HEADS,
     ROUTER_HANDLE_ATTACH,
     ROUTER_HANDLE_DETACH,
     ROUTER_HANDLE_REVOKE,

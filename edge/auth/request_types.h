@@ -97,6 +97,13 @@ typedef enum edge_request_flag {
       "Set the permissions of each role in a group, and the retention period of its messages.")                        \
     X(CHAT_ANSWER, chat_answer, edge_handle_chat_answer, MANAGE, WRITE, 0, "done", "chat verdict",                     \
       "Accept or decline a message request from a non-contact.")                                                       \
+    /* ---- Channels ---- */                                                                                           \
+    X(CHAT_CONVERT, chat_convert, edge_handle_chat_convert, MANAGE, WRITE, 0, "ack", "chat client_msg_id",             \
+      "Convert a group to a channel, or a channel to a group.")                                                        \
+    X(CHAT_NOTIFY, chat_notify, edge_handle_chat_notify, OWN, WRITE, 0, "done", "chat notify",                         \
+      "Select which posts of a channel notify the subscriber.")                                                        \
+    X(HEADS, heads, edge_handle_heads, READ, READ, 0, "chats", "chats",                                                \
+      "Get the current summaries of up to 100 chats, with exact unread counts.")                                       \
     /* ---- Per-user state ---- */                                                                                     \
     X(CHAT_MUTE, chat_mute, edge_handle_chat_mute, OWN, WRITE, 0, "done", "chat",                                      \
       "Mute a chat until `until_ms`; 0 unmutes it.")                                                                   \

@@ -229,6 +229,10 @@ void edge_codec_push_put(edge_codec_push *push, edge_codec_kind kind, uint64_t i
         if (encoded->size == 0) {
             mesh_buf_puts(encoded, "{\"type\":\"message\"");
             edge_json_print_fields(&push->message->base, encoded);
+            if (push->message->seq == 0) {
+                /* A channel notice. Clients without the feature "channels" ignore it only if its seq is explicit. */
+                mesh_buf_puts(encoded, ",\"seq\":0");
+            }
             mesh_buf_puts(encoded, ",\"inbox_seq\":");
         }
         mesh_buf_put(out, encoded->data, encoded->size);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static char *const words[] = { "state", "edits", "requests" }; /* name i corresponds to bit i */
+static char *const words[] = { "state", "edits", "requests", "channels" }; /* name i corresponds to bit i */
 #define WORDS (sizeof words / sizeof *words)
 
 unsigned edge_features_read(const Client__Hello *hello)
@@ -14,7 +14,7 @@ unsigned edge_features_read(const Client__Hello *hello)
             features |= strcmp(hello->features[i], words[word]) == 0 ? 1u << word : 0;
         }
     }
-    return features;
+    return (features & EDGE_FEATURE_CHANNELS) != 0 ? features | EDGE_FEATURE_EDITS : features;
 }
 
 void edge_features_put(unsigned features, Client__Welcome *welcome)

@@ -42,8 +42,7 @@ static void put_page(const edge_ctx *ctx, const Mesh__Page *from)
     page.messages = mesh_arena_alloc(ctx->turn->arena, from->n_entries * sizeof *page.messages + 1);
     for (size_t i = 0; i < from->n_entries; i++) {
         page.messages[i] = mesh_arena_alloc(ctx->turn->arena, sizeof **page.messages);
-        edge_client_event_message(ctx->turn->arena, from->entries[i],
-                                  edge_client_event_form(ctx->session, from->entries[i]), page.messages[i]);
+        edge_client_event_message_for(ctx->turn->arena, ctx->session, from->entries[i], page.messages[i]);
     }
     page.has_more = from->has_more;
     page.has_more_after = from->has_more_after;
@@ -142,8 +141,8 @@ static void put_who(const edge_ctx *ctx, const Mesh__WhoList *from)
 static void put_chats(const edge_ctx *ctx, const Mesh__ChatList *from)
 {
     Client__ChatList list = CLIENT__CHAT_LIST__INIT;
-    list.n_chats = from->n_chats;
     list.chats = edge_client_event_summaries(ctx->turn->arena, ctx->session, from->chats, from->n_chats);
+    list.n_chats = edge_client_event_keep_listed(ctx->session, from->chats, list.chats, from->n_chats);
     list.has_more = from->has_more;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CHATS;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/moderation.h"
 #include "edge/limit/daily_quota.h"
@@ -53,6 +54,9 @@ static const char *validate_create(const edge_ctx *ctx, const Client__ChatCreate
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->name[0] != '\0') {
         return "name: must be empty for a direct chat";
     }
+    if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->channel) {
+        return "channel: a direct chat cannot be a channel";
+    }
     if (create->name[0] != '\0' && !edge_field_check_is_name(ctx->core, create->name, MESH_CHAT_NAME_MAX)) {
         return edge_field_check_name(ctx, "name", create->name, MESH_CHAT_NAME_MAX);
     }
@@ -78,6 +82,9 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
         edge_upstream_invalid(ctx, error);
         return;
     }
+    if (create->channel && !edge_handle_channels_ready(ctx)) {
+        return;
+    }
     mesh_qid chat;
     if (direct) {
         mesh_id_direct(s->user, to.members[0], &chat);
@@ -89,6 +96,7 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     to.client_msg_id = create->client_msg_id;
     to.kind = direct ? MESH__CHAT_KIND__CHAT_DIRECT : MESH__CHAT_KIND__CHAT_GROUP;
     to.name = create->name;
+    to.channel = create->channel;
     to.history = (Mesh__HistoryRule)create->history;
     if (s->name != NULL) {
         to.user_name = s->name;

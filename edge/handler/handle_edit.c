@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "edge/common/unicode.h"
+#include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/moderation.h"
 #include "edge/session/core_state.h"
@@ -134,6 +135,9 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
     all.pin = (Mesh__Role)rules->pin;
     all.post = (Mesh__Role)rules->post;
     all.keep_days = rules->keep_days;
+    if (!edge_handle_channel_rules(ctx, rules, &all)) {
+        return;
+    }
     to.op = MESH__EDIT_OP__EDIT_RULES;
     to.rules = &all;
     edge_handle_chat_edit(ctx, rules->chat, rules->client_msg_id, &to);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_edit.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/moderation.h"
@@ -139,6 +140,7 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
     to.user = ctx->session->user;
     to.chat = chat;
     to.seq = read->seq;
+    to.known = edge_handle_channels_enabled(ctx->core) ? read->known : 0;
     to.receipts = ctx->core->receipts;
     /* A single HTTP request never shows that the user is active, because the backend may be marking messages as read
      * for an offline user. */

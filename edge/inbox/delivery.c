@@ -18,9 +18,20 @@ static void raise_head(edge_session *s, uint64_t head)
     s->head = s->head > head ? s->head : head;
 }
 
-static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, edge_form form, uint64_t inbox_seq)
+static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Live *live, uint64_t inbox_seq)
 {
-    edge_session_push(turn, core, s, form, inbox_seq);
+    if (edge_client_event_ends_chat(s, live->entry)) { /* this form names the user, so sessions cannot share it */
+        Client__Message message;
+        edge_client_event_message_for(turn->arena, s, live->entry, &message);
+        message.era = live->era;
+        message.inbox_seq = inbox_seq;
+        Client__Event event = CLIENT__EVENT__INIT;
+        event.body_case = CLIENT__EVENT__BODY_MESSAGE;
+        event.message = &message;
+        edge_session_put(turn, core, s, &event);
+    } else {
+        edge_session_push(turn, core, s, edge_client_event_form(s, live->entry), inbox_seq);
+    }
     s->forwarded = inbox_seq;
     raise_head(s, inbox_seq);
     mesh_stats_add(core->stats, EDGE_METRIC_PUSHED, 1);
@@ -56,7 +67,7 @@ void edge_delivery_live(const mesh_turn *turn, edge_core *core, mesh_peer from, 
         } else if (edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
             edge_attach_pause(core, s);
         } else {
-            forward(turn, core, s, edge_client_event_form(s, live->entry), inbox_seq);
+            forward(turn, core, s, live, inbox_seq);
             edge_focus_entry(core, s, live->entry);
         }
     }

@@ -63,11 +63,14 @@ bool edge_client_event_has_forms(const Mesh__Entry *entry)
     return entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote != NULL || entry->thread != 0 ||
            entry->n_mentions > 0 || entry->mention_all || entry->forwarded != NULL || entry->edited_ms != 0 ||
            entry->deleted || entry->n_reactions > 0 || entry->replies > 0 || entry->n_user_names > 0 || entry->off ||
-           entry->erased;
+           entry->erased || entry->channel || entry->channel_notice != NULL;
 }
 
 edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry)
 {
+    if (entry->channel_notice != NULL) {
+        return (s->features & EDGE_FEATURE_CHANNELS) != 0 ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
+    }
     bool hides = entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users > 0;
     bool knows = (s->features & EDGE_FEATURE_EDITS) != 0 && edge_client_event_has_forms(entry);
     return knows && (!hides || strcmp(entry->users[0], s->user) == 0) ? EDGE_FORM_FULL : EDGE_FORM_PLAIN;
@@ -95,7 +98,7 @@ static Client__Forwarded *forwarded(mesh_arena *arena, const Mesh__Forwarded *fr
     return to;
 }
 
-static Client__Reaction **reactions(mesh_arena *arena, Mesh__Reaction *const *from, size_t n)
+Client__Reaction **edge_client_event_reactions(mesh_arena *arena, Mesh__Reaction *const *from, size_t n)
 {
     Client__Reaction **to = copy_array(arena, n);
     for (size_t i = 0; i < n; i++) {
@@ -117,6 +120,12 @@ static Client__ChatRules *rules(mesh_arena *arena, const Mesh__Rules *from)
     to->pin = (Client__Role)from->pin;
     to->post = (Client__Role)from->post;
     to->keep_days = from->keep_days;
+    to->join = (Client__Access)from->join;
+    to->read = (Client__Access)from->read;
+    to->grow = (Client__Switch)from->grow;
+    to->slow_s = from->slow_s;
+    to->no_slow = from->no_slow;
+    to->notify = (Client__Notify)from->notify;
     return to;
 }
 
@@ -137,10 +146,11 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->deleted = entry->deleted;
     out->erased = entry->erased;
     out->n_reactions = entry->n_reactions;
-    out->reactions = reactions(arena, entry->reactions, entry->n_reactions);
+    out->reactions = edge_client_event_reactions(arena, entry->reactions, entry->n_reactions);
     out->replies = entry->replies;
     out->role = (Client__Role)entry->role;
     out->rules = entry->rules != NULL ? rules(arena, entry->rules) : NULL;
+    out->channel = entry->channel;
 }
 
 /* Converts an entry that records a change, such as an edit, to an empty placeholder without a kind. The placeholder
@@ -154,10 +164,81 @@ static void put_placeholder(const Mesh__Entry *entry, Client__Message *out)
     out->count = entry->count;
 }
 
+/* ---- the feature `channels` ---- */
+
+static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotice *from)
+{
+    Client__ChannelNotice *to = mesh_arena_alloc(arena, sizeof *to);
+    client__channel_notice__init(to);
+    to->reason = (Client__NoticeReason)from->reason;
+    to->name = from->name;
+    to->last_seq = from->last_seq;
+    to->count = from->count;
+    to->role = (Client__Role)from->role;
+    to->member_count = from->member_count;
+    to->mention_seq = from->mention_seq;
+    return to;
+}
+
+bool edge_client_event_ends_chat(const edge_session *s, const Mesh__Entry *entry)
+{
+    bool converts = entry->kind == MESH__ENTRY_KIND__ENTRY_RULES && entry->channel && entry->n_users > 0;
+    if (!converts || (s->features & EDGE_FEATURE_CHANNELS) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < entry->n_users; i++) {
+        if (strcmp(entry->users[i], s->user) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
+                                   Client__Message *out)
+{
+    if (!edge_client_event_ends_chat(s, entry)) {
+        edge_client_event_message(arena, entry, edge_client_event_form(s, entry), out);
+        return;
+    }
+    Mesh__Entry removal = *entry;
+    char *user = s->user;
+    removal.kind = MESH__ENTRY_KIND__ENTRY_REMOVED;
+    removal.n_users = 1;
+    removal.users = &user;
+    edge_client_event_message(arena, &removal, EDGE_FORM_PLAIN, out);
+}
+
+/* A client without the feature sees a channel only if its user is on the staff, and then sees it as a group. */
+static bool is_listed(const edge_session *s, const Mesh__Summary *chat)
+{
+    return !chat->channel || (s->features & EDGE_FEATURE_CHANNELS) != 0 || chat->role == MESH__ROLE__ROLE_OWNER ||
+           chat->role == MESH__ROLE__ROLE_ADMIN;
+}
+
+size_t edge_client_event_keep_listed(const edge_session *s, Mesh__Summary *const *chats, Client__Summary **summaries,
+                                     size_t n)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (is_listed(s, chats[i])) {
+            summaries[kept++] = summaries[i];
+        }
+    }
+    return kept;
+}
+
 /* ---- messages ---- */
 
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_form form, Client__Message *out)
 {
+    if (from->channel_notice != NULL) {
+        client__message__init(out);
+        out->chat = edge_client_event_bare(from->chat);
+        out->ts_ms = from->ts_ms;
+        out->notice = form == EDGE_FORM_FULL ? notice(arena, from->channel_notice) : NULL;
+        return;
+    }
     if (form == EDGE_FORM_PLAIN && from->kind >= MESH__ENTRY_KIND__ENTRY_EDITED) {
         client__message__init(out);
         put_placeholder(from, out);
@@ -215,7 +296,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         chat->peer = edge_client_event_bare(from->peer);
         if (from->last != NULL) {
             chat->last = mesh_arena_alloc(arena, sizeof *chat->last);
-            edge_client_event_message(arena, from->last, edge_client_event_form(s, from->last), chat->last);
+            edge_client_event_message_for(arena, s, from->last, chat->last);
         }
         chat->unread = from->unread;
         chat->read_seq = from->read_seq;
@@ -227,6 +308,10 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         if (s->features != 0) {
             chat->peer_name = from->peer_name;
             chat->mentions = from->mentions;
+        }
+        if ((s->features & EDGE_FEATURE_CHANNELS) != 0) {
+            chat->channel = from->channel;
+            chat->notify = (Client__Notify)from->notify;
         }
         chat->request = (s->features & EDGE_FEATURE_REQUESTS) != 0 && from->request;
         if ((s->features & EDGE_FEATURE_EDITS) != 0) {

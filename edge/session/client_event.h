@@ -19,6 +19,17 @@ edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
+/* Returns true if the entry converts a group to a channel, the user becomes a subscriber, and the client lacks the
+ * feature "channels". The chat ends for that client, which receives the entry as the user's removal. */
+bool edge_client_event_ends_chat(const edge_session *s, const Mesh__Entry *entry);
+/* Converts the entry to the form that this session receives. */
+void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
+                                   Client__Message *out);
+/* Removes the channels that the client does not support from `summaries`, which were converted from `chats`. Returns
+ * the number that remain. */
+size_t edge_client_event_keep_listed(const edge_session *s, Mesh__Summary *const *chats, Client__Summary **summaries,
+                                     size_t n);
+Client__Reaction **edge_client_event_reactions(mesh_arena *arena, Mesh__Reaction *const *from, size_t n);
 Client__Contact *edge_client_event_contact(mesh_arena *arena, const Mesh__Contact *from);
 /* Converts the changes of a user's state whose state_seq is above `after`, and adds them to `out`. The caller must
  * have initialized `out`. */

@@ -1,0 +1,117 @@
+/* Handlers for `chat.convert`, `chat.notify` and `heads`, and validation of the rules that channels added. */
+#include "edge/handler/handle_channel.h"
+
+#include <string.h>
+
+#include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
+#include "edge/upstream/upstream.h"
+#include "mesh/id.h"
+#include "mesh/version.h"
+
+bool edge_handle_channels_enabled(const edge_core *core)
+{
+    return mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_CHANNELS;
+}
+
+bool edge_handle_channels_ready(const edge_ctx *ctx)
+{
+    if (!edge_handle_channels_enabled(ctx->core)) {
+        edge_ctx_error(ctx, FAULT_UNAVAILABLE, "This request is available once every node of the cluster is upgraded.");
+        return false;
+    }
+    return true;
+}
+
+bool edge_handle_channel_rules(const edge_ctx *ctx, const Client__ChatRules *rules, Mesh__Rules *to)
+{
+    if (rules->slow_s > EDGE_SLOW_S_MAX || (rules->slow_s != 0 && rules->no_slow)) {
+        edge_upstream_invalid(ctx, rules->no_slow
+                                       ? "slow_s, no_slow: at most one may be set"
+                                       : edge_field_check_number(ctx, "slow_s", rules->slow_s, EDGE_SLOW_S_MAX));
+        return false;
+    }
+    to->join = (Mesh__Access)rules->join;
+    to->read = (Mesh__Access)rules->read;
+    to->grow = (Mesh__Switch)rules->grow;
+    to->slow_s = rules->slow_s;
+    to->no_slow = rules->no_slow;
+    to->notify = (Mesh__Notify)rules->notify;
+    bool any = to->join != 0 || to->read != 0 || to->grow != 0 || to->slow_s != 0 || to->no_slow || to->notify != 0;
+    return !any || edge_handle_channels_ready(ctx);
+}
+
+void edge_handle_chat_convert(const edge_ctx *ctx, const Client__ChatConvert *convert)
+{
+    Mesh__ChatConvert to = MESH__CHAT_CONVERT__INIT;
+    to.chat = edge_upstream_qualify(ctx, convert->chat);
+    if (to.chat == NULL || !mesh_id_valid(convert->client_msg_id)) {
+        edge_upstream_invalid(ctx, to.chat == NULL ? edge_field_check_id(ctx, "chat", convert->chat)
+                                                   : edge_field_check_id(ctx, "client_msg_id", convert->client_msg_id));
+        return;
+    }
+    to.user = ctx->session->user;
+    to.client_msg_id = convert->client_msg_id;
+    to.channel = convert->channel;
+    if (ctx->session->name != NULL) {
+        to.user_name = ctx->session->name;
+    }
+    MESH_MSG(msg, CHAT_CONVERT, chat_convert, &to);
+    if (edge_handle_channels_ready(ctx)) {
+        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_SENT);
+    }
+}
+
+void edge_handle_chat_notify(const edge_ctx *ctx, const Client__ChatNotify *notify)
+{
+    Mesh__ChatNotify to = MESH__CHAT_NOTIFY__INIT;
+    to.chat = edge_upstream_qualify(ctx, notify->chat);
+    if (to.chat == NULL || notify->notify == CLIENT__NOTIFY__NOTIFY_NONE) {
+        edge_upstream_invalid(ctx, to.chat == NULL ? edge_field_check_id(ctx, "chat", notify->chat)
+                                                   : "notify: must be all or mentions");
+        return;
+    }
+    to.user = ctx->session->user;
+    to.notify = (Mesh__Notify)notify->notify;
+    MESH_MSG(msg, CHAT_NOTIFY, chat_notify, &to);
+    if (edge_handle_channels_ready(ctx)) {
+        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_DONE);
+    }
+}
+
+static void add_once(const edge_ctx *ctx, Mesh__Heads *to, char *chat)
+{
+    for (size_t i = 0; i < to->n_chats; i++) {
+        if (strcmp(to->chats[i]->chat, chat) == 0) {
+            return;
+        }
+    }
+    Mesh__HeadAsk *ask = to->chats[to->n_chats++] = mesh_arena_alloc(ctx->turn->arena, sizeof *ask);
+    mesh__head_ask__init(ask);
+    ask->chat = chat;
+}
+
+void edge_handle_heads(const edge_ctx *ctx, const Client__Heads *heads)
+{
+    if (heads->n_chats == 0 || heads->n_chats > EDGE_CHATS_MAX) {
+        edge_upstream_invalid(ctx, heads->n_chats == 0
+                                       ? "chats: must not be empty"
+                                       : edge_field_check_count(ctx, "chats", heads->n_chats, EDGE_CHATS_MAX));
+        return;
+    }
+    Mesh__Heads to = MESH__HEADS__INIT;
+    to.user = ctx->session->user;
+    to.chats = mesh_arena_alloc(ctx->turn->arena, heads->n_chats * sizeof *to.chats);
+    for (size_t i = 0; i < heads->n_chats; i++) {
+        char *chat = edge_upstream_qualify(ctx, heads->chats[i]);
+        if (chat == NULL) {
+            edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chats", heads->chats[i]));
+            return;
+        }
+        add_once(ctx, &to, chat);
+    }
+    MESH_MSG(msg, HEADS, heads, &to);
+    if (edge_handle_channels_ready(ctx)) {
+        edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST);
+    }
+}
