@@ -62,7 +62,7 @@ static bool is_wanted(const char *list, const char *figure)
 static int usage(void)
 {
     fprintf(stderr, "usage: bench [--build DIR] [--only NAME,...] [--seconds N] [--quick] [--pairs N] [--window N] "
-                    "[--dir DIR] [--out FILE]\nfigures:");
+                    "[--json-clients] [--dir DIR] [--out FILE]\nfigures:");
     for (size_t i = 0; i < FIGURES; i++) {
         fprintf(stderr, " %s", figures[i].name);
     }
@@ -72,11 +72,11 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option long_options[] = {
-        { "build", 1, 0, 'b' }, { "only", 1, 0, 'o' },  { "seconds", 1, 0, 's' },
-        { "quick", 0, 0, 'q' }, { "pairs", 1, 0, 'p' }, { "window", 1, 0, 'w' },
-        { "out", 1, 0, 'f' },   { "dir", 1, 0, 'd' },   { 0 }
-    };
+    static const struct option long_options[] = { { "build", 1, 0, 'b' },        { "only", 1, 0, 'o' },
+                                                  { "seconds", 1, 0, 's' },      { "quick", 0, 0, 'q' },
+                                                  { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },
+                                                  { "out", 1, 0, 'f' },          { "dir", 1, 0, 'd' },
+                                                  { "json-clients", 0, 0, 'j' }, { 0 } };
     bench_options options = { .build = "build/release", .dir = "/tmp", .seconds = 0, .pairs = 100, .window = 8 };
     const char *only = NULL, *out = "build/bench.json";
     for (int o; (o = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {
@@ -92,6 +92,9 @@ int main(int argc, char **argv)
             break;
         case 'q':
             options.quick = true;
+            break;
+        case 'j':
+            options.json_clients = true;
             break;
         case 'p':
             options.pairs = (unsigned)atoi(optarg);
@@ -122,8 +125,9 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < FIGURES; i++) {
         if (is_wanted(only, figures[i].name)) {
             char command[256];
-            (void)snprintf(command, sizeof command, "make bench BENCH_ARGS=\"%s--only %s\"",
-                           options.quick ? "--quick " : "", figures[i].name);
+            (void)snprintf(command, sizeof command, "make bench BENCH_ARGS=\"%s%s--only %s\"",
+                           options.quick ? "--quick " : "", options.json_clients ? "--json-clients " : "",
+                           figures[i].name);
             result_command(command);
             figures[i].run(&options);
             done++;

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "tests/bench/driver.h"
+#include "command/load/driver.h"
 
 #define BENCH_NODES 16
 
@@ -14,6 +14,7 @@ typedef struct bench_options {
     const char *dir;   /* parent directory for cluster data */
     double seconds;    /* duration of the sustained run */
     bool quick;
+    bool json_clients;      /* WebSocket clients use JSON instead of protobuf */
     unsigned pairs, window; /* for the 1:1 saturation load */
     const char *command;    /* the command line, recorded with the results */
 } bench_options;

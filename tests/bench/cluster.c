@@ -254,7 +254,11 @@ void cluster_stop(cluster *c)
 
 driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients)
 {
-    return driver_new(c->port, mesh_buf_slice(&c->token_key), prefix, clients);
+    driver *d = driver_new(c->port, mesh_buf_slice(&c->token_key), prefix, clients);
+    if (c->options->json_clients) {
+        driver_want_json(d);
+    }
+    return d;
 }
 
 /* ---- process statistics from /proc ---- */

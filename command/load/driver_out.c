@@ -1,7 +1,10 @@
-/* Encodes the requests of the benchmark's clients. driver.c writes them to the sockets. */
+/* Encodes the requests of the driver's clients. driver.c writes them to the sockets. */
 #include <stdio.h>
 
-#include "tests/bench/driver_state.h"
+#include "command/load/driver_state.h"
+#include "edge/codec/codec.h"
+
+#define OUTPUT_MAX (64u * 1024 * 1024) /* unsent bytes per client */
 
 void driver_mark(driver *d, driver_conn *c)
 {
@@ -11,22 +14,43 @@ void driver_mark(driver *d, driver_conn *c)
     }
 }
 
-/* Appends a binary WebSocket message. A zero mask is valid and avoids the masking work. */
-static void put_websocket(mesh_buf *out, const mesh_buf *payload)
+/* Appends a WebSocket frame. A zero mask is valid and avoids the masking work. */
+static void put_websocket(mesh_buf *out, uint8_t first, mesh_slice payload)
 {
-    uint8_t head[8] = { 0x82 };
-    size_t n = payload->size, size = 2;
+    uint8_t head[14] = { first };
+    size_t n = payload.size, size = 2;
     if (n < 126) {
         head[1] = (uint8_t)(0x80 | n);
-    } else {
+    } else if (n < 65536) {
         head[1] = 0x80 | 126;
         head[2] = (uint8_t)(n >> 8);
         head[3] = (uint8_t)n;
         size = 4;
+    } else {
+        head[1] = 0x80 | 127;
+        mesh_put_u64be(head + 2, n);
+        size = 10;
     }
-    mesh_buf_put(out, head, size);
-    mesh_buf_put(out, "\0\0\0\0", 4);
-    mesh_buf_put(out, payload->data, n);
+    mesh_buf_put(out, head, size + 4);
+    mesh_buf_put(out, payload.data, n);
+}
+
+static void queue(driver *d, driver_conn *c, uint8_t first, mesh_slice payload)
+{
+    if (c->state < DRIVER_HELLO && d->reconnects) {
+        return;
+    }
+    if (c->out.size > OUTPUT_MAX) {
+        driver_fail(d, c, "the server has stopped reading");
+        return;
+    }
+    put_websocket(&c->out, first, payload);
+    driver_mark(d, c);
+}
+
+void driver_pong(driver *d, driver_conn *c, mesh_slice payload)
+{
+    queue(d, c, 0x8a, payload);
 }
 
 /* Returns true if a request of this kind needs an ID. No ID is needed if there is no response, or if the response can
@@ -39,24 +63,15 @@ static bool needs_id(Client__Request__BodyCase kind)
 
 void driver_put_frame(const Client__Request *request, mesh_buf *out)
 {
-    size_t n = mesh_wire_size(request);
-    uint8_t length[2] = { (uint8_t)(n | 0x80), (uint8_t)(n >> 7) };
-    if (n < 128) {
-        length[0] = (uint8_t)n;
-        mesh_buf_put(out, length, 1);
-    } else {
-        mesh_buf_put(out, length, 2);
-    }
-    mesh_wire_pack(request, out);
+    edge_codec_put_request(EDGE_PROTOBUF, request, out);
 }
 
 uint64_t driver_request(driver *d, driver_conn *c, Client__Request *request)
 {
     request->id = needs_id(request->body_case) ? ++c->next_id : 0;
     mesh_buf_clear(&d->frame);
-    driver_put_frame(request, &d->frame);
-    put_websocket(&c->out, &d->frame);
-    driver_mark(d, c);
+    edge_codec_put_request(d->json ? EDGE_JSON : EDGE_PROTOBUF, request, &d->frame);
+    queue(d, c, d->json ? 0x81 : 0x82, mesh_buf_slice(&d->frame));
     return request->id;
 }
 
@@ -99,18 +114,28 @@ void driver_ack(driver *d, driver_conn *c)
     d->counts.acks++;
 }
 
-void driver_want_state(driver *d)
-{
-    d->wants_state = true;
-}
-
 void driver_hello(driver *d, driver_conn *c)
 {
+    char device[24] = "bench", *features[2];
+    if (c->index % d->devices > 0) {
+        (void)snprintf(device, sizeof device, "bench%u", c->index % d->devices);
+    }
+    Client__Cursor cursor = CLIENT__CURSOR__INIT;
+    cursor.era = c->era;
+    cursor.inbox_seq = c->cursor;
+    cursor.state_seq = c->state_seq;
     Client__Hello hello = CLIENT__HELLO__INIT;
     hello.token = c->token;
-    hello.device = "bench";
-    hello.features = (char *[]){ "state" };
-    hello.n_features = d->wants_state ? 1 : 0;
+    hello.device = device;
+    hello.cursor = c->resumes ? &cursor : NULL;
+    hello.attempt = d->reconnects ? c->dials : 0;
+    hello.features = features;
+    if (d->wants_state) {
+        features[hello.n_features++] = "state";
+    }
+    if (d->wants_channels) {
+        features[hello.n_features++] = "channels";
+    }
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_HELLO;
     request.hello = &hello;

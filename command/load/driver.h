@@ -1,20 +1,22 @@
-/* A load generator with many WebSocket clients in one thread. It shares the CPU with the cluster, so it does as little
- * as possible per message: plain sockets with epoll, hand-written WebSocket framing, and protobuf.
+/* Many WebSocket clients in one thread, for `parley load` and the benchmarks. The driver may share the CPU with the
+ * cluster, so it does as little as possible per message: plain sockets with epoll, and its own WebSocket framing.
  *
- * The clients follow the protocol: each inbox entry must be cursor + 1, acks are cumulative (every 32 entries or 50
- * ms), and each client pings once per heartbeat interval. */
-#ifndef TESTS_BENCH_DRIVER_H
-#define TESTS_BENCH_DRIVER_H
+ * The clients follow the protocol, and acks are cumulative (every 32 entries or 50 ms). By default the driver is
+ * strict: a lost connection, or an inbox entry that is not cursor + 1, ends the process. See driver_want_reconnect. */
+#ifndef CMD_LOAD_DRIVER_H
+#define CMD_LOAD_DRIVER_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "client.pb-c.h"
+#include "client/url.h"
 #include "mesh/wire.h"
 
 #define DRIVER_ACK_ENTRIES 32
 #define DRIVER_ACK_US 50000
 #define DRIVER_CONNECTING 512 /* maximum concurrent handshakes */
+#define DRIVER_TARGETS 64     /* maximum server addresses */
 
 typedef struct driver driver;
 
@@ -31,13 +33,22 @@ typedef struct driver_conn {
     driver_state state;
     unsigned index;
     char *token;
-    char user[24];
-    mesh_buf in, out;
+    char user[48];
+    mesh_buf in, out, fragments;
     bool dirty; /* has pending output */
     uint64_t cursor, acked, era, next_id;
     uint64_t waiting_us; /* arrival time of the oldest unacked entry; 0 if none */
     uint64_t read_us;    /* time of the last read receipt */
     struct ssl_st *ssl;  /* NULL without TLS */
+    /* The remaining fields are used only with driver_want_reconnect. */
+    bool resumes;      /* the client has a cursor to resume from */
+    unsigned failures; /* failed attempts since the client was last live */
+    unsigned dials;    /* attempts so far; each uses the next address */
+    uint32_t heartbeat_ms;
+    uint64_t state_seq;
+    uint64_t due_us;    /* when to connect if idle, or to close the connection otherwise; 0 for never */
+    uint64_t wanted_us; /* when the client last began to need a connection */
+    uint64_t heard_us, pinged_us;
 } driver_conn;
 
 typedef struct driver_handler { /* every callback may be NULL */
@@ -48,7 +59,21 @@ typedef struct driver_handler { /* every callback may be NULL */
     /* Called for an error response. If this callback is NULL, errors are printed, and the 21st error ends the run. */
     void (*fault)(void *arg, driver_conn *c, uint64_t id, const Client__Error *error);
     bool (*turn)(void *arg, uint64_t now_us); /* called after each batch of events; false stops the run */
+    void (*event)(void *arg, driver_conn *c, const Client__Event *event, uint64_t now_us); /* every event, first */
+    /* A connection or a connection attempt has failed. The callback must not queue requests. */
+    void (*closed)(void *arg, driver_conn *c, const char *why);
 } driver_handler;
+
+typedef struct driver_conf { /* all pointers are borrowed during driver_open only */
+    const client_url *urls;  /* the clients are spread over all addresses of these URLs */
+    unsigned n_urls;
+    mesh_slice key;     /* signs the tokens */
+    const char *tenant; /* NULL for the default tenant */
+    const char *prefix; /* users are named <prefix>0, <prefix>1 ... */
+    unsigned users;
+    unsigned devices; /* per user; client i is a device of user i / devices */
+    int64_t token_ttl_s;
+} driver_conf;
 
 typedef struct driver_counts {
     uint64_t messages, sent, acks, errors, live;
@@ -56,12 +81,25 @@ typedef struct driver_counts {
 
 /* Creates n unconnected clients, named <prefix>0.., for 127.0.0.1:port. `key` signs their tokens. */
 driver *driver_new(uint16_t port, mesh_slice key, const char *prefix, unsigned n);
+/* Creates unconnected clients for any server. Certificates of wss:// URLs are verified. Returns NULL after printing an
+ * error if a host name cannot be resolved. */
+driver *driver_open(const driver_conf *conf);
 void driver_destroy(driver **d_p);
 driver_conn *driver_get(driver *d, unsigned i);
 const driver_counts *driver_counted(const driver *d);
 
-void driver_want_state(driver *d); /* call before connecting to request the state feed */
-void driver_want_tls(driver *d);   /* call before connecting to use TLS */
+/* Call these before connecting. */
+void driver_want_state(driver *d);    /* declares the feature "state" */
+void driver_want_channels(driver *d); /* declares the feature "channels" */
+void driver_want_json(driver *d);     /* uses the JSON subprotocol instead of protobuf */
+void driver_want_tls(driver *d);      /* uses TLS without verifying the certificate */
+/* The clients send heartbeats, reconnect with backoff and resume from their cursors. The handler gets every inbox
+ * entry, even one that is out of order. Requests of a disconnected client are dropped, so resend them in handler->live.
+ */
+void driver_want_reconnect(driver *d);
+/* Closes the client's connection, if any, and connects again during driver_run. Requires driver_want_reconnect. Call it
+ * only outside driver_run or from handler->turn. */
+void driver_redial(driver *d, driver_conn *c);
 /* Connects clients from..to-1 and waits until all are live. Returns the seconds it took; exits after a minute. */
 double driver_connect(driver *d, unsigned from, unsigned to);
 /* Runs the event loop until the time until_us (on mesh_clock_us) or until handler->turn returns false. If tick_us is
@@ -80,7 +118,7 @@ uint64_t driver_send_as(driver *d, driver_conn *c, const char *client_msg_id, co
 
 /* ---- frames, for any transport ---- */
 
-/* Appends the encoded request to `out`, with a length prefix. The request must be smaller than 16 KiB. */
+/* Appends the encoded request to `out`, with a length prefix. */
 void driver_put_frame(const Client__Request *request, mesh_buf *out);
 /* Decodes and consumes the first event in *rest. The result is valid until the arena is reset. Returns NULL if the
  * event is malformed. */

@@ -1,37 +1,43 @@
-/* The epoll loop that serves all client sockets of a benchmark. The run_*.c files, load.c and trickle.c generate the
- * requests and handle the events; driver_out.c and driver_in.c encode and decode them. */
-#include <arpa/inet.h>
+/* The epoll loop that serves all client sockets. The caller generates the requests and handles the events; driver_out.c
+ * and driver_in.c encode and decode them. */
 #include <errno.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "command/load/driver_state.h"
 #include "edge/auth/jwt.h"
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
-#include "tests/bench/driver_state.h"
 
 #define READ_BYTES 65536
-#define ADDRESSES 16 /* number of loopback source addresses for clients, starting at 127.0.0.2 */
-
-void driver_fail(const driver_conn *c, const char *what)
-{
-    fprintf(stderr, "bench: client %s: %s (%s)\n", c->user, what, strerror(errno));
-    exit(1);
-}
 
 driver *driver_new(uint16_t port, mesh_slice key, const char *prefix, unsigned n)
 {
+    const client_url url = { .host = "127.0.0.1", .port = port, .path = "/v1/ws" };
+    const driver_conf conf = {
+        .urls = &url, .n_urls = 1, .key = key, .prefix = prefix, .users = n, .devices = 1, .token_ttl_s = 24 * 3600
+    };
+    return driver_open(&conf);
+}
+
+driver *driver_open(const driver_conf *conf)
+{
     driver *d = mesh_alloc(sizeof *d);
-    d->port = port;
+    for (unsigned i = 0; i < conf->n_urls; i++) {
+        if (!driver_resolve(d, &conf->urls[i])) {
+            free(d);
+            return NULL;
+        }
+    }
+    unsigned n = conf->users * conf->devices;
     d->n = n;
+    d->devices = conf->devices;
+    d->rand.state = mesh_rand_seed();
     d->conns = mesh_alloc(n * sizeof *d->conns);
     d->dirty = mesh_alloc(n * sizeof(driver_conn *));
     d->arena = mesh_arena_new();
@@ -43,8 +49,9 @@ driver *driver_new(uint16_t port, mesh_slice key, const char *prefix, unsigned n
         driver_conn *c = &d->conns[i];
         c->fd = -1;
         c->index = i;
-        (void)snprintf(c->user, sizeof c->user, "%s%u", prefix, i);
-        c->token = edge_jwt_create(key, c->user, NULL, NULL, (int64_t)time(NULL), 24 * 3600);
+        (void)snprintf(c->user, sizeof c->user, "%s%u", conf->prefix, i / d->devices);
+        c->token =
+            edge_jwt_create(conf->key, c->user, conf->tenant, NULL, mesh_clock_now().wall / 1000, conf->token_ttl_s);
     }
     return d;
 }
@@ -60,6 +67,7 @@ void driver_destroy(driver **d_p)
         }
         mesh_buf_fini(&c->in);
         mesh_buf_fini(&c->out);
+        mesh_buf_fini(&c->fragments);
         free(c->token);
     }
     driver_tls_end(d);
@@ -90,14 +98,39 @@ const driver_counts *driver_counted(const driver *d)
     return &d->counts;
 }
 
+void driver_want_state(driver *d)
+{
+    d->wants_state = true;
+}
+
+void driver_want_channels(driver *d)
+{
+    d->wants_channels = true;
+}
+
+void driver_want_json(driver *d)
+{
+    d->json = true;
+}
+
+void driver_want_tls(driver *d)
+{
+    d->insecure = true;
+    for (unsigned i = 0; i < d->n_targets; i++) {
+        d->targets[i].url.tls = true;
+    }
+}
+
+void driver_want_reconnect(driver *d)
+{
+    d->reconnects = true;
+}
+
 /* ---- sockets ---- */
 
-static void watch(driver *d, driver_conn *c, int op, uint32_t events)
+static void fail_with_errno(driver *d, driver_conn *c)
 {
-    struct epoll_event event = { .events = events, .data.ptr = c };
-    if (epoll_ctl(d->epoll, op, c->fd, &event) != 0) {
-        driver_fail(c, "epoll_ctl");
-    }
+    driver_fail(d, c, errno == EPROTO && c->ssl != NULL ? driver_tls_error(c) : strerror(errno));
 }
 
 static void flush(driver *d)
@@ -105,13 +138,17 @@ static void flush(driver *d)
     for (size_t i = 0; i < d->n_dirty; i++) {
         driver_conn *c = d->dirty[i];
         c->dirty = false;
+        if (c->out.size == 0) {
+            continue; /* the connection was closed after the output was queued */
+        }
         ssize_t n = c->ssl != NULL ? driver_tls_send(c) : send(c->fd, c->out.data, c->out.size, MSG_NOSIGNAL);
         if (n < 0 && errno != EAGAIN) {
-            driver_fail(c, "send");
+            fail_with_errno(d, c);
+            continue;
         }
         mesh_buf_shift(&c->out, n > 0 ? (size_t)n : 0);
         if (c->out.size > 0 && (c->ssl == NULL || driver_tls_is_full(c))) {
-            watch(d, c, EPOLL_CTL_MOD, EPOLLIN | EPOLLOUT);
+            driver_watch(d, c, EPOLL_CTL_MOD, EPOLLIN | EPOLLOUT);
         }
     }
     d->n_dirty = 0;
@@ -122,25 +159,17 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
     uint8_t *p = mesh_buf_grow(&c->in, READ_BYTES);
     ssize_t got = c->ssl != NULL ? driver_tls_recv(c, p, READ_BYTES) : recv(c->fd, p, READ_BYTES, 0);
     c->in.size -= READ_BYTES - (size_t)(got > 0 ? got : 0);
-    if (got == 0 || (got < 0 && errno != EAGAIN)) {
-        driver_fail(c, "the connection was closed");
-    }
-    if (c->ssl != NULL && c->out.size > 0) {
-        driver_mark(d, c); /* schedules the output that was waiting for the handshake */
-    }
-    if (c->state == DRIVER_UPGRADING) {
-        const uint8_t *end = memmem(c->in.data, c->in.size, "\r\n\r\n", 4);
-        if (end == NULL) {
-            return;
+    if (got == 0) {
+        driver_fail(d, c, "the connection was closed");
+    } else if (got < 0 && errno != EAGAIN) {
+        fail_with_errno(d, c);
+    } else {
+        if (c->ssl != NULL && c->out.size > 0) {
+            driver_mark(d, c); /* schedules the output that was waiting for the handshake */
         }
-        if (strncmp((const char *)c->in.data, "HTTP/1.1 101", 12) != 0) {
-            driver_fail(c, "the upgrade was refused");
-        }
-        mesh_buf_shift(&c->in, (size_t)(end + 4 - c->in.data));
-        c->state = DRIVER_HELLO;
-        driver_hello(d, c);
+        c->heard_us = now;
+        driver_read(d, c, now);
     }
-    mesh_buf_shift(&c->in, driver_read(d, c, now));
     if (c->in.size == 0 && c->in.cap >= READ_BYTES && d->n > 2000) {
         mesh_buf_fini(&c->in); /* with thousands of clients, idle buffers use too much memory */
         mesh_buf_init(&c->in);
@@ -150,48 +179,17 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
 static void on_writable(driver *d, driver_conn *c)
 {
     if (c->state == DRIVER_CONNECTING_TCP) {
-        static const char upgrade[] = "GET /v1/ws HTTP/1.1\r\nHost: 127.0.0.1\r\nUpgrade: websocket\r\n"
-                                      "Connection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
-                                      "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: parley.v1.protobuf\r\n\r\n";
-        int error = 0;
-        socklen_t size = sizeof error;
-        getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &size);
-        errno = error;
-        if (error != 0) {
-            driver_fail(c, "connect");
-        }
-        if (d->tls != NULL) {
-            driver_tls_open(d, c);
-        }
-        mesh_buf_puts(&c->out, upgrade);
-        c->state = DRIVER_UPGRADING;
+        driver_upgrade(d, c);
     }
-    watch(d, c, EPOLL_CTL_MOD, EPOLLIN);
-    driver_mark(d, c);
-}
-
-static void dial(driver *d, driver_conn *c)
-{
-    struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(d->port) };
-    struct sockaddr_in from = { .sin_family = AF_INET };
-    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    from.sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1 + c->index % ADDRESSES);
-    int yes = 1;
-    c->fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (c->fd < 0 || setsockopt(c->fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &yes, sizeof yes) != 0 ||
-        setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes) != 0 ||
-        bind(c->fd, (struct sockaddr *)&from, sizeof from) != 0 ||
-        (connect(c->fd, (struct sockaddr *)&to, sizeof to) != 0 && errno != EINPROGRESS)) {
-        driver_fail(c, "connect");
+    if (c->state != DRIVER_IDLE) {
+        driver_watch(d, c, EPOLL_CTL_MOD, EPOLLIN);
+        driver_mark(d, c);
     }
-    c->state = DRIVER_CONNECTING_TCP;
-    d->handshakes++;
-    watch(d, c, EPOLL_CTL_ADD, EPOLLOUT);
 }
 
 /* ---- the loop ---- */
 
-static void sweep_acks(driver *d, uint64_t now)
+static void sweep(driver *d, uint64_t now)
 {
     if (now - d->swept_us < DRIVER_ACK_US / 5) {
         return;
@@ -201,6 +199,9 @@ static void sweep_acks(driver *d, uint64_t now)
         driver_conn *c = &d->conns[i];
         if (c->waiting_us != 0 && now - c->waiting_us >= DRIVER_ACK_US) {
             driver_ack(d, c);
+        }
+        if (d->reconnects) {
+            driver_tend(d, c, now);
         }
     }
 }
@@ -226,7 +227,7 @@ static void round_of_events(driver *d, int timeout_ms)
             on_writable(d, c);
         }
     }
-    sweep_acks(d, now);
+    sweep(d, now);
 }
 
 double driver_connect(driver *d, unsigned from, unsigned to)
@@ -237,11 +238,11 @@ double driver_connect(driver *d, unsigned from, unsigned to)
     d->handler = NULL;
     while (d->counts.live < goal) {
         while (next < to && d->handshakes < DRIVER_CONNECTING) {
-            dial(d, &d->conns[next++]);
+            driver_dial(d, &d->conns[next++]);
         }
         round_of_events(d, 100);
         if (mesh_clock_us() - begin > 60u * 1000000) {
-            fprintf(stderr, "bench: only %llu of %llu clients are live after a minute\n",
+            fprintf(stderr, "parley: only %llu of %llu clients are live after a minute\n",
                     (unsigned long long)d->counts.live, (unsigned long long)goal);
             exit(1);
         }
