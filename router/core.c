@@ -14,6 +14,7 @@
 #include "mesh/alloc.h"
 #include "router/ack.h"
 #include "router/attach.h"
+#include "router/channel_follow.h"
 #include "router/chat_quota.h"
 #include "router/chats.h"
 #include "router/edge_load.h"
@@ -72,6 +73,7 @@ static const mesh_stat_info stat_infos[ROUTER_STATS] = {
                                   NULL },
     [ROUTER_STAT_HINTS] = { "parley_router_hints_total", "hint frames produced for edges", MESH_COUNTER, NULL },
     [ROUTER_STAT_FOCUSES] = { "parley_router_focuses", "open chats, summed over all sessions", MESH_GAUGE, NULL },
+    [ROUTER_STAT_FOLLOWS] = { "parley_router_follows", "watched channels, summed over all edges", MESH_GAUGE, NULL },
     [ROUTER_STAT_PRESENCE_USERS] = { "parley_router_presence_users", "users who are online or watched", MESH_GAUGE,
                                      NULL },
     [ROUTER_STAT_PRESENCE_UPDATES] = { "parley_router_presence_told_total", "presence updates sent to edges",
@@ -133,6 +135,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->lease_since = MESH_NEVER;
     core->next_heads = now.mono;
     core->focuses = router_focus_new(conf->conf);
+    core->follows = router_channel_follow_new(conf->conf);
     core->hints = router_hints_new(conf->conf, now);
     core->edges = mesh_alloc(mesh_conf_nodes(conf->conf) * sizeof *core->edges);
     core->now = now;
@@ -153,6 +156,7 @@ void router_core_destroy(router_core **core_p)
             router_presence_free(core);
         }
         router_focus_free(&core->focuses);
+        router_channel_follow_free(&core->follows);
         router_hints_free(&core->hints);
         router_leaders_destroy(&core->leaders);
         router_requests_destroy(&core->requests);
@@ -251,6 +255,9 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
         break;
     case ROUTER_HANDLE_FOCUS:
         router_focus_handle(core, from, msg);
+        break;
+    case ROUTER_HANDLE_FOLLOW:
+        router_channel_follow_handle(core, from, msg);
         break;
     case ROUTER_HANDLE_TYPING:
         router_hints_typing(turn, core, msg);

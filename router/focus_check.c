@@ -115,7 +115,8 @@ void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t
         return; /* the session closed the chat, or the check was cancelled, before this response */
     }
     f->check_state = ROUTER_FOCUS_NONE;
-    if (response->body_case == MESH__MSG__BODY_MEMBER_LIST) {
+    /* A channel has no typing indicators or read counts, so its focus is dropped like that of a non-member. */
+    if (response->body_case == MESH__MSG__BODY_MEMBER_LIST && !response->member_list->channel) {
         accept(turn, core, f, response->member_list);
     } else if (is_temporary(response)) {
         f->check_state = ROUTER_FOCUS_QUEUED;

@@ -5,6 +5,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/link/hint_socket.h"
+#include "router/channel_follow.h"
 #include "router/focus.h"
 #include "router/presence.h"
 
@@ -334,6 +335,27 @@ static void tick(const mesh_turn *turn, router_core *core)
     hints->late = false;
 }
 
+static void add_head(const mesh_turn *turn, router_core *core, mesh_peer edge, Mesh__ChannelHead *head)
+{
+    Mesh__Hints *hints = &frame_of(turn, core, edge)->hints;
+    if (hints->channel_heads == NULL) {
+        hints->channel_heads = mesh_arena_alloc_uninit(turn->arena, ROUTER_FOLLOW_PER_TURN * sizeof(void *));
+    }
+    hints->channel_heads[hints->n_channel_heads++] = head;
+}
+
+/* Channel heads delay posts, so they get their own frames and do not wait for a tick. */
+static mesh_ms send_heads(const mesh_turn *turn, router_core *core)
+{
+    mesh_ms next = router_channel_follow_turn(turn, core, add_head);
+    for (mesh_peer i = 0; i < core->hints->n_edges; i++) {
+        if (core->hints->edges[i].frame != NULL) {
+            send_frame(turn, core, i);
+        }
+    }
+    return next;
+}
+
 mesh_ms router_hints_turn(const mesh_turn *turn, router_core *core)
 {
     router_hints *hints = core->hints;
@@ -344,5 +366,5 @@ mesh_ms router_hints_turn(const mesh_turn *turn, router_core *core)
     }
     const router_focus *first = TAILQ_FIRST(&core->focuses->typing);
     hints->planned = mesh_earlier(next_tick(core), first != NULL ? first->typing_until : MESH_NEVER);
-    return hints->planned;
+    return mesh_earlier(hints->planned, send_heads(turn, core));
 }

@@ -59,6 +59,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_REVOKE] = { ROW(EDGE | OPERATOR, REVOKE) },
     [MESH__MSG__BODY_INBOX_ACK] = { ROW(EDGE, INBOX_ACK) },
     [MESH__MSG__BODY_FOCUS] = { ROW(EDGE, FOCUS) },
+    [MESH__MSG__BODY_FOLLOW] = { ROW(EDGE, FOLLOW) },
     [MESH__MSG__BODY_TYPING] = { ROW(EDGE, TYPING) },
     [MESH__MSG__BODY_ACTIVITY] = { ROW(EDGE, ACTIVITY) },
     [MESH__MSG__BODY_WATCH] = { ROW(EDGE, WATCH) },

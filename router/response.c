@@ -4,6 +4,7 @@
 
 #include "router/ack.h"
 #include "router/attach.h"
+#include "router/channel_follow.h"
 #include "router/chat_quota.h"
 #include "router/chats.h"
 #include "router/fanout.h"
@@ -45,6 +46,8 @@ static void forwarded(const mesh_turn *turn, router_core *core, const router_req
     }
     if (response->body_case == MESH__MSG__BODY_DONE) {
         router_focus_read_by(core, response->done->read_by);
+    } else if (response->body_case == MESH__MSG__BODY_SENT) {
+        router_channel_follow_sent(core, response->sent);
     }
 }
 

@@ -40,6 +40,7 @@ typedef enum router_stat {
     ROUTER_STAT_UNAVAILABLE,
     ROUTER_STAT_HINTS,
     ROUTER_STAT_FOCUSES,
+    ROUTER_STAT_FOLLOWS,
     ROUTER_STAT_PRESENCE_USERS,
     ROUTER_STAT_PRESENCE_UPDATES,
     ROUTER_STAT_PRESENCE_TICK,
@@ -89,6 +90,7 @@ struct router_core {
     } * targets; /* recipients of the entry being sent; see router/session.h */
     size_t targets_cap;
     struct router_focuses *focuses; /* open chats per session */
+    struct router_follows *follows; /* channels per edge */
     struct router_hints *hints;
     struct router_edge *edges;        /* indexed by peer: each edge's last reported load */
     struct router_presence *presence; /* NULL if presence is disabled */

@@ -146,7 +146,7 @@ typedef enum edge_request_flag {
     X(WATCH, watch, edge_presence_watch, NONE, CONNECTION, 0, "presence", "",                                          \
       "Replace the list of users whose presence the connection subscribes to.")                                        \
     X(FOCUS, focus, edge_focus_take, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                           \
-      "Subscribe to the typing indicators and read counts of a chat, or unsubscribe.")                                 \
+      "Subscribe to a channel's posts or another chat's typing indicators and read counts, or unsubscribe.")           \
     X(TYPING, typing, edge_focus_typing, SEND, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                       \
       "Start or stop the user's typing indicator in a chat.")                                                          \
     /* ---- Push notifications ---- */                                                                                 \

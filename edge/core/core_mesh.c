@@ -2,6 +2,7 @@
  * connections are in core.c. */
 #include <inttypes.h>
 
+#include "edge/channel/channel.h"
 #include "edge/common/metrics.h"
 #include "edge/core/response.h"
 #include "edge/core/session_timeout.h"
@@ -39,6 +40,7 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
     }
     edge_attach_ring(turn, core);
     edge_focus_update_routers(core);
+    edge_channel_update_routers(core);
     edge_watch_update_routers(core);
 }
 
@@ -62,6 +64,7 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
         break;
     case MESH__MSG__BODY_HINTS:
         edge_hints_take(&turn, core, from, msg->hints);
+        edge_channel_heads(core, msg->hints);
         break;
     case MESH__MSG__BODY_REPLACED:
         edge_delivery_replaced(&turn, core, from, msg->replaced);
@@ -75,7 +78,12 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_FILE_NAMED:
         edge_handle_media_on_use_result(core, msg);
         break;
+    case MESH__MSG__BODY_CHANNEL_PAGE:
     case MESH__MSG__BODY_FAULT:
+        if (!edge_channel_response(&turn, core, from, msg)) {
+            edge_response_take(&turn, core, from, msg, packed.size);
+        }
+        break;
     case MESH__MSG__BODY_SENT:
     case MESH__MSG__BODY_PAGE:
     case MESH__MSG__BODY_MEMBER_LIST:
@@ -109,6 +117,7 @@ void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *ou
     edge_attach_down(&turn, core, peer);
     edge_hints_down(&turn, core, peer);
     edge_focus_update_routers(core);
+    edge_channel_update_routers(core);
     edge_watch_update_routers(core);
 }
 
@@ -122,6 +131,7 @@ void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now,
     edge_hints_up(core, peer, boot, now);
     edge_discovery_soon(core, now);
     edge_focus_update_routers(core);
+    edge_channel_update_routers(core);
     edge_watch_update_routers(core);
 }
 
@@ -136,6 +146,7 @@ mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out)
     edge_delivery_acks(&turn, core);
     next = mesh_earlier(next, edge_hints_turn(&turn, core));
     next = mesh_earlier(next, edge_focus_turn(&turn, core));
+    next = mesh_earlier(next, edge_channel_turn(&turn, core));
     next = mesh_earlier(next, edge_watch_turn(&turn, core));
     next = mesh_earlier(next, edge_presence_turn(&turn, core));
     next = mesh_earlier(next, edge_activity_turn(&turn, core));

@@ -3,6 +3,7 @@
  * back. */
 #include "edge/presence/focus.h"
 
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,8 +17,11 @@
 
 enum { SEND_FOCUS = 1, SEND_TYPING = 2, SEND_OFF = 4 };
 
+static edge_viewer_changed on_channel_change;
+
 void edge_focus_init(edge_core *core)
 {
+    edge_channel_init(core, on_channel_change);
     edge_focuses *all = core->focuses = mesh_alloc(sizeof *all);
     TAILQ_INIT(&all->all);
     TAILQ_INIT(&all->queue);
@@ -40,6 +44,7 @@ void edge_focus_fini(edge_core *core)
         destroy(all, TAILQ_FIRST(&all->all));
     }
     free(all);
+    edge_channel_fini(core);
 }
 
 static void enqueue(edge_core *core, edge_focus *f, unsigned what)
@@ -48,6 +53,15 @@ static void enqueue(edge_core *core, edge_focus *f, unsigned what)
         TAILQ_INSERT_TAIL(&core->focuses->queue, f, queue);
     }
     f->to_send |= what;
+}
+
+/* Ends the subscription at the router when the chat turns out to be a channel, and renews it for a group. */
+static void on_channel_change(edge_core *core, edge_viewer *viewer)
+{
+    edge_focus *f = (edge_focus *)(void *)((char *)viewer - offsetof(edge_focus, viewer));
+    if (!viewer->in_channel || f->router != MESH_NO_PEER) {
+        enqueue(core, f, SEND_FOCUS);
+    }
 }
 
 /* ---- client requests ---- */
@@ -95,6 +109,7 @@ void edge_focus_drop_hints(edge_core *core, edge_focus *f)
 static void end(edge_core *core, edge_focus *f)
 {
     edge_focus_drop_hints(core, f);
+    edge_channel_leave(core, &f->viewer);
     f->session->n_focuses--;
     TAILQ_REMOVE(&f->session->focuses, f, of_session);
     f->session = NULL;
@@ -149,7 +164,11 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
         if (TAILQ_EMPTY(&ctx->core->focuses->all)) {
             edge_hint_source_begin(ctx->core, ctx->turn->now);
         }
-        enqueue(ctx->core, add(ctx->core, ctx->session, chat), SEND_FOCUS);
+        f = add(ctx->core, ctx->session, chat);
+        edge_channel_watch(ctx->core, &f->viewer, ctx->session, chat);
+        if (!f->viewer.in_channel) {
+            enqueue(ctx->core, f, SEND_FOCUS);
+        }
     }
     edge_ctx_done(ctx);
 }
@@ -178,8 +197,20 @@ void edge_focus_sent(const edge_session *s, const char *chat)
     }
 }
 
+/* Watches an open chat again if the entry shows that it is a channel that the user may read. */
+static void watch_if_channel(edge_core *core, edge_session *s, const Mesh__Entry *entry)
+{
+    const Mesh__ChannelNotice *notice = entry->channel_notice;
+    bool readable = notice != NULL ? notice->role != MESH__ROLE__ROLE_NONE : entry->channel;
+    edge_focus *f = readable ? edge_focus_find(s, entry->chat) : NULL;
+    if (f != NULL) {
+        edge_channel_watch(core, &f->viewer, s, f->chat);
+    }
+}
+
 void edge_focus_entry(edge_core *core, edge_session *s, const Mesh__Entry *entry)
 {
+    watch_if_channel(core, s, entry);
     bool out = entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED || entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT;
     if (s->n_focuses == 0 || (!out && entry->kind != MESH__ENTRY_KIND__ENTRY_ADDED)) {
         return;
@@ -210,7 +241,7 @@ void edge_focus_blocked(edge_core *core, edge_session *s, const char *person)
 void edge_focus_update_routers(edge_core *core)
 {
     for (edge_focus *f = TAILQ_FIRST(&core->focuses->all); f != NULL; f = TAILQ_NEXT(f, all)) {
-        if (edge_pending_router(core, f->chat) != f->router) {
+        if (!f->viewer.in_channel && edge_pending_router(core, f->chat) != f->router) {
             enqueue(core, f, SEND_FOCUS);
         }
     }
@@ -231,7 +262,7 @@ static void put_focus(const mesh_turn *turn, edge_core *core, const edge_focus *
     focus.user = (char *)(uintptr_t)f->user;
     focus.chat = (char *)(uintptr_t)f->chat;
     focus.session = f->id;
-    focus.off = f->session == NULL;
+    focus.off = f->session == NULL || f->viewer.in_channel;
     MESH_MSG(msg, FOCUS, focus, &focus);
     edge_pending_stamp(core, &msg, f->chat);
     mesh_out_put(turn->out, f->router, &msg);
@@ -257,12 +288,18 @@ static void send_queued(const mesh_turn *turn, edge_core *core, edge_focus *f)
     unsigned what = f->to_send;
     TAILQ_REMOVE(&core->focuses->queue, f, queue);
     f->to_send = 0;
+    if (f->viewer.in_channel && f->router == MESH_NO_PEER) {
+        owner = MESH_NO_PEER; /* routers do not track the viewers of a channel */
+    }
     f->router = owner;
     if (owner != MESH_NO_PEER && (what & (SEND_FOCUS | SEND_OFF)) != 0) {
         put_focus(turn, core, f);
     }
     if (owner != MESH_NO_PEER && (what & SEND_TYPING) != 0 && f->session != NULL) {
         put_typing(turn, core, f);
+    }
+    if (f->viewer.in_channel) {
+        f->router = MESH_NO_PEER;
     }
     if (f->session == NULL) {
         destroy(core->focuses, f);

@@ -12,6 +12,7 @@
 #ifndef EDGE_FOCUS_H
 #define EDGE_FOCUS_H
 
+#include "edge/channel/channel.h"
 #include "edge/common/pacer.h"
 #include "edge/session/ctx.h"
 
@@ -34,6 +35,7 @@ typedef struct edge_focus { /* one session's subscription to one chat */
     /* The latest undelivered `typing` and `read_by` events, encoded. A buffer is empty if there is no update. */
     mesh_buf hints[EDGE_HINT_KINDS];
     bool has_hints;
+    edge_viewer viewer; /* receives the posts if the chat is a channel; the router then has no subscription */
     TAILQ_ENTRY(edge_focus) notify_queue; /* linked while has_hints is true */
     TAILQ_ENTRY(edge_focus) of_session;
     TAILQ_ENTRY(edge_focus) all;

@@ -64,6 +64,7 @@ struct edge_core {
     struct edge_request_list attaching;
     struct edge_load_shed *load_shed; /* limits the pending client requests per shard */
     struct edge_focuses *focuses;     /* chats that sessions have open: edge/presence/focus.h */
+    struct edge_channels *channels;   /* channels that sessions watch: edge/channel/channel.h */
     struct edge_watches *watches;     /* presence subscriptions: edge/presence/watch.h */
     /* by peer: state of each router's stream of presence, typing and read count updates */
     edge_hint_source *hint_sources;

@@ -1,0 +1,275 @@
+/* Applies a ChannelPage in this order: first everything that takes access away, then the entries, then new viewers.
+ *
+ * Sending an event can close a session, which removes that session's viewer from its list. */
+#include "edge/channel/posts.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "edge/common/metrics.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "mesh/num.h"
+
+/* ---- events ---- */
+
+typedef struct shared_event { /* a `posts` event that is encoded at most once per codec */
+    Client__Posts posts;
+    mesh_buf encoded[2]; /* indexed by edge_codec_kind */
+} shared_event;
+
+static shared_event event_new(const edge_channel *channel)
+{
+    shared_event event = { .posts = CLIENT__POSTS__INIT };
+    event.posts.chat = edge_client_event_bare(channel->chat);
+    return event;
+}
+
+static void event_fini(shared_event *event)
+{
+    mesh_buf_fini(&event->encoded[EDGE_JSON]);
+    mesh_buf_fini(&event->encoded[EDGE_PROTOBUF]);
+}
+
+static void event_send(const mesh_turn *turn, edge_core *core, shared_event *shared, edge_session *s)
+{
+    mesh_buf *encoded = &shared->encoded[s->codec];
+    if (encoded->size == 0) {
+        Client__Event event = CLIENT__EVENT__INIT;
+        event.body_case = CLIENT__EVENT__BODY_POSTS;
+        event.posts = &shared->posts;
+        edge_codec_put_event(s->codec, &event, encoded);
+    }
+    edge_session_put_ready(turn, core, s, mesh_buf_slice(encoded));
+}
+
+/* ---- loss of access ---- */
+
+typedef struct user_set {
+    char **users; /* sorted */
+    size_t n;
+} user_set;
+
+static int by_id(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+static user_set set_of(mesh_arena *arena, char *const *users, size_t n)
+{
+    user_set set = { mesh_arena_alloc(arena, (n + 1) * sizeof *users), n };
+    for (size_t i = 0; i < n; i++) {
+        set.users[i] = users[i];
+    }
+    qsort(set.users, n, sizeof *users, by_id);
+    return set;
+}
+
+static bool set_has(user_set set, const edge_viewer *viewer)
+{
+    return bsearch(&viewer->session->user, set.users, set.n, sizeof *set.users, by_id) != NULL;
+}
+
+/* Ends the viewers in this state who are in `users`, or all of them if `users` is NULL. A client that has only focused
+ * a group gets no event. */
+static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *channel, edge_viewer_state state,
+                        const user_set *users)
+{
+    shared_event ended = event_new(channel);
+    ended.posts.ended = true;
+    for (edge_viewer *viewer = TAILQ_FIRST(&channel->viewers[state]), *next; viewer != NULL; viewer = next) {
+        next = TAILQ_NEXT(viewer, link);
+        if (users != NULL && !set_has(*users, viewer)) {
+            continue;
+        }
+        bool notify = viewer->in_channel || users != NULL;
+        edge_viewer_remove(core, viewer);
+        edge_viewer_set_in_channel(core, viewer, users != NULL);
+        if (notify) {
+            event_send(turn, core, &ended, viewer->session);
+        }
+    }
+    event_fini(&ended);
+}
+
+/* A removed user may have joined again, or may still read an open room. So a removal only stops the posts, and the next
+ * read decides. */
+static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const Mesh__ChannelPage *page)
+{
+    if (page->n_removed == 0) {
+        return;
+    }
+    user_set removed = set_of(turn->arena, page->removed, page->n_removed);
+    for (edge_viewer *viewer = TAILQ_FIRST(&channel->viewers[EDGE_VIEWER_ACTIVE]), *next; viewer != NULL;
+         viewer = next) {
+        next = TAILQ_NEXT(viewer, link);
+        if (set_has(removed, viewer)) {
+            edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
+        }
+    }
+}
+
+/* Returns true if viewers may have lost access without being listed in page->removed. A `rules` entry can close an open
+ * room. It can also show that the chat was a group for a while, and groups do not record removals. */
+static bool needs_recheck(const edge_channel *channel, const Mesh__ChannelPage *page)
+{
+    for (size_t i = 0; i < page->n_entries; i++) {
+        const Mesh__Entry *entry = page->entries[i];
+        bool skips = i == 0 && entry->seq != channel->seq + 1; /* retention may have deleted a `rules` entry */
+        if (entry->seq > channel->checked_seq && (skips || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES)) {
+            return true;
+        }
+    }
+    return page->recheck;
+}
+
+/* ---- posts ---- */
+
+static void add_messages(mesh_arena *arena, edge_channel *channel, const Mesh__ChannelPage *page, Client__Posts *posts)
+{
+    posts->messages = mesh_arena_alloc(arena, (page->n_entries + 1) * sizeof *posts->messages);
+    for (size_t i = 0; i < page->n_entries; i++) {
+        const Mesh__Entry *entry = page->entries[i];
+        if (entry->seq <= channel->seq) {
+            continue;
+        }
+        /* A "delete for me" from the chat's time as a group is private. */
+        bool is_private = entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users > 0;
+        Client__Message *message = posts->messages[posts->n_messages++] = mesh_arena_alloc(arena, sizeof *message);
+        edge_client_event_message(arena, entry, is_private ? EDGE_FORM_PLAIN : EDGE_FORM_FULL, message);
+        channel->seq = entry->seq;
+    }
+    if (posts->n_messages == 0) {
+        channel->seq = page->last_seq; /* retention has deleted any entries in between */
+    }
+}
+
+/* Returns a hash of the post's reaction counts, which is 0 if it has none. */
+static uint64_t digest_of(const edge_core *core, const Mesh__PostReactions *post)
+{
+    uint64_t digest = 0;
+    for (size_t i = 0; i < post->n_reactions; i++) {
+        digest += (mesh_id_hash(mesh_conf_hash_key(core->conf), post->reactions[i]->reaction) | 1) *
+                  post->reactions[i]->count;
+    }
+    return digest;
+}
+
+static uint64_t sent_digest(const edge_channel *channel, uint64_t seq)
+{
+    for (size_t i = 0; i < EDGE_CHANNEL_REACTED_MAX; i++) {
+        if (channel->reacted[i].seq == seq) {
+            return channel->reacted[i].digest;
+        }
+    }
+    return 0;
+}
+
+/* Adds the member count and the reaction counts that have changed since they were last sent. */
+static void add_counts(mesh_arena *arena, const edge_core *core, edge_channel *channel, const Mesh__ChannelPage *page,
+                       Client__Posts *posts)
+{
+    if (page->member_count == 0) {
+        return; /* the read did not ask for counts */
+    }
+    posts->member_count = page->member_count != channel->member_count ? page->member_count : 0;
+    channel->member_count = page->member_count;
+    struct edge_channel_reacted reacted[EDGE_CHANNEL_REACTED_MAX] = { { 0 } };
+    posts->reactions = mesh_arena_alloc(arena, EDGE_CHANNEL_REACTED_MAX * sizeof *posts->reactions);
+    for (size_t i = 0; i < page->n_reactions && i < EDGE_CHANNEL_REACTED_MAX; i++) {
+        const Mesh__PostReactions *from = page->reactions[i];
+        if (from->seq > channel->seq) {
+            continue; /* the viewers do not have this post yet */
+        }
+        reacted[i] = (struct edge_channel_reacted){ from->seq, digest_of(core, from) };
+        if (reacted[i].digest != sent_digest(channel, from->seq)) {
+            Client__PostReactions *to = posts->reactions[posts->n_reactions++] = mesh_arena_alloc(arena, sizeof *to);
+            client__post_reactions__init(to);
+            to->seq = from->seq;
+            to->n_reactions = from->n_reactions;
+            to->reactions = edge_client_event_reactions(arena, from->reactions, from->n_reactions);
+        }
+    }
+    memcpy(channel->reacted, reacted, sizeof reacted);
+}
+
+static void send_posts(const mesh_turn *turn, edge_core *core, edge_channel *channel, const Mesh__ChannelPage *page)
+{
+    const uint64_t before = channel->seq;
+    shared_event event = event_new(channel);
+    add_messages(turn->arena, channel, page, &event.posts);
+    add_counts(turn->arena, core, channel, page, &event.posts);
+    event.posts.last_seq = channel->seq;
+    if (channel->seq == before && event.posts.member_count == 0 && event.posts.n_reactions == 0) {
+        return;
+    }
+    for (edge_viewer *viewer = TAILQ_FIRST(&channel->viewers[EDGE_VIEWER_ACTIVE]), *next; viewer != NULL;
+         viewer = next) {
+        next = TAILQ_NEXT(viewer, link);
+        if (edge_sendq_size(&viewer->session->queue) > EDGE_SENDQ_MAX) {
+            /* Joining again sends only last_seq, so the client learns of the gap even if no other post follows. */
+            edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
+            mesh_stats_add(core->stats, EDGE_METRIC_CHANNEL_SKIPPED, 1);
+        } else {
+            mesh_stats_add(core->stats, EDGE_METRIC_CHANNEL_POSTS, event.posts.n_messages);
+            event_send(turn, core, &event, viewer->session);
+        }
+    }
+    event_fini(&event);
+}
+
+/* Activates the new viewers whose check has passed, and sends them the position at which their posts begin. */
+static void admit(const mesh_turn *turn, edge_core *core, edge_channel *channel)
+{
+    shared_event first = event_new(channel);
+    first.posts.last_seq = channel->seq;
+    first.posts.member_count = channel->member_count;
+    edge_viewer *viewer;
+    while ((viewer = TAILQ_FIRST(&channel->viewers[EDGE_VIEWER_CHECKING])) != NULL) {
+        edge_viewer_move(viewer, EDGE_VIEWER_ACTIVE);
+        edge_viewer_set_in_channel(core, viewer, true);
+        event_send(turn, core, &first, viewer->session);
+    }
+    event_fini(&first);
+}
+
+static void apply_no_channel(const mesh_turn *turn, edge_core *core, edge_channel *channel)
+{
+    for (edge_viewer_state state = EDGE_VIEWER_CHECKING; state < EDGE_VIEWER_STATES; state++) {
+        end_viewers(turn, core, channel, state, NULL); /* JOINING viewers may be newer than the response */
+    }
+    channel->known = false;
+}
+
+void edge_posts_apply(const mesh_turn *turn, edge_core *core, edge_channel *channel, const Mesh__ChannelPage *page)
+{
+    if (!page->channel) {
+        apply_no_channel(turn, core, channel);
+        return;
+    }
+    /* The positions go backwards if the store was restored from a backup. All viewers then start again. */
+    if (!channel->known || page->last_seq < channel->seq || page->removals < channel->removals) {
+        channel->known = true;
+        channel->seq = channel->checked_seq = page->last_seq;
+        edge_viewer_move_all(channel, EDGE_VIEWER_ACTIVE, EDGE_VIEWER_JOINING);
+        edge_viewer_move_all(channel, EDGE_VIEWER_HELD, EDGE_VIEWER_JOINING);
+        edge_viewer_move_all(channel, EDGE_VIEWER_RECHECKING, EDGE_VIEWER_CHECKING);
+    }
+    channel->head = page->last_seq > channel->head ? page->last_seq : channel->head;
+    channel->removals = page->removals;
+    suspend_removed(turn, channel, page);
+    if (needs_recheck(channel, page)) {
+        channel->checked_seq = page->last_seq;
+        edge_viewer_move_all(channel, EDGE_VIEWER_ACTIVE, EDGE_VIEWER_HELD);
+    }
+    if (page->n_denied > 0) {
+        user_set denied = set_of(turn->arena, page->denied, page->n_denied);
+        end_viewers(turn, core, channel, EDGE_VIEWER_RECHECKING, &denied);
+        end_viewers(turn, core, channel, EDGE_VIEWER_CHECKING, &denied);
+    }
+    edge_viewer_move_all(channel, EDGE_VIEWER_RECHECKING, EDGE_VIEWER_ACTIVE);
+    if (TAILQ_EMPTY(&channel->viewers[EDGE_VIEWER_HELD])) { /* otherwise, the next read returns the entries again */
+        send_posts(turn, core, channel, page);
+    }
+    admit(turn, core, channel);
+}
