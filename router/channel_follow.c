@@ -137,11 +137,15 @@ void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent)
     /* Sent.channel is not tested, because followers also need the entry that converts a channel to a group. */
     router_follows *all = core->follows;
     followed *channel = all->n_followers > 0 ? mesh_table_get(all->channels, mesh_table_str(sent->chat)) : NULL;
-    if (channel != NULL && sent->seq > channel->head) {
+    if (channel == NULL || sent->seq == channel->head) {
+        return;
+    }
+    /* An announced head is replaced even by a lower one, because a restore from a backup moves the seq backwards. */
+    if (sent->seq > channel->head || channel->head == channel->announced) {
         channel->head = sent->seq;
-        if (channel->list == NULL) {
-            move(channel, &all->due);
-        }
+    }
+    if (channel->list == NULL) {
+        move(channel, &all->due);
     }
 }
 
@@ -165,7 +169,7 @@ mesh_ms router_channel_follow_turn(const mesh_turn *turn, router_core *core, rou
     mesh_ms next = expire(all, turn->now.mono);
     followed *channel;
     while ((channel = TAILQ_FIRST(&all->cooling)) != NULL && channel->cool_at <= turn->now.mono) {
-        move(channel, channel->head > channel->announced ? &all->due : NULL);
+        move(channel, channel->head != channel->announced ? &all->due : NULL);
     }
     for (unsigned n = 0; n < ROUTER_FOLLOW_PER_TURN && (channel = TAILQ_FIRST(&all->due)) != NULL; n++) {
         announce_channel(turn, core, channel, announce);

@@ -113,10 +113,13 @@ static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const 
  * room. It can also show that the chat was a group for a while, and groups do not record removals. */
 static bool needs_recheck(const edge_channel *channel, const Mesh__ChannelPage *page)
 {
+    uint64_t skipped_to = page->n_entries > 0 ? page->entries[0]->seq - 1 : page->last_seq;
+    if (skipped_to > channel->seq && skipped_to > channel->checked_seq) {
+        return true; /* retention has deleted entries, which may have included a `rules` entry */
+    }
     for (size_t i = 0; i < page->n_entries; i++) {
         const Mesh__Entry *entry = page->entries[i];
-        bool skips = i == 0 && entry->seq != channel->seq + 1; /* retention may have deleted a `rules` entry */
-        if (entry->seq > channel->checked_seq && (skips || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES)) {
+        if (entry->seq > channel->checked_seq && entry->kind == MESH__ENTRY_KIND__ENTRY_RULES) {
             return true;
         }
     }

@@ -26,6 +26,7 @@
 #define EDGE_PAGE_MAX 200      /* maximum items in one page of a list */
 #define EDGE_CHATS_MAX 100     /* maximum chats in one page of `chats` */
 #define EDGE_IMPORT_MAX 200    /* maximum messages in one `chat.import` request */
+#define EDGE_SLOW_S_MAX 86400  /* longest interval of slow mode */
 #define EDGE_REASON_MAX 500    /* maximum code points in the reason of a `report` request */
 /* Maximum total size of the requests that wait for a token revocation check. Further requests get FAULT_BUSY. */
 #define EDGE_REVOCATION_CHECK_HELD_MAX (64u * 1024 * 1024)

@@ -4,8 +4,6 @@
 
 #include "edge/session/ctx.h"
 
-#define EDGE_SLOW_S_MAX 86400 /* longest interval of slow mode */
-
 bool edge_handle_channels_enabled(const edge_core *core); /* whether every node supports channels */
 /* Like edge_handle_channels_enabled, but also responds with an error if it returns false. */
 bool edge_handle_channels_ready(const edge_ctx *ctx);

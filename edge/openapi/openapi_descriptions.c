@@ -25,6 +25,8 @@ static const struct {
     { &client__message_react__descriptor, "reaction", MESH_REACTION_MAX },
     { &client__history__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__chats__descriptor, "limit", EDGE_CHATS_MAX },
+    { &client__heads__descriptor, "chats", EDGE_CHATS_MAX },
+    { &client__chat_rules__descriptor, "slow_s", EDGE_SLOW_S_MAX },
     { &client__members__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__who__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__blocks__descriptor, "limit", EDGE_PAGE_MAX },
