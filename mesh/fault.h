@@ -63,6 +63,10 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_CONTACTS "contacts"   /* invalid: the user has too many contacts */
 /* invalid: a user to be added has already joined this chat too many times */
 #define FAULT_DETAIL_JOINS "joins"
+#define FAULT_DETAIL_HISTORY "history" /* invalid: a group with the history rule from_join cannot become a channel */
+#define FAULT_DETAIL_STAFF "staff"     /* too_many_members: the channel has too many admins and bots */
+#define FAULT_DETAIL_OWNER "owner"     /* denied: the owner would leave a channel that has no other staff */
+#define FAULT_DETAIL_RULES "rules"     /* invalid: the rule `read` or `grow` does not apply to this chat */
 #define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
 
 typedef struct mesh_fault_info {

@@ -177,6 +177,10 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_BEGUN, "ts_ms: history cannot be imported into a chat that already has new messages" },
         { FAULT_DETAIL_BLOCKS, "user: you have blocked 10,000 users, which is the limit; unblocked users count too" },
         { FAULT_DETAIL_CONTACTS, "user: the limit is 10,000 contacts, or 20,000 including former contacts" },
+        { FAULT_DETAIL_HISTORY, "channel: a group whose history rule is from_join cannot become a channel" },
+        { FAULT_DETAIL_STAFF, "A channel can have at most 100 admins and bots, including its owner." },
+        { FAULT_DETAIL_OWNER, "Make another user an admin or the owner before you leave this channel." },
+        { FAULT_DETAIL_RULES, "read can be anyone only in a channel, and grow requires the history rule all" },
         { FAULT_DETAIL_JOINS, "members: one of these users has joined this chat 64 times, which is the limit" },
     };
     for (size_t i = 0; i < sizeof messages / sizeof *messages; i++) {

@@ -134,13 +134,13 @@ edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char 
 /* Validates the member list and stores it in `to`. If it is invalid, responds with an error and returns false. */
 static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__ChatEdit *to)
 {
-    if (n > MESH_GROUP_MAX - 1) {
-        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, edge_field_check_count(ctx, "members", n, MESH_GROUP_MAX - 1));
+    if (n > MESH_GROUP_MAX) {
+        edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, edge_field_check_count(ctx, "members", n, MESH_GROUP_MAX));
         return false;
     }
     if (n == 0 || !edge_handle_qualify_all(ctx, ids, n, NULL, &to->members, &to->n_members)) {
         edge_upstream_invalid(ctx, n == 0 ? "members: must not be empty"
-                                          : edge_field_check_users(ctx, "members", ids, n, MESH_GROUP_MAX - 1));
+                                          : edge_field_check_users(ctx, "members", ids, n, MESH_GROUP_MAX));
         return false;
     }
     return true;

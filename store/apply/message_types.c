@@ -11,7 +11,9 @@
 #include "store/apply/apply_slot_move.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
+#include "store/apply/chat/apply_create.h"
 #include "store/apply/chat/apply_send.h"
+#include "store/apply/chat/convert.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/chat/webhook_undelivered.h"
@@ -150,6 +152,10 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
         .content = store_validate_content_chat_edit_more, .level = STORE_GROUP_LEVEL_CONVERSATION,
         .body_level = chat_edit_level, .uses_outbox = always },
+    [MESH__MSG__BODY_CHAT_CONVERT] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_chat_convert, .keyed = true,
+        .validate = store_validate_chat_convert, .content = store_validate_content_chat_convert,
+        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
     [MESH__MSG__BODY_READ] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
         .body_level = read_level, .uses_outbox = read_has_receipts },
@@ -224,6 +230,8 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_READ, .read = store_account_read_profiles, .validate = store_validate_cards },
     [MESH__MSG__BODY_CARD_ASK] = {
         .kind = STORE_KIND_READ, .read = store_account_read_profile, .validate = store_validate_card_ask },
+    [MESH__MSG__BODY_CHANNEL_READ] = {
+        .kind = STORE_KIND_READ, .read = store_read_channel, .validate = store_validate_channel_read },
     [MESH__MSG__BODY_CONTACTS] = {
         .kind = STORE_KIND_READ, .read = store_read_contacts, .validate = store_validate_contacts },
     [MESH__MSG__BODY_FILE_ASK] = {

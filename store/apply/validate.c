@@ -20,6 +20,7 @@
 #define ATTACHMENTS_MAX 64
 #define REASON_MAX_BYTES 2000 /* 500 code points */
 #define ITEMS_MAX 8192
+#define CHECKED_VIEWERS_MAX 500
 #define FATES_MAX 64
 #define TARGET_MAX_BYTES 8192 /* total size of a push registration */
 
@@ -131,6 +132,20 @@ bool store_validate_chat_edit(const Mesh__Msg *msg)
     return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
            short_string(m->name, NAME_MAX_BYTES) && short_string(m->user_name, NAME_MAX_BYTES) &&
            members_of(m->members, m->n_members, m->user) && (m->picture == NULL || attachments(&m->picture, 1));
+}
+
+bool store_validate_chat_convert(const Mesh__Msg *msg)
+{
+    const Mesh__ChatConvert *m = msg->chat_convert;
+    return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
+           short_string(m->user_name, NAME_MAX_BYTES);
+}
+
+bool store_validate_channel_read(const Mesh__Msg *msg)
+{
+    const Mesh__ChannelRead *m = msg->channel_read;
+    return mesh_qid_chat_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && m->n_check <= CHECKED_VIEWERS_MAX &&
+           users_of(m->check, m->n_check, m->chat);
 }
 
 static bool check_entry(const Mesh__Entry *m)

@@ -19,6 +19,8 @@ store_field_validator store_validate_card_ask;
 store_field_validator store_validate_card_set;
 store_field_validator store_validate_cards;
 store_field_validator store_validate_change;
+store_field_validator store_validate_channel_read;
+store_field_validator store_validate_chat_convert;
 store_field_validator store_validate_chat_create;
 store_field_validator store_validate_chat_edit;
 store_field_validator store_validate_code_use;
@@ -71,6 +73,7 @@ typedef mesh_fault store_content_validator(const Mesh__Msg *msg);
 
 store_content_validator store_validate_content_change;
 store_content_validator store_validate_content_change_judged;
+store_content_validator store_validate_content_chat_convert;
 store_content_validator store_validate_content_chat_create;
 store_content_validator store_validate_content_chat_edit;
 store_content_validator store_validate_content_chat_edit_more;

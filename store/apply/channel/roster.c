@@ -60,11 +60,11 @@ bool store_roster_may_promote(const store_chat *chat, char *const *users, size_t
     return rows <= STORE_MEMBER_ROWS_MAX;
 }
 
-void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq)
+void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint64_t seq)
 {
     store_member *member;
     const Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, user);
-    if (row == NULL || store_chat_join(chat, user, MESH__ROLE__ROLE_MEMBER, seq, &member) != MESH_OK) {
+    if (row == NULL || store_chat_join(chat, user, role, seq, &member) != MESH_OK) {
         return;
     }
     member->read_seq = mesh_max(member->read_seq, row->read_seq);

@@ -29,7 +29,7 @@ bool store_roster_may_promote(const store_chat *chat, char *const *users, size_t
 
 /* Turns a subscriber into a member with the same read position. seq is the first entry that the member's inbox
  * receives. Call store_roster_may_promote first. */
-void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq);
+void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint64_t seq);
 
 /* Records that a user has lost access. An empty `user` tells the edges to check all viewers again. Does nothing if the
  * chat is not a channel. */

@@ -37,6 +37,7 @@ static store_member *temporary_member(mesh_arena *arena, const char *user, Mesh_
     memcpy(member->user, user, size);
     member->subscriber = true;
     member->role = role;
+    member->hide = 1; /* subscribers send no read receipts */
     member->spans = mesh_arena_alloc(arena, sizeof *member->spans);
     member->spans[member->n_spans++] = (store_span){ 1, 0 };
     return member;

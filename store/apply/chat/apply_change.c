@@ -292,6 +292,8 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         seq = c.entry->seq;
         store_entry_respond_sent(fsm, c.entry, request->client_msg_id, false, answer);
         answer->sent->members = c.chat->member_count;
+    } else if (c.changed) {
+        store_entry_respond_changed(fsm, c.chat, request->client_msg_id, answer);
     } else {
         store_entry_respond_head(fsm, c.chat, request->client_msg_id, answer);
     }

@@ -1,5 +1,5 @@
-/* Handles chat_create and chat_edit, which create chats and change their members, name and avatar. Each change becomes
- * a chat entry, which the outbox delivers to the members. */
+/* Handles chat_edit, which changes a chat's members, name, avatar and rules. Each change becomes a chat entry, which the
+ * outbox delivers to the members. Adding and removing a channel's subscribers creates no entry. */
 #include "store/apply/chat/apply_chat.h"
 
 #include <string.h>
@@ -8,6 +8,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_rules.h"
+#include "store/apply/chat/convert.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -19,150 +20,6 @@
 
 static char empty[] = "";
 
-/* Stores a new chat and its first entry. `users` are the initial members, starting with the creator. */
-static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, char **users, size_t n,
-                        Mesh__Msg *answer)
-{
-    bool direct = create->kind == MESH__CHAT_KIND__CHAT_DIRECT;
-    const char *const *ids = (const char *const *)users;
-    uint32_t blocks[2] = { 0 };
-    mesh_fault fault = direct ? store_direct_chat_prepare(fsm, create->chat, ids, n, blocks) : FAULT_NONE;
-    fault = fault == FAULT_NONE ? store_chat_quota_check(fsm, create->user, ids, blocks[1] % 2 == 1 ? 1 : n, !direct)
-                                : fault;
-    if (fault != FAULT_NONE) {
-        store_entry_respond_fault(fsm->arena, answer, fault);
-        return;
-    }
-    store_chat *chat = store_chats_add(fsm->chats, create->chat, create->kind, create->history,
-                                       direct ? "" : create->name, create->user, fsm->stamp);
-    size_t n_members = create->channel ? 1 : n;
-    for (size_t i = 0; i < n_members; i++) {
-        Mesh__Role role = i == 0 && !direct ? MESH__ROLE__ROLE_OWNER : MESH__ROLE__ROLE_MEMBER;
-        store_direct_chat_add_member(fsm, chat, users[i], role, direct ? blocks[i] : 0);
-    }
-    chat->channel = create->channel;
-    chat->required_role[STORE_POST] = create->channel ? MESH__ROLE__ROLE_ADMIN : MESH__ROLE__ROLE_NONE;
-    Mesh__Entry *entry =
-        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_CREATED, create->user, create->user_name, create->client_msg_id);
-    entry->name = chat->name;
-    entry->users = users;
-    entry->n_users = n_members;
-    entry->chat_kind = create->kind;
-    store_entry_append(fsm, chat, entry);
-    for (size_t i = n_members; i < n; i++) {
-        store_roster_add(fsm, chat, users[i], empty);
-    }
-    store_chat_save(chat, fsm->rows);
-    entry->name = mesh_arena_strdup(fsm->arena, chat->name);
-    store_entry_dedupe_save(fsm, create->chat, create->user, create->client_msg_id, hash, entry->seq);
-    store_entry_respond_sent(fsm, entry, create->client_msg_id, false, answer);
-    answer->sent->members = chat->member_count;
-}
-
-static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, Mesh__Msg *answer)
-{
-    mesh_qid direct;
-    if (create->n_members != 1) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
-        return;
-    }
-    mesh_id_direct(create->user, create->members[0], &direct);
-    if (strcmp(direct.s, create->chat) != 0) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
-        return;
-    }
-    store_chat *chat;
-    Mesh__Entry *first;
-    mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
-    if (err == MESH_OK && chat->expired_seq > 0) {
-        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
-    } else if (err == MESH_OK) {
-        err = store_entry_read(fsm, fsm->arena, chat->slot, create->chat, 1, &first);
-        if (err == MESH_OK) {
-            store_entry_respond_sent(fsm, first, create->client_msg_id, true, answer);
-        } else {
-            store_entry_respond_missing(fsm, err, create->chat, 1, answer);
-        }
-    } else if (err != MESH_NOT_FOUND) {
-        store_entry_respond_corrupt(fsm, fsm->arena, answer);
-    } else {
-        bool notes = strcmp(create->user, create->members[0]) == 0;
-        char **users = mesh_arena_alloc(fsm->arena, 2 * sizeof *users);
-        users[0] = create->user;
-        users[1] = create->members[0];
-        create_chat(fsm, create, hash, users, notes ? 1 : 2, answer);
-    }
-}
-
-/* Returns the creator followed by the other members in ID order, without duplicates. The request's member list is
- * already sorted, which store/apply/validate.c has checked. */
-static char **distinct_members(store_fsm *fsm, const Mesh__ChatCreate *create, size_t *n_p)
-{
-    char **users = mesh_arena_alloc(fsm->arena, (create->n_members + 1) * sizeof *users);
-    size_t n = 1;
-    users[0] = create->user;
-    for (size_t i = 0; i < create->n_members; i++) {
-        if (strcmp(create->members[i], create->user) != 0) {
-            users[n++] = create->members[i];
-        }
-    }
-    *n_p = n;
-    return users;
-}
-
-static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, Mesh__Msg *answer)
-{
-    store_chat *chat;
-    size_t n;
-    mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
-    if (err == MESH_OK && chat->expired_seq > 0 && strcmp(chat->creator, create->user) == 0) {
-        /* The creator is retrying the request, and retention has already deleted the chat's first entry. */
-        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
-        return;
-    }
-    if (err == MESH_OK) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
-        return;
-    }
-    if (err != MESH_NOT_FOUND) {
-        store_entry_respond_corrupt(fsm, fsm->arena, answer);
-        return;
-    }
-    if (mesh_id_is_direct(create->chat)) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
-        return;
-    }
-    char **users = distinct_members(fsm, create, &n);
-    if (n > MESH_GROUP_MAX && !create->channel) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
-        return;
-    }
-    create_chat(fsm, create, hash, users, n, answer);
-}
-
-void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
-{
-    const Mesh__ChatCreate *create = msg->chat_create;
-    Mesh__ChatCreate content = *create;
-    content.user_name = empty;
-    uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
-    if (store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
-        return;
-    }
-    if (create->channel &&
-        (create->kind != MESH__CHAT_KIND__CHAT_GROUP || create->history != MESH__HISTORY_RULE__HISTORY_ALL)) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
-    } else if (create->channel && store_notice_budget_spent(fsm)) {
-        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
-    } else if (create->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
-        create_direct(fsm, create, hash, answer);
-    } else {
-        create_group(fsm, create, hash, answer);
-    }
-}
-
-/* ---- chat_edit ---- */
-
 /* The state of an edit, filled in by check_edit. Nothing is changed until the check has passed. */
 typedef struct edit {
     const Mesh__ChatEdit *request;
@@ -170,6 +27,9 @@ typedef struct edit {
     store_member *by; /* the requesting member */
     char **users;     /* users to add or remove, without duplicates */
     size_t n_users;
+    char **subscribers; /* like `users`, for the subscribers of a channel */
+    size_t n_subscribers;
+    bool grows;   /* the group is full, and becomes a channel before the users are added */
     bool changes; /* false if the request has no effect */
 } edit;
 
@@ -181,42 +41,70 @@ static bool leaves(const Mesh__ChatEdit *request)
 static void edit_users_alloc(store_fsm *fsm, edit *e)
 {
     e->users = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *e->users);
+    e->subscribers = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *e->subscribers);
 }
 
-/* Checks an addition, and collects the requested users who are not members yet in e->users. */
-static mesh_fault check_add(store_fsm *fsm, edit *e)
+/* Checks the limits on current members, member rows and spans for the users in e->users. */
+static mesh_fault check_room(const edit *e, uint32_t members, uint32_t members_max)
 {
-    edit_users_alloc(fsm, e);
     size_t fresh = 0;
-    for (size_t i = 0; i < e->request->n_members; i++) {
-        char *user = e->request->members[i];
-        const store_member *member = store_chat_member(e->chat, user);
-        if (member != NULL && store_member_present(member)) {
-            continue;
-        }
-        if (e->chat->member_count + e->n_users >= MESH_GROUP_MAX) {
+    for (size_t i = 0; i < e->n_users; i++) {
+        const store_member *member = store_chat_member(e->chat, e->users[i]);
+        if (members + i >= members_max) {
             return FAULT_TOO_MANY_MEMBERS;
         }
         if (member != NULL && member->n_spans >= STORE_SPANS_MAX) {
             return FAULT_INVALID;
         }
         fresh += member == NULL ? 1 : 0;
-        e->users[e->n_users++] = user;
     }
-    if (e->chat->n_members + fresh > STORE_MEMBER_ROWS_MAX) {
-        return FAULT_TOO_MANY_MEMBERS;
-    }
-    return store_chat_quota_check(fsm, e->request->user, (const char *const *)e->users, e->n_users, true);
+    return e->chat->n_members + fresh > STORE_MEMBER_ROWS_MAX ? FAULT_TOO_MANY_MEMBERS : FAULT_NONE;
 }
 
-/* Checks a removal, and collects the requested users who are members in e->users. */
+/* Checks an addition, and collects the requested users who are not in the chat yet. In a channel, only bots become
+ * members, because they need every entry in their inboxes. */
+static mesh_fault check_add(store_fsm *fsm, edit *e)
+{
+    char **added = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *added);
+    size_t n = 0;
+    for (size_t i = 0; i < e->request->n_members; i++) {
+        char *user = e->request->members[i];
+        const store_member *member = store_subscriber_lookup(fsm, fsm->arena, e->chat, user);
+        if (member == NULL || !store_member_present(member)) {
+            added[n++] = user;
+        }
+    }
+    e->grows = e->chat->member_count + n > MESH_GROUP_MAX && store_convert_may_grow(e->chat);
+    bool channel = e->chat->channel || e->grows;
+    edit_users_alloc(fsm, e);
+    for (size_t i = 0; i < n; i++) {
+        if (channel && !store_chat_quota_is_app(fsm, added[i])) {
+            e->subscribers[e->n_subscribers++] = added[i];
+        } else {
+            e->users[e->n_users++] = added[i];
+        }
+    }
+    if (e->grows && e->n_users > 0 && fsm->n_pending >= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
+        return FAULT_BUSY; /* the request needs two entries */
+    }
+    mesh_fault fault = channel ? check_room(e, store_convert_staff(e->chat), STORE_STAFF_MAX)
+                               : check_room(e, e->chat->member_count, MESH_GROUP_MAX);
+    return fault != FAULT_NONE ? fault
+                               : store_chat_quota_check(fsm, e->request->user, (const char *const *)added, n, true);
+}
+
+/* Checks a removal, and collects the requested users who are in the chat. */
 static mesh_fault check_remove(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
     for (size_t i = 0; i < e->request->n_members; i++) {
         char *user = e->request->members[i];
-        const store_member *member = store_chat_member(e->chat, user);
+        const store_member *member = store_subscriber_lookup(fsm, fsm->arena, e->chat, user);
         if (member == NULL || !store_member_present(member)) {
+            continue;
+        }
+        if (member->subscriber) {
+            e->subscribers[e->n_subscribers++] = user;
             continue;
         }
         if (member->role == MESH__ROLE__ROLE_OWNER ||
@@ -226,6 +114,18 @@ static mesh_fault check_remove(store_fsm *fsm, edit *e)
         e->users[e->n_users++] = user;
     }
     return FAULT_NONE;
+}
+
+/* Ownership of a channel passes only to its staff, never to an arbitrary subscriber. */
+static mesh_fault check_leave(store_fsm *fsm, edit *e)
+{
+    edit_users_alloc(fsm, e);
+    if (e->by->subscriber) {
+        e->subscribers[e->n_subscribers++] = e->request->user;
+        return FAULT_NONE;
+    }
+    e->users[e->n_users++] = e->request->user;
+    return e->chat->subscribers > 0 && e->chat->member_count == 1 ? FAULT_DENIED : FAULT_NONE;
 }
 
 static bool may_edit(const edit *e)
@@ -259,9 +159,7 @@ static mesh_fault check_edit(store_fsm *fsm, edit *e)
         return check_remove(fsm, e);
     case MESH__EDIT_OP__EDIT_LEAVE:
     case MESH__EDIT_OP__EDIT_DECLINE:
-        edit_users_alloc(fsm, e);
-        e->users[e->n_users++] = e->request->user;
-        return FAULT_NONE;
+        return check_leave(fsm, e);
     case MESH__EDIT_OP__EDIT_RENAME:
         e->changes = true;
         return FAULT_NONE;
@@ -270,7 +168,7 @@ static mesh_fault check_edit(store_fsm *fsm, edit *e)
         return FAULT_NONE;
     case MESH__EDIT_OP__EDIT_ROLE:
     case MESH__EDIT_OP__EDIT_RULES:
-        return store_apply_rules_check(e->chat, e->by, e->request, &e->changes);
+        return store_apply_rules_check(fsm, e->chat, e->by, e->request, &e->changes);
     default:
         return FAULT_INVALID;
     }
@@ -355,6 +253,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
             member->app = store_chat_quota_is_app(fsm, member->user);
         } else {
             store_chat_part(e->chat, member, entry->seq);
+            store_roster_log_removal(fsm, e->chat, member->user);
         }
         store_chat_save_member(e->chat, member, fsm->rows);
     }
@@ -399,6 +298,67 @@ static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Ent
     entry->attachments[0] = request->picture;
 }
 
+/* Applies the part of the edit that the members see, and returns the entry that announces it. */
+static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
+{
+    const Mesh__ChatEdit *request = e->request;
+    Mesh__Entry *entry =
+        store_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
+    entry->users = e->users;
+    entry->n_users = e->n_users;
+    /* Record the chat's current name in the entry. For a new member, this may be the only visible entry that contains
+     * the name. A removed member keeps seeing this name, because later renames must stay hidden from them. */
+    entry->name =
+        request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e->chat->name);
+    if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {
+        store_apply_rules_change(fsm, e->chat, e->by, request, entry);
+    }
+    if (request->op == MESH__EDIT_OP__EDIT_PICTURE) {
+        put_picture(fsm, request, entry);
+    }
+    store_entry_append(fsm, e->chat, entry);
+    store_apply_rules_appended(fsm, e->chat, entry);
+    change_members(fsm, e, entry);
+    return entry;
+}
+
+static void change_subscribers(store_fsm *fsm, const edit *e)
+{
+    const Mesh__ChatEdit *request = e->request;
+    if (e->grows) {
+        store_convert_to_channel(
+            fsm, e->chat, store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RULES, request->user, request->user_name, empty));
+    }
+    for (size_t i = 0; i < e->n_subscribers; i++) {
+        if (request->op == MESH__EDIT_OP__EDIT_ADD) {
+            store_roster_add(fsm, e->chat, e->subscribers[i], empty);
+        } else {
+            store_roster_remove(fsm, e->chat, e->subscribers[i]);
+        }
+    }
+    if (e->n_subscribers > 0) {
+        store_chat_save(e->chat, fsm->rows);
+    }
+}
+
+/* Returns a keyword that describes the error more precisely. The edge uses it to choose the error message. */
+static char *detail_of(const edit *e, mesh_fault fault)
+{
+    static char joins[] = FAULT_DETAIL_JOINS, staff[] = FAULT_DETAIL_STAFF, owner[] = FAULT_DETAIL_OWNER,
+                rules[] = FAULT_DETAIL_RULES;
+    const Mesh__ChatEdit *request = e->request;
+    if (fault == FAULT_INVALID && request->op == MESH__EDIT_OP__EDIT_ADD) {
+        return joins;
+    }
+    if (fault == FAULT_INVALID && request->rules != NULL) {
+        return rules;
+    }
+    if (fault == FAULT_TOO_MANY_MEMBERS && (e->chat->channel || e->grows)) {
+        return staff;
+    }
+    return fault == FAULT_DENIED && leaves(request) && e->n_users > 0 ? owner : empty;
+}
+
 void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
@@ -423,7 +383,7 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    e.by = err == MESH_OK ? store_chat_member(e.chat, request->user) : NULL;
+    e.by = err == MESH_OK ? store_subscriber_lookup(fsm, fsm->arena, e.chat, request->user) : NULL;
     if (leaves_silently(fsm, &e)) {
         store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, e.chat->head_seq);
         store_entry_respond_head(fsm, e.chat, request->client_msg_id, answer);
@@ -433,35 +393,20 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
                        : !store_member_present(e.by) ? FAULT_DENIED
                                                      : check_edit(fsm, &e);
     if (fault != FAULT_NONE) {
-        static char joins[] = FAULT_DETAIL_JOINS;
         store_entry_respond_fault(fsm->arena, answer, fault);
-        if (fault == FAULT_INVALID && request->op == MESH__EDIT_OP__EDIT_ADD) {
-            answer->fault->detail = joins;
-        }
+        answer->fault->detail = detail_of(&e, fault);
         return;
     }
-    if (e.n_users == 0 && !e.changes) {
-        store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, e.chat->head_seq);
+    change_subscribers(fsm, &e);
+    const Mesh__Entry *entry = e.n_users > 0 || e.changes ? append_entry(fsm, &e) : NULL;
+    store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash,
+                            entry != NULL ? entry->seq : e.chat->head_seq);
+    if (entry != NULL) {
+        store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
+        answer->sent->members = e.chat->member_count;
+    } else if (e.n_subscribers > 0) {
+        store_entry_respond_changed(fsm, e.chat, request->client_msg_id, answer);
+    } else {
         store_entry_respond_head(fsm, e.chat, request->client_msg_id, answer);
-        return;
     }
-    Mesh__Entry *entry =
-        store_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
-    entry->users = e.users;
-    entry->n_users = e.n_users;
-    /* Record the chat's current name in the entry. For a new member, this may be the only visible entry that contains
-     * the name. A removed member keeps seeing this name, because later renames must stay hidden from them. */
-    entry->name =
-        request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e.chat->name);
-    if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {
-        store_apply_rules_change(fsm, e.chat, e.by, request, entry);
-    }
-    if (request->op == MESH__EDIT_OP__EDIT_PICTURE) {
-        put_picture(fsm, request, entry);
-    }
-    store_entry_append(fsm, e.chat, entry);
-    change_members(fsm, &e, entry);
-    store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, entry->seq);
-    store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
-    answer->sent->members = e.chat->member_count;
 }

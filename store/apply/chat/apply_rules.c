@@ -5,23 +5,30 @@
 #include <string.h>
 
 #include "store/apply/channel/roster.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/receipts_chat.h"
 #include "store/apply/model/permissions.h"
 
 #define SLOW_S_MAX 86400
 
-static mesh_fault find_member(const store_chat *chat, const Mesh__ChatEdit *edit, store_member **member_p)
+static mesh_fault find_member(store_fsm *fsm, const store_chat *chat, const Mesh__ChatEdit *edit, store_member **member_p)
 {
-    *member_p = edit->n_members == 1 ? store_chat_member(chat, edit->members[0]) : NULL;
+    *member_p = edit->n_members == 1 ? store_subscriber_lookup(fsm, fsm->arena, chat, edit->members[0]) : NULL;
     return *member_p != NULL && store_member_present(*member_p) ? FAULT_NONE : FAULT_NOT_FOUND;
+}
+
+static bool has_room_in_staff(const store_chat *chat, const Mesh__ChatEdit *edit)
+{
+    return chat->member_count < STORE_STAFF_MAX && store_roster_may_promote(chat, edit->members, 1);
 }
 
 /* Only the owner assigns roles, but an admin may step down to member. The owner can transfer ownership, but cannot
  * simply give it up. */
-static mesh_fault check_role(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
+static mesh_fault check_role(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     store_member *member;
-    mesh_fault fault = find_member(chat, edit, &member);
+    mesh_fault fault = find_member(fsm, chat, edit, &member);
     bool resigns = fault == FAULT_NONE && member == by && edit->role == MESH__ROLE__ROLE_MEMBER;
     if (fault != FAULT_NONE) {
         return fault;
@@ -29,6 +36,9 @@ static mesh_fault check_role(const store_chat *chat, const store_member *by, con
     *changes = member->role != edit->role;
     if (edit->role == MESH__ROLE__ROLE_NONE) {
         return FAULT_INVALID;
+    }
+    if (by->role == MESH__ROLE__ROLE_OWNER && member->subscriber) {
+        return !*changes || has_room_in_staff(chat, edit) ? FAULT_NONE : FAULT_TOO_MANY_MEMBERS;
     }
     if (by->role == MESH__ROLE__ROLE_OWNER) {
         return member == by && *changes ? FAULT_DENIED : FAULT_NONE;
@@ -136,20 +146,29 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
     return FAULT_NONE;
 }
 
-mesh_fault store_apply_rules_check(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
+mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
                                    bool *changes)
 {
     *changes = false;
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         return edit->op == MESH__EDIT_OP__EDIT_RULES ? check_direct(chat, edit, changes) : FAULT_DENIED;
     }
-    return edit->op == MESH__EDIT_OP__EDIT_ROLE ? check_role(chat, by, edit, changes)
+    return edit->op == MESH__EDIT_OP__EDIT_ROLE ? check_role(fsm, chat, by, edit, changes)
                                                 : check_rules(chat, by, edit, changes);
 }
 
 static void change_role(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit)
 {
+    if (store_subscriber_get(fsm, fsm->arena, chat, edit->members[0]) != NULL) {
+        store_receipts_change receipts;
+        store_receipts_chat_begin(chat, NULL, &receipts);
+        store_roster_promote(fsm, chat, edit->members[0], edit->role, chat->head_seq + 1);
+        store_receipts_chat_members_changed(fsm, chat, &receipts, edit->members, 1);
+    }
     store_member *member = store_chat_member(chat, edit->members[0]);
+    if (member == NULL) {
+        return; /* the subscriber's row is unreadable; see fsm->error */
+    }
     member->role = edit->role;
     store_chat_save_member(chat, member, fsm->rows);
     if (edit->role == MESH__ROLE__ROLE_OWNER) {
@@ -181,4 +200,18 @@ void store_apply_rules_change(store_fsm *fsm, store_chat *chat, store_member *by
     }
     store_chat_save(chat, fsm->rows);
     entry->rules = store_permissions_list(chat, fsm->arena);
+}
+
+void store_apply_rules_appended(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
+{
+    if (!chat->channel || entry->kind != MESH__ENTRY_KIND__ENTRY_ROLE || entry->role != MESH__ROLE__ROLE_MEMBER) {
+        return;
+    }
+    store_member *member = store_chat_member(chat, entry->users[0]);
+    if (!member->app) {
+        store_receipts_change receipts;
+        store_receipts_chat_begin(chat, NULL, &receipts);
+        store_roster_demote(fsm, chat, member, entry->seq);
+        store_receipts_chat_end(fsm, chat, &receipts);
+    }
 }

@@ -239,7 +239,7 @@ void store_receipts_chat_members_changed(store_fsm *fsm, store_chat *chat, const
     store_receipts_chat_end(fsm, chat, change);
     for (size_t i = 0; i < n; i++) {
         const store_member *member = store_chat_member(chat, users[i]);
-        if (store_member_present(member)) {
+        if (member != NULL && store_member_present(member)) {
             welcome(fsm, chat, member);
         }
     }

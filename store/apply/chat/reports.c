@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
@@ -59,9 +60,9 @@ static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Repor
 }
 
 /* Returns true if the user may read the message. A removed member may report messages from before the removal. */
-static bool may_report(const store_chat *chat, const Mesh__Report *report)
+static bool may_report(store_fsm *fsm, const store_chat *chat, const Mesh__Report *report)
 {
-    const store_member *member = store_chat_member(chat, report->user);
+    const store_member *member = store_subscriber_lookup_reader(fsm, fsm->arena, chat, report->user);
     return member != NULL && report->seq > chat->expired_seq &&
            report->seq <= store_member_end(member, chat->head_seq) &&
            (store_chat_is_open(chat) || store_member_entitled(member, report->seq));
@@ -103,7 +104,7 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_chat *chat;
     Mesh__Entry *entry;
     mesh_err err = store_chats_get(fsm->chats, report->chat, &chat);
-    if (err == MESH_NOT_FOUND || (err == MESH_OK && !may_report(chat, report))) {
+    if (err == MESH_NOT_FOUND || (err == MESH_OK && !may_report(fsm, chat, report))) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
         return;
     }

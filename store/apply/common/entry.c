@@ -327,14 +327,24 @@ void store_entry_respond_sent(store_fsm *fsm, const Mesh__Entry *entry, const ch
     }
 }
 
-void store_entry_respond_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer)
+static void respond_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, bool dup, Mesh__Msg *answer)
 {
     Mesh__Entry head = MESH__ENTRY__INIT;
     head.chat = mesh_arena_strdup(fsm->arena, chat->id);
     head.seq = chat->head_seq;
     head.id = chat->head_id;
     head.ts_ms = chat->head_ts;
-    store_entry_respond_sent(fsm, &head, client_msg_id, true, answer);
+    store_entry_respond_sent(fsm, &head, client_msg_id, dup, answer);
+}
+
+void store_entry_respond_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer)
+{
+    respond_head(fsm, chat, client_msg_id, true, answer);
+}
+
+void store_entry_respond_changed(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer)
+{
+    respond_head(fsm, chat, client_msg_id, false, answer);
 }
 
 /* ---- a user's position in a chat ---- */

@@ -32,6 +32,9 @@ void store_entry_respond_sent(store_fsm *fsm, const Mesh__Entry *entry, const ch
 /* Responds with the chat's last entry, for a request that changes nothing and so creates no entry. */
 void store_entry_respond_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer);
 
+/* Like store_entry_respond_head, for a request that changed a channel without creating an entry. `dup` is not set. */
+void store_entry_respond_changed(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer);
+
 /* ---- deduplication ---- */
 
 /* Hashes a request for its dedupe row. Pass a copy in which the fields that may differ between retries are cleared. */

@@ -1,4 +1,4 @@
-/* Serves the read requests `members`, `heads` (chat list summaries) and `inbox_read` on the leader. A page ends at
+/* Serves the read requests `heads` (chat list summaries) and `inbox_read` on the leader. A page ends at
  * whichever limit it reaches first: rows, bytes or elements. */
 #include "store/apply/read/read.h"
 
@@ -8,9 +8,7 @@
 #include "mesh/msg/chat_list.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
-#include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/reactions.h"
-#include "store/apply/chat/read_count.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
@@ -28,51 +26,6 @@ size_t store_read_elements(const Mesh__Entry *entry)
 {
     /* one element for the entry, and one for the item that wraps it in an inbox page */
     return 2 + mesh_wire_elements(entry);
-}
-
-/* ---- members ---- */
-
-void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
-{
-    const Mesh__Members *ask = msg->members;
-    store_chat *chat;
-    mesh_err err = store_chats_get(fsm->chats, ask->chat, &chat);
-    const store_member *by = err == MESH_OK ? store_chat_member(chat, ask->user) : NULL;
-    if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        store_entry_respond_corrupt(fsm, arena, answer);
-        return;
-    }
-    if (by == NULL || !store_member_present(by)) {
-        store_entry_respond_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
-        return;
-    }
-    size_t limit = clamp(ask->limit, STORE_PAGE_ROWS, STORE_PAGE_ROWS);
-    Mesh__MemberList *list = mesh_arena_alloc(arena, sizeof *list);
-    mesh__member_list__init(list);
-    list->chat = mesh_arena_strdup(arena, chat->id);
-    list->members = mesh_arena_alloc(arena, limit * sizeof *list->members);
-    for (size_t i = store_chat_index_after(chat, ask->after); i < chat->n_members; i++) {
-        const store_member *member = chat->members[i];
-        if (!store_direct_chat_is_listed(chat, member)) {
-            continue;
-        }
-        if (list->n_members == limit) {
-            list->has_more = true;
-            break;
-        }
-        Mesh__Member *m = mesh_arena_alloc(arena, sizeof *m);
-        mesh__member__init(m);
-        m->user = mesh_arena_strdup(arena, member->user);
-        m->role = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? MESH__ROLE__ROLE_MEMBER : member->role;
-        m->read_seq = store_member_visible_read_seq(member, ask->user);
-        m->name = store_names_member(fsm, arena, member);
-        list->members[list->n_members++] = m;
-    }
-    list->member_count = chat->member_count;
-    list->read_by = store_read_count(chat, arena);
-    list->silent = by->request % 2 == 1;
-    answer->body_case = MESH__MSG__BODY_MEMBER_LIST;
-    answer->member_list = list;
 }
 
 /* ---- heads ---- */

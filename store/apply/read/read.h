@@ -15,6 +15,11 @@ store_fsm_reader store_read_contacts;
 store_fsm_reader store_read_members;
 store_fsm_reader store_read_heads;
 store_fsm_reader store_read_inbox;
+store_fsm_reader store_read_channel;
+
+/* Reads one page of the entries after seq `after`, in a form that is the same for all users. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
+                                            Mesh__Page *page);
 
 /* Returns how much of a page's STORE_PAGE_ELEMENTS this entry uses, including its list wrapper. */
 size_t store_read_elements(const Mesh__Entry *entry);

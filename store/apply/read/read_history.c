@@ -305,6 +305,18 @@ static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *
     return err != MESH_OK ? err : finder.error;
 }
 
+mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
+                                  Mesh__Page *page)
+{
+    view v = { .fsm = fsm, .arena = arena, .chat = chat, .user = "" };
+    Mesh__History history = MESH__HISTORY__INIT;
+    history.after = after;
+    history.from_start = true;
+    history.limit = STORE_PAGE_ROWS;
+    add_range(&v, chat->expired_seq + 1, chat->head_seq);
+    return fill_page(&v, &history, page);
+}
+
 void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__History *history = msg->history;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
 #include "store/apply/common/state_feed.h"
@@ -68,12 +69,12 @@ void store_read_who(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mes
     store_chat *chat;
     Mesh__Entry *entry;
     mesh_err err = store_chats_get(fsm->chats, ask->chat, &chat);
-    const store_member *by = err == MESH_OK ? store_chat_member(chat, ask->user) : NULL;
+    const store_member *by = err == MESH_OK ? store_subscriber_lookup(fsm, arena, chat, ask->user) : NULL;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    if (by == NULL || !store_member_present(by)) {
+    if (by == NULL || !store_member_present(by) || by->subscriber) {
         store_entry_respond_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
         return;
     }

@@ -1,0 +1,154 @@
+/* Creates direct chats, groups and channels. */
+#include "store/apply/chat/apply_create.h"
+
+#include <string.h>
+
+#include "store/apply/channel/roster.h"
+#include "store/apply/chat/direct_chat.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/user/chat_quota.h"
+
+static char empty[] = "";
+
+/* Stores a new chat and its first entry. `users` are the initial members, starting with the creator. */
+static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, char **users, size_t n,
+                        Mesh__Msg *answer)
+{
+    bool direct = create->kind == MESH__CHAT_KIND__CHAT_DIRECT;
+    const char *const *ids = (const char *const *)users;
+    uint32_t blocks[2] = { 0 };
+    mesh_fault fault = direct ? store_direct_chat_prepare(fsm, create->chat, ids, n, blocks) : FAULT_NONE;
+    fault = fault == FAULT_NONE ? store_chat_quota_check(fsm, create->user, ids, blocks[1] % 2 == 1 ? 1 : n, !direct)
+                                : fault;
+    if (fault != FAULT_NONE) {
+        store_entry_respond_fault(fsm->arena, answer, fault);
+        return;
+    }
+    store_chat *chat = store_chats_add(fsm->chats, create->chat, create->kind, create->history,
+                                       direct ? "" : create->name, create->user, fsm->stamp);
+    size_t n_members = create->channel ? 1 : n;
+    for (size_t i = 0; i < n_members; i++) {
+        Mesh__Role role = i == 0 && !direct ? MESH__ROLE__ROLE_OWNER : MESH__ROLE__ROLE_MEMBER;
+        store_direct_chat_add_member(fsm, chat, users[i], role, direct ? blocks[i] : 0);
+    }
+    chat->channel = create->channel;
+    chat->required_role[STORE_POST] = create->channel ? MESH__ROLE__ROLE_ADMIN : MESH__ROLE__ROLE_NONE;
+    Mesh__Entry *entry =
+        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_CREATED, create->user, create->user_name, create->client_msg_id);
+    entry->name = chat->name;
+    entry->users = users;
+    entry->n_users = n_members;
+    entry->chat_kind = create->kind;
+    store_entry_append(fsm, chat, entry);
+    for (size_t i = n_members; i < n; i++) {
+        store_roster_add(fsm, chat, users[i], empty);
+    }
+    store_chat_save(chat, fsm->rows);
+    entry->name = mesh_arena_strdup(fsm->arena, chat->name);
+    store_entry_dedupe_save(fsm, create->chat, create->user, create->client_msg_id, hash, entry->seq);
+    store_entry_respond_sent(fsm, entry, create->client_msg_id, false, answer);
+    answer->sent->members = chat->member_count;
+}
+
+static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, Mesh__Msg *answer)
+{
+    mesh_qid direct;
+    if (create->n_members != 1) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
+        return;
+    }
+    mesh_id_direct(create->user, create->members[0], &direct);
+    if (strcmp(direct.s, create->chat) != 0) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
+        return;
+    }
+    store_chat *chat;
+    Mesh__Entry *first;
+    mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
+    if (err == MESH_OK && chat->expired_seq > 0) {
+        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
+    } else if (err == MESH_OK) {
+        err = store_entry_read(fsm, fsm->arena, chat->slot, create->chat, 1, &first);
+        if (err == MESH_OK) {
+            store_entry_respond_sent(fsm, first, create->client_msg_id, true, answer);
+        } else {
+            store_entry_respond_missing(fsm, err, create->chat, 1, answer);
+        }
+    } else if (err != MESH_NOT_FOUND) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
+    } else {
+        bool notes = strcmp(create->user, create->members[0]) == 0;
+        char **users = mesh_arena_alloc(fsm->arena, 2 * sizeof *users);
+        users[0] = create->user;
+        users[1] = create->members[0];
+        create_chat(fsm, create, hash, users, notes ? 1 : 2, answer);
+    }
+}
+
+/* Returns the creator followed by the other members in ID order, without duplicates. The request's member list is
+ * already sorted, which store/apply/validate.c has checked. */
+static char **distinct_members(store_fsm *fsm, const Mesh__ChatCreate *create, size_t *n_p)
+{
+    char **users = mesh_arena_alloc(fsm->arena, (create->n_members + 1) * sizeof *users);
+    size_t n = 1;
+    users[0] = create->user;
+    for (size_t i = 0; i < create->n_members; i++) {
+        if (strcmp(create->members[i], create->user) != 0) {
+            users[n++] = create->members[i];
+        }
+    }
+    *n_p = n;
+    return users;
+}
+
+static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, Mesh__Msg *answer)
+{
+    store_chat *chat;
+    size_t n;
+    mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
+    if (err == MESH_OK && chat->expired_seq > 0 && strcmp(chat->creator, create->user) == 0) {
+        /* The creator is retrying the request, and retention has already deleted the chat's first entry. */
+        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
+        return;
+    }
+    if (err == MESH_OK) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
+        return;
+    }
+    if (err != MESH_NOT_FOUND) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
+        return;
+    }
+    if (mesh_id_is_direct(create->chat)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
+        return;
+    }
+    char **users = distinct_members(fsm, create, &n);
+    if (n > MESH_GROUP_MAX && !create->channel) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
+        return;
+    }
+    create_chat(fsm, create, hash, users, n, answer);
+}
+
+void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__ChatCreate *create = msg->chat_create;
+    Mesh__ChatCreate content = *create;
+    content.user_name = empty;
+    uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
+    if (store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
+        return;
+    }
+    if (create->channel &&
+        (create->kind != MESH__CHAT_KIND__CHAT_GROUP || create->history != MESH__HISTORY_RULE__HISTORY_ALL)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
+    } else if (create->channel && store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
+    } else if (create->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
+        create_direct(fsm, create, hash, answer);
+    } else {
+        create_group(fsm, create, hash, answer);
+    }
+}

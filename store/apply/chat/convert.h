@@ -1,0 +1,23 @@
+/* Converts a group to a channel and back, in place (docs/internals/channels.md).
+ *
+ * A conversion is one `rules` entry. It is the last entry in the inboxes of members who become subscribers, and the
+ * first one for subscribers who become members. The inboxes' `prev` checks therefore work as they do for users who
+ * leave and rejoin a group. */
+#ifndef STORE_CONVERT_H
+#define STORE_CONVERT_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Returns true if the chat is a group that becomes a channel instead of exceeding MESH_GROUP_MAX members. */
+bool store_convert_may_grow(const store_chat *chat);
+
+/* Returns the number of current members that the chat has as a channel: its owner, admins and bots. */
+uint32_t store_convert_staff(const store_chat *chat);
+
+/* Converts a group whose staff is at most STORE_STAFF_MAX, and saves the chat. `entry` is a new ENTRY_RULES entry, which
+ * this function completes and appends. Check store_notice_budget_spent first. */
+void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
+
+store_fsm_handler store_apply_chat_convert;
+
+#endif

@@ -1,0 +1,125 @@
+/* Serves channel_read, with which an edge reads a channel once for all of its viewers. The entries and the removals of
+ * one response describe the same state. An edge that applies the removals first therefore never shows a later entry to
+ * a removed user. */
+#include "mesh/num.h"
+#include "store/apply/channel/roster.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/read/read.h"
+
+#define COUNTED_POSTS 20 /* the newest posts, whose reaction counts are included */
+#define COUNTED_ROWS 100 /* entries searched for these posts */
+
+static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+{
+    const store_member *reader = store_subscriber_lookup_reader(fsm, arena, chat, user);
+    return reader != NULL && store_member_present(reader);
+}
+
+static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
+                              Mesh__ChannelPage *page)
+{
+    /* The edge can be ahead of the log after a restore. */
+    page->recheck = after > chat->removals || chat->removals - after > STORE_REMOVALS_MAX;
+    if (page->recheck) {
+        return MESH_OK;
+    }
+    page->removed = mesh_arena_alloc(arena, (chat->removals - after + 1) * sizeof *page->removed);
+    for (uint64_t number = after + 1; number <= chat->removals; number++) {
+        store_key key;
+        mesh_slice value;
+        ProtobufCMessage *row = NULL;
+        store_key_removal(&key, chat->slot, chat->id, number);
+        mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+        err = err == MESH_OK ? mesh_wire_unpack(&store__removal_row__descriptor, value, arena, &row) : err;
+        if (err != MESH_OK && err != MESH_NOT_FOUND) {
+            return MESH_CORRUPT;
+        }
+        char *user = err == MESH_OK ? ((Store__RemovalRow *)row)->user : NULL;
+        if (user == NULL || user[0] == '\0') {
+            page->recheck = true;
+        } else if (!may_read(fsm, arena, chat, user)) { /* the user may have rejoined, or the channel may be open */
+            page->removed[page->n_removed++] = user;
+        }
+    }
+    return MESH_OK;
+}
+
+static mesh_err fill_entries(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
+                             Mesh__ChannelPage *page)
+{
+    Mesh__Page entries = MESH__PAGE__INIT;
+    mesh_err err = store_read_entries_after(fsm, arena, chat, after, &entries);
+    page->entries = entries.entries;
+    page->n_entries = entries.n_entries;
+    for (size_t i = 0; i < page->n_entries; i++) {
+        page->entries[i]->chat = page->chat;
+    }
+    return err;
+}
+
+static mesh_err fill_reactions(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__ChannelPage *page)
+{
+    uint64_t above = mesh_max(chat->expired_seq, chat->head_seq - mesh_min(chat->head_seq, COUNTED_ROWS));
+    page->reactions = mesh_arena_alloc(arena, COUNTED_POSTS * sizeof *page->reactions);
+    for (uint64_t seq = chat->head_seq; seq > above && page->n_reactions < COUNTED_POSTS; seq--) {
+        Mesh__Entry *entry;
+        mesh_arena_reset(fsm->row_arena);
+        mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, &entry);
+        if (err == MESH_NOT_FOUND || (err == MESH_OK && entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT)) {
+            continue;
+        }
+        if (err != MESH_OK || store_reactions_fill(fsm, arena, chat->slot, "", entry) != MESH_OK) {
+            return MESH_CORRUPT;
+        }
+        Mesh__PostReactions *post = page->reactions[page->n_reactions++] = mesh_arena_alloc(arena, sizeof *post);
+        mesh__post_reactions__init(post);
+        post->seq = seq;
+        post->reactions = entry->reactions;
+        post->n_reactions = entry->n_reactions;
+    }
+    return MESH_OK;
+}
+
+static mesh_err fill_page(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChannelRead *ask,
+                          Mesh__ChannelPage *page)
+{
+    mesh_err err = MESH_OK;
+    page->channel = true;
+    page->last_seq = chat->head_seq;
+    page->removals = chat->removals;
+    page->denied = mesh_arena_alloc(arena, (ask->n_check + 1) * sizeof *page->denied);
+    for (size_t i = 0; i < ask->n_check; i++) {
+        if (!may_read(fsm, arena, chat, ask->check[i])) {
+            page->denied[page->n_denied++] = mesh_arena_strdup(arena, ask->check[i]);
+        }
+    }
+    if (ask->entries) {
+        err = fill_removals(fsm, arena, chat, ask->removals_after, page);
+        err = err == MESH_OK ? fill_entries(fsm, arena, chat, ask->after, page) : err;
+    }
+    if (ask->counts && err == MESH_OK) {
+        page->member_count = store_chat_size(chat);
+        err = fill_reactions(fsm, arena, chat, page);
+    }
+    return err != MESH_OK ? err : fsm->error;
+}
+
+void store_read_channel(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    store_chat *chat;
+    Mesh__ChannelPage *page = mesh_arena_alloc(arena, sizeof *page);
+    mesh__channel_page__init(page);
+    page->chat = mesh_arena_strdup(arena, msg->channel_read->chat);
+    mesh_err err = store_chats_get(fsm->chats, page->chat, &chat);
+    if (err == MESH_OK && chat->channel) {
+        err = fill_page(fsm, arena, chat, msg->channel_read, page);
+    }
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_CHANNEL_PAGE;
+    answer->channel_page = page;
+}
