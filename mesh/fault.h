@@ -68,6 +68,11 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_OWNER "owner"     /* denied: the owner would leave a channel that has no other staff */
 #define FAULT_DETAIL_RULES "rules"     /* invalid: the rule `read` or `grow` does not apply to this chat */
 #define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
+/* denied: the requester is banned from the chat, or the user in Fault.users is, who therefore cannot be added */
+#define FAULT_DETAIL_BANNED "banned"
+#define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */
+#define FAULT_DETAIL_BANS "bans"       /* invalid: the chat has too many bans */
+#define FAULT_DETAIL_INVITES "invites" /* invalid: the chat has too many invite links */
 
 typedef struct mesh_fault_info {
     mesh_fault code;

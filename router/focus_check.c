@@ -144,6 +144,15 @@ static bool is_removed(const Mesh__ChatEdit *edit, const char *user)
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__ChatEdit *edit = router_message_types_chat_edit(msg);
+    const Mesh__BanSet *set = msg->body_case == MESH__MSG__BODY_BAN_SET ? msg->ban_set : NULL;
+    Mesh__ChatEdit removal = MESH__CHAT_EDIT__INIT;
+    if (set != NULL && set->ban != NULL && !set->off && !set->ban->mute) { /* a ban removes the user */
+        removal.chat = set->chat;
+        removal.op = MESH__EDIT_OP__EDIT_REMOVE;
+        removal.members = &set->ban->user;
+        removal.n_members = 1;
+        edit = &removal;
+    }
     if (edit == NULL || (edit->op != MESH__EDIT_OP__EDIT_LEAVE && edit->op != MESH__EDIT_OP__EDIT_REMOVE &&
                          edit->op != MESH__EDIT_OP__EDIT_DECLINE)) {
         return false;

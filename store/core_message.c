@@ -7,6 +7,7 @@
 #include "mesh/msg/wide_values.h"
 #include "mesh/version.h"
 #include "store/apply/chat/former_member.h"
+#include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/message_types.h"
@@ -167,6 +168,9 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     mesh_fault fault = store_message_type_check_content(msg);
     fault = fault == FAULT_NONE ? may_write(core, msg) : fault;
     fault = fault == FAULT_NONE && store_former_member_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
+    if (fault == FAULT_NONE && store_post_limits_rejects(core->fsm, msg, (uint64_t)core->now.wall)) {
+        fault = FAULT_RATE_LIMITED;
+    }
     if (fault == FAULT_NONE) {
         mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
         store_waiter waiter = { from, msg->corr, until, store_message_type_extra_count(msg) };

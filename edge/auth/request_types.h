@@ -104,6 +104,21 @@ typedef enum edge_request_flag {
       "Select which posts of a channel notify the subscriber.")                                                        \
     X(HEADS, heads, edge_handle_heads, READ, READ, 0, "chats", "chats",                                                \
       "Get the current summaries of up to 100 chats, with exact unread counts.")                                       \
+    /* ---- Invite links and bans ---- */                                                                              \
+    X(CHAT_JOIN, chat_join, edge_handle_chat_join, MANAGE, WRITE, 0, "chat", "client_msg_id",                          \
+      "Join a group or channel with an `invite` link, or an open `chat` by its ID.")                                   \
+    X(CHAT_PEEK, chat_peek, edge_handle_chat_peek, READ, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "chat", "",                \
+      "Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs.")   \
+    X(CHAT_INVITE, chat_invite, edge_handle_chat_invite, MANAGE, WRITE, 0, "invite", "chat",                           \
+      "Create an invite link, optionally with an expiry time and a use limit.")                                        \
+    X(CHAT_INVITES, chat_invites, edge_handle_chat_invites, READ, READ, 0, "invites", "chat",                          \
+      "List the usable invite links of a chat, without their secrets.")                                                \
+    X(CHAT_UNINVITE, chat_uninvite, edge_handle_chat_uninvite, MANAGE, WRITE, 0, "done", "chat invite_id",             \
+      "Revoke an invite link.")                                                                                        \
+    X(CHAT_BAN, chat_ban, edge_handle_chat_ban, MANAGE, WRITE, 0, "ack", "chat client_msg_id user",                    \
+      "Ban or mute a user in a group or channel, or lift the ban.")                                                    \
+    X(CHAT_BANS, chat_bans, edge_handle_chat_bans, READ, READ, 0, "bans", "chat",                                      \
+      "List the bans and mutes of a chat, ordered by user ID.")                                                        \
     /* ---- Per-user state ---- */                                                                                     \
     X(CHAT_MUTE, chat_mute, edge_handle_chat_mute, OWN, WRITE, 0, "done", "chat",                                      \
       "Mute a chat until `until_ms`; 0 unmutes it.")                                                                   \

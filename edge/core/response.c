@@ -182,16 +182,22 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_OWNER, "Make another user an admin or the owner before you leave this channel." },
         { FAULT_DETAIL_RULES, "read can be anyone only in a channel, and grow requires the history rule all" },
         { FAULT_DETAIL_JOINS, "members: one of these users has joined this chat 64 times, which is the limit" },
+        { FAULT_DETAIL_BANNED, "You are banned from this chat." },
+        { FAULT_DETAIL_MUTED, "You are muted in this chat." },
+        { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },
+        { FAULT_DETAIL_INVITES, "chat: the chat has 100 invite links, which is the limit; revoke one first" },
     };
+    bool names_user = fault->n_users == 1 && mesh_qid_valid(fault->users[0]);
+    if (names_user && (fault->code == FAULT_NO_SUCH_USER || strcmp(fault->detail, FAULT_DETAIL_BANNED) == 0)) {
+        char *text = mesh_arena_alloc(turn->arena, MESH_QID_MAX + 32);
+        (void)snprintf(text, MESH_QID_MAX + 32, "User %s %s.", edge_client_event_bare(fault->users[0]),
+                       fault->code == FAULT_NO_SUCH_USER ? "does not exist" : "is banned from this chat");
+        return text;
+    }
     for (size_t i = 0; i < sizeof messages / sizeof *messages; i++) {
         if (strcmp(fault->detail, messages[i].detail) == 0) {
             return messages[i].message;
         }
-    }
-    if (fault->code == FAULT_NO_SUCH_USER && fault->n_users == 1 && mesh_qid_valid(fault->users[0])) {
-        char *text = mesh_arena_alloc(turn->arena, MESH_QID_MAX + 32);
-        (void)snprintf(text, MESH_QID_MAX + 32, "User %s does not exist.", edge_client_event_bare(fault->users[0]));
-        return text;
     }
     return "";
 }

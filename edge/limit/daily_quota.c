@@ -26,6 +26,9 @@ static char **added_users(Mesh__Msg *msg, size_t *n)
     case MESH__MSG__BODY_CHAT_EDIT:
         *n = msg->chat_edit->op == MESH__EDIT_OP__EDIT_ADD ? msg->chat_edit->n_members : 0;
         return msg->chat_edit->members;
+    case MESH__MSG__BODY_CHAT_JOIN:
+        *n = 0;
+        return NULL;
     default:
         *n = msg->send->peer[0] != '\0' ? 1 : 0;
         return &msg->send->peer;

@@ -134,6 +134,12 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
     case MESH__MSG__BODY_BLOCK_LIST:
         rows = answer->block_list->n_users;
         break;
+    case MESH__MSG__BODY_BAN_LIST:
+        rows = answer->ban_list->n_bans;
+        break;
+    case MESH__MSG__BODY_INVITE_LIST:
+        rows = answer->invite_list->n_invites;
+        break;
     case MESH__MSG__BODY_CONTACT_LIST:
         rows = answer->contact_list->n_contacts;
         break;
@@ -201,6 +207,11 @@ void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge
     if (cost > 0) {
         charge(turn, core, s, cost);
     }
+}
+
+void edge_rate_user_charge_guess(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    charge(turn, core, s, EDGE_COST_GUESS * EDGE_TOKEN_BUCKET_REQUEST);
 }
 
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms)

@@ -32,6 +32,8 @@
 /* A login costs as much as this many messages. The entries that the client then catches up on are charged
  * separately. */
 #define EDGE_COST_LOGIN 20
+/* The extra cost, in requests, of presenting an unknown invite link or chat to chat.join or chat.peek. */
+#define EDGE_COST_GUESS 20
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
@@ -51,5 +53,7 @@ void edge_rate_user_fini(edge_core *core); /* all sessions must have been freed 
 /* Responds with rate_limited. Closes the session if this happens too often; see EDGE_LIMITED_MAX. */
 void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
                            uint32_t after_ms);
+/* Charges EDGE_COST_GUESS. */
+void edge_rate_user_charge_guess(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

@@ -164,6 +164,9 @@ static const mesh_setting settings[] = {
     INT("store.write_buffer_mib", "64", 1, 4096, "Size of the LevelDB write buffer, in MiB."),
     INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
     INT("store.max_open_files", "1000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
+    INT("store.channel_posts", "20", 0, 100000,
+        "Maximum posts per second by all subscribers of one channel together. Owners and admins are exempt. 0 means "
+        "unlimited."),
     INT("store.free_min_mib", "256", 0, 1048576,
         "Minimum free disk space of a store, in MiB. Below it, the store rejects writes."),
     INT("store.log_trail_kib", "65536", 16, 67108864,

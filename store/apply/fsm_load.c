@@ -124,6 +124,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->sharded = mesh_conf_shards(conf) > 1;
     fsm->arena = mesh_arena_new();
     fsm->row_arena = mesh_arena_new();
+    fsm->ban_arena = mesh_arena_new();
     fsm->copy_arena = mesh_arena_new();
     fsm->pending = mesh_alloc((STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS) * sizeof *fsm->pending);
 
@@ -167,6 +168,7 @@ void store_fsm_destroy(store_fsm **fsm_p)
     mesh_ring_destroy(&fsm->ring);
     mesh_arena_destroy(&fsm->arena);
     mesh_arena_destroy(&fsm->row_arena);
+    mesh_arena_destroy(&fsm->ban_arena);
     mesh_arena_destroy(&fsm->copy_arena);
     mesh_buf_fini(&fsm->scratch);
     for (size_t i = 0; i < MESH_SLOTS; i++) {

@@ -7,6 +7,9 @@
 #include "store/apply/message_types.h"
 
 #include "mesh/version.h"
+#include "store/apply/admission/apply_ban.h"
+#include "store/apply/admission/invites.h"
+#include "store/apply/admission/join.h"
 #include "store/apply/apply_shard.h"
 #include "store/apply/apply_slot_move.h"
 #include "store/apply/chat/apply_change.h"
@@ -210,6 +213,22 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_SPEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_spend, .keyed = true, .validate = store_validate_spend,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
+
+    /* Joining, invite links and bans */
+    [MESH__MSG__BODY_CHAT_JOIN] = {
+        .kind = STORE_KIND_WRITE, .apply = store_join_apply, .keyed = true, .validate = store_validate_chat_join,
+        .content = store_validate_content_chat_join, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
+    [MESH__MSG__BODY_CHAT_PEEK] = {
+        .kind = STORE_KIND_READ, .read = store_join_peek, .validate = store_validate_chat_peek },
+    [MESH__MSG__BODY_INVITE_SET] = {
+        .kind = STORE_KIND_WRITE, .apply = store_invites_apply, .keyed = true, .validate = store_validate_invite_set,
+        .level = STORE_GROUP_LEVEL_CHANNELS },
+    [MESH__MSG__BODY_INVITES] = {
+        .kind = STORE_KIND_READ, .read = store_invites_read, .validate = store_validate_invites },
+    [MESH__MSG__BODY_BAN_SET] = {
+        .kind = STORE_KIND_WRITE, .apply = store_apply_ban, .keyed = true, .validate = store_validate_ban_set,
+        .content = store_validate_content_ban_set, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
+    [MESH__MSG__BODY_BANS] = { .kind = STORE_KIND_READ, .read = store_apply_ban_list, .validate = store_validate_bans },
 
     /* Slot moves */
     [MESH__MSG__BODY_SLOT_MOVE] = {

@@ -7,6 +7,7 @@
 #include "mesh/conf/conf.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/invite.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/account.h"
 #include "store/kv/key.h"
@@ -148,6 +149,44 @@ bool store_validate_channel_read(const Mesh__Msg *msg)
            users_of(m->check, m->n_check, m->chat);
 }
 
+bool store_validate_chat_peek(const Mesh__Msg *msg)
+{
+    const Mesh__ChatJoin *m = msg->chat_peek;
+    return user_and_chat(msg->key, m->user, m->chat) &&
+           (m->invite_hash.len == 0 || m->invite_hash.len == MESH_INVITE_HASH);
+}
+
+bool store_validate_chat_join(const Mesh__Msg *msg)
+{
+    const Mesh__ChatJoin *m = msg->chat_join;
+    return store_validate_chat_peek(msg) && request_id(m->client_msg_id) && short_string(m->user_name, NAME_MAX_BYTES);
+}
+
+bool store_validate_invite_set(const Mesh__Msg *msg)
+{
+    const Mesh__InviteSet *m = msg->invite_set;
+    return user_and_chat(msg->key, m->user, m->chat) && m->invite != NULL &&
+           m->invite->hash.len == (m->off ? MESH_INVITE_ID : MESH_INVITE_HASH);
+}
+
+bool store_validate_invites(const Mesh__Msg *msg)
+{
+    return user_and_chat(msg->key, msg->invites->user, msg->invites->chat);
+}
+
+bool store_validate_ban_set(const Mesh__Msg *msg)
+{
+    const Mesh__BanSet *m = msg->ban_set;
+    return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
+           short_string(m->user_name, NAME_MAX_BYTES) && m->ban != NULL && users_of(&m->ban->user, 1, m->user);
+}
+
+bool store_validate_bans(const Mesh__Msg *msg)
+{
+    const Mesh__Bans *m = msg->bans;
+    return user_and_chat(msg->key, m->user, m->chat) && short_string(m->after, MESH_QID_MAX);
+}
+
 static bool check_entry(const Mesh__Entry *m)
 {
     return m != NULL && mesh_qid_chat_valid(m->chat) && mesh_qid_valid(m->sender) && m->seq > 0 &&
@@ -167,6 +206,8 @@ static bool check_claim(const Mesh__Marks *m, const char *to)
 static bool check_erasing(const Mesh__Marks *m, const char *to)
 {
     return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->sweep == NULL &&
+           (m->erasing->by[0] == '\0' || mesh_qid_valid(m->erasing->by)) &&
+           short_string(m->erasing->after, MESH_ID_MAX) &&
            (m->user[0] == '\0' || mesh_qid_valid(m->user)) && (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
 }
 

@@ -159,6 +159,16 @@ mesh_fault store_validate_content_chat_edit(const Mesh__Msg *msg)
     return msg->chat_edit->op >= MESH__EDIT_OP__EDIT_ROLE ? FAULT_INVALID : store_validate_content_chat_edit_more(msg);
 }
 
+mesh_fault store_validate_content_ban_set(const Mesh__Msg *msg)
+{
+    return name_or_none(msg->ban_set->user_name, MESH_USER_NAME_MAX) ? FAULT_NONE : FAULT_INVALID;
+}
+
+mesh_fault store_validate_content_chat_join(const Mesh__Msg *msg)
+{
+    return name_or_none(msg->chat_join->user_name, MESH_USER_NAME_MAX) ? FAULT_NONE : FAULT_INVALID;
+}
+
 mesh_fault store_validate_content_user_add(const Mesh__Msg *msg)
 {
     /* Without a profile, the name comes from a token and is accepted as it is. */

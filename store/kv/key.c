@@ -265,6 +265,21 @@ void store_key_from(store_key *key, mesh_slice bytes)
     }
 }
 
+void store_key_ban(store_key *key, mesh_slot slot, const char *chat, const char *user)
+{
+    pair(key, 'B', slot, chat, user);
+}
+
+void store_key_bans(store_key *key, mesh_slot slot, const char *chat)
+{
+    prefix(key, 'B', slot, chat);
+}
+
+void store_key_invites(store_key *key, mesh_slot slot, const char *chat)
+{
+    one(key, 'I', slot, chat);
+}
+
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
     numbered(key, 'q', slot, chat, seq);

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "store/apply/common/bans.h"
+
 Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
     store_key key;
@@ -65,7 +67,8 @@ store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, 
 {
     store_member *member = store_subscriber_lookup(fsm, arena, chat, user);
     if ((member != NULL && store_member_present(member)) || !chat->channel ||
-        chat->read_access != MESH__ACCESS__ACCESS_ANYONE) {
+        chat->read_access != MESH__ACCESS__ACCESS_ANYONE ||
+        store_bans_get(fsm, chat, user, fsm->read_ms) == STORE_BAN_BANNED) {
         return member;
     }
     member = temporary_member(arena, user, MESH__ROLE__ROLE_NONE);

@@ -10,6 +10,7 @@
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/fsm_state.h"
@@ -191,7 +192,7 @@ static mesh_fault perform(store_fsm *fsm, change *c)
     }
 }
 
-size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message)
+size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, bool erased, Mesh__Entry *message)
 {
     Mesh__Change request = MESH__CHANGE__INIT;
     change c = { .request = &request, .chat = chat, .message = message };
@@ -199,7 +200,7 @@ size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *us
     c.entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_DELETED, user, empty, empty);
     c.entry->ref_seq = message->seq;
     c.entry->chat = chat->id;
-    c.entry->erased = true;
+    c.entry->erased = erased;
     (void)erase(fsm, &c); /* erase() never returns an error */
     store_entry_append(fsm, chat, c.entry);
     return c.copies;
@@ -279,6 +280,10 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     c.entry->ref_seq = request->seq;
     c.entry->chat = request->chat;
     mesh_fault fault = find(fsm, &c);
+    bool writes = request->op == MESH__CHANGE_OP__CHANGE_EDIT || request->op == MESH__CHANGE_OP__CHANGE_REACT;
+    if (fault == FAULT_NONE && writes && !store_bans_allow_write(fsm, c.chat, request->user, answer)) {
+        return;
+    }
     fault = fault == FAULT_NONE ? change_message(fsm, &c) : fault;
     if (fault != FAULT_NONE) {
         store_entry_respond_fault(fsm->arena, answer, fault);

@@ -6,7 +6,8 @@
 
 store_fsm_handler store_apply_change;
 
-/* Deletes the message for everyone, on behalf of a user who is being erased. Returns the number of inbox rows read. */
-size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message);
+/* Deletes the message for everyone, on behalf of `user`: its author if `erased` is set, and otherwise a moderator.
+ * Returns the number of inbox rows read. */
+size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, bool erased, Mesh__Entry *message);
 
 #endif

@@ -12,6 +12,7 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/fsm_state.h"
@@ -331,7 +332,8 @@ static void change_subscribers(store_fsm *fsm, const edit *e)
     }
     for (size_t i = 0; i < e->n_subscribers; i++) {
         if (request->op == MESH__EDIT_OP__EDIT_ADD) {
-            store_roster_add(fsm, e->chat, e->subscribers[i], empty);
+            bool own = strcmp(e->subscribers[i], request->user) == 0;
+            store_roster_add(fsm, e->chat, e->subscribers[i], own ? request->user_name : empty);
         } else {
             store_roster_remove(fsm, e->chat, e->subscribers[i]);
         }
@@ -359,7 +361,8 @@ static char *detail_of(const edit *e, mesh_fault fault)
     return fault == FAULT_DENIED && leaves(request) && e->n_users > 0 ? owner : empty;
 }
 
-void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+/* `admitted` means that the request adds its own sender, whom the caller has allowed to join. */
+static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool admitted, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
     /* Removing a member can trigger receipts for other shards, and one log entry may send only a limited number of
@@ -389,7 +392,12 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_respond_head(fsm, e.chat, request->client_msg_id, answer);
         return;
     }
-    mesh_fault fault = e.by == NULL                  ? FAULT_NOT_FOUND
+    bool may_add = e.by != NULL && request->op == MESH__EDIT_OP__EDIT_ADD && may_edit(&e);
+    if (may_add && !store_bans_allow_add(fsm, e.chat, request->members, request->n_members, answer)) {
+        return;
+    }
+    mesh_fault fault = admitted                      ? check_add(fsm, &e)
+                       : e.by == NULL                ? FAULT_NOT_FOUND
                        : !store_member_present(e.by) ? FAULT_DENIED
                                                      : check_edit(fsm, &e);
     if (fault != FAULT_NONE) {
@@ -409,4 +417,23 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     } else {
         store_entry_respond_head(fsm, e.chat, request->client_msg_id, answer);
     }
+}
+
+void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    apply_edit(fsm, msg, false, answer);
+}
+
+void store_apply_chat_admit(store_fsm *fsm, const Mesh__ChatJoin *join, Mesh__Msg *answer)
+{
+    Mesh__ChatEdit add = MESH__CHAT_EDIT__INIT;
+    MESH_MSG(msg, CHAT_EDIT, chat_edit, &add);
+    add.user = join->user;
+    add.user_name = join->user_name;
+    add.chat = msg.key = join->chat;
+    add.client_msg_id = join->client_msg_id;
+    add.op = MESH__EDIT_OP__EDIT_ADD;
+    add.members = &add.user;
+    add.n_members = 1;
+    apply_edit(fsm, &msg, true, answer);
 }

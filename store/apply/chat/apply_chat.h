@@ -6,4 +6,8 @@
 
 store_fsm_handler store_apply_chat_edit;
 
+/* Adds join->user to an existing group or channel, without checking permissions or bans. The limits on members and
+ * chats apply, and the response is that of chat_edit. */
+void store_apply_chat_admit(store_fsm *fsm, const Mesh__ChatJoin *join, Mesh__Msg *answer);
+
 #endif

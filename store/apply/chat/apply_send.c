@@ -6,11 +6,14 @@
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/read_count.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/permissions.h"
@@ -49,6 +52,33 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
     return FAULT_NONE;
 }
 
+/* Returns true if the first post of a user who is not in the chat subscribes the user. */
+static bool is_open_room(const store_chat *chat)
+{
+    return chat->channel && chat->join_access == MESH__ACCESS__ACCESS_ANYONE &&
+           store_permissions_role(chat, STORE_POST) == MESH__ROLE__ROLE_MEMBER;
+}
+
+/* Subscribes the sender of a post to an open room. A banned or muted user is left out, and the caller rejects the
+ * post. */
+static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__Send *send)
+{
+    if (store_bans_get(fsm, chat, send->user, fsm->stamp) != STORE_BAN_NONE) {
+        return FAULT_NONE;
+    }
+    /* A router cannot tell that this post adds a user, so it has not asked for the check of the user's chat limit. */
+    if (fsm->quota_check == MESH__ROOM_CHECK__ROOM_NONE) {
+        fsm->quota_check = MESH__ROOM_CHECK__ROOM_ASK;
+    }
+    const char *user = send->user;
+    mesh_fault fault = store_notice_budget_spent(fsm) ? FAULT_BUSY : store_chat_quota_check(fsm, user, &user, 1, true);
+    if (fault == FAULT_NONE) {
+        store_roster_add(fsm, chat, user, send->user_name);
+        store_chat_save(chat, fsm->rows);
+    }
+    return fault;
+}
+
 static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
 {
     mesh_err err = store_chats_get(fsm->chats, send->chat, chat_p);
@@ -63,6 +93,9 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
         return store_direct_chat_may_write(*chat_p, send->user);
     }
     const store_member *member = store_subscriber_lookup(fsm, fsm->arena, *chat_p, send->user);
+    if ((member == NULL || !store_member_present(member)) && is_open_room(*chat_p)) {
+        return enter_open_room(fsm, *chat_p, send);
+    }
     if (member == NULL) {
         return FAULT_NOT_FOUND;
     }
@@ -102,6 +135,10 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         reject(fsm, send, fault, answer);
         return;
     }
+    if (!store_bans_allow_write(fsm, chat, send->user, answer) ||
+        (!past && !store_post_limits_allow(fsm, chat, send->user, answer))) {
+        return;
+    }
     /* Messages can be imported only until the chat has its first regular message. Imported messages therefore always
      * have a `count` (running message total) of 0, so they are never unread and trigger no notifications. */
     if (past && chat->head_count > 0) {
@@ -131,6 +168,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     }
     store_entry_append(fsm, chat, entry);
     store_subscriber_on_post(fsm, chat, entry);
+    if (!past) {
+        store_post_limits_record(fsm, chat, send->user);
+    }
     store_reply_count(fsm, chat, entry);
     store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
     store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);

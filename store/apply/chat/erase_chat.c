@@ -41,6 +41,11 @@ static size_t subtract(size_t left, size_t used)
     return left > used ? left - used : 0;
 }
 
+static bool may_continue(const store_fsm *fsm, const budget *left)
+{
+    return fsm->error == MESH_OK && left->rows > 0 && left->bytes > 0 && left->texts > 0 && left->copies > 0;
+}
+
 /* ---- one chat ---- */
 
 /* Finds the entry that announces the user's departure in fsm->pending, starting at index `from`. Marks it as part of
@@ -115,7 +120,7 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
         /* The entry must stay valid after row_arena is reset, so read it again into fsm->arena. */
         err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
-        left->copies = err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, entry)) : 0;
+        left->copies = err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, true, entry)) : 0;
         left->texts--;
     } else if (clean(entry, user)) {
         store_entry_save(fsm, chat, entry);
@@ -176,6 +181,74 @@ static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
     store_notice_enqueue(fsm, &done);
 }
 
+/* ---- the messages of a banned user ---- */
+
+void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    Mesh__Erasing at = MESH__ERASING__INIT;
+    marks.to = chat->id;
+    marks.user = user;
+    at.by = by;
+    at.upto = chat->head_seq;
+    /* Even the first step waits for a later log entry, because an iterator does not see the rows of this one. */
+    queue_continuation(fsm, &marks, at);
+}
+
+/* Deletes the message that a dedupe row refers to, if it is one of the user's. */
+static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, mesh_slice value, budget *left)
+{
+    ProtobufCMessage *row;
+    Mesh__Entry *entry;
+    left->rows--;
+    if (mesh_wire_unpack(&store__dedupe_row__descriptor, value, fsm->arena, &row) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
+    uint64_t seq = ((const Store__DedupeRow *)row)->seq;
+    bool in_range = seq > chat->expired_seq && seq <= marks->erasing->upto;
+    mesh_err err = in_range ? store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry) : MESH_NOT_FOUND;
+    if (err != MESH_OK) {
+        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+        return;
+    }
+    left->bytes = subtract(left->bytes, mesh_wire_size(entry));
+    if (has_content(entry) && strcmp(entry->sender, marks->user) == 0) {
+        char *by = mesh_arena_strdup(fsm->arena, marks->erasing->by);
+        left->copies = subtract(left->copies, store_apply_change_erase(fsm, chat, by, false, entry));
+        left->texts--;
+    }
+}
+
+/* Runs one step. Each of the user's requests to the chat has left a dedupe row, so these rows are an index of the
+ * user's messages. */
+static void delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
+{
+    Mesh__Erasing at = *marks->erasing;
+    char after[MESH_ID_MAX + 1];
+    store_key prefix, key;
+    store_key_dedupe(&prefix, chat->slot, chat->id, marks->user, "");
+    store_key_dedupe(&key, chat->slot, chat->id, marks->user, at.after);
+    fsm->slot = chat->slot;
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    store_kv_iter_seek(it, store_key_slice(&key));
+    for (; store_kv_iter_valid(it) && may_continue(fsm, left); store_kv_iter_next(it)) {
+        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+        (void)snprintf(after, sizeof after, "%.*s", (int)id.size, (const char *)id.data);
+        if (strcmp(after, marks->erasing->after) != 0) {
+            delete_message(fsm, chat, marks, store_kv_iter_value(it), left);
+        }
+        at.after = after;
+    }
+    if (store_kv_iter_valid(it)) {
+        queue_continuation(fsm, marks, at);
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+}
+
+/* ---- steps ---- */
+
 static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 {
     Mesh__Erasing at = *marks->erasing;
@@ -188,7 +261,13 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
     if (err != MESH_OK) { /* the shard was restored to a time before the chat existed */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
-        report_done(fsm, marks);
+        if (at.by[0] == '\0') {
+            report_done(fsm, marks);
+        }
+        return;
+    }
+    if (at.by[0] != '\0') {
+        delete_messages(fsm, chat, marks, left);
         return;
     }
     if (at.from == 0 && left->texts > 0 && leave(fsm, chat, marks)) {
@@ -200,8 +279,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
     }
     at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0; /* earlier entries have already expired */
-    while (at.from > 0 && at.from <= at.upto && fsm->error == MESH_OK && left->rows > 0 && left->bytes > 0 &&
-           left->texts > 0 && left->copies > 0) {
+    while (at.from > 0 && at.from <= at.upto && may_continue(fsm, left)) {
         erase_entry(fsm, chat, marks->user, at.from++, left);
     }
     if (at.from == 0 || at.from <= at.upto || !announce(fsm, chat, marks->user, left)) {

@@ -44,6 +44,8 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
     if (marks->erasing != NULL) {
         copy->erasing = mesh_arena_alloc(fsm->arena, sizeof *copy->erasing);
         *copy->erasing = *marks->erasing;
+        copy->erasing->by = mesh_arena_strdup(fsm->arena, marks->erasing->by);
+        copy->erasing->after = mesh_arena_strdup(fsm->arena, marks->erasing->after);
     }
     fsm->notices[fsm->n_notices++] = copy;
     fsm->notice_bytes += mesh_wire_size(copy);

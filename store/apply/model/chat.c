@@ -359,6 +359,7 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.keep_days = chat->keep_days;
     row.previous_keep_days = chat->previous_keep_days;
     row.keep_from_ms = chat->keep_from_ms;
+    row.bans = chat->n_bans;
     row.expired_seq = chat->expired_seq;
     row.expired_count = chat->expired_count;
     row.picture_seq = chat->picture_seq;
@@ -394,6 +395,7 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
     row.name = member->name != NULL ? member->name : row.name;
     row.name_version = member->name_version;
     row.app = member->app;
+    row.posted_ms = member->posted_ms;
     store_key key;
     store_key_member(&key, chat->slot, chat->id, member->user);
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
@@ -431,6 +433,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->keep_days = row->keep_days;
     chat->previous_keep_days = row->previous_keep_days;
     chat->keep_from_ms = row->keep_from_ms;
+    chat->n_bans = row->bans;
     chat->expired_seq = row->expired_seq;
     chat->expired_count = row->expired_count;
     load_channel(chat, row);
@@ -494,6 +497,7 @@ static mesh_err load_member(store_chats *chats, store_chat *chat, mesh_slice use
     member->name = row->name[0] != '\0' ? mesh_strdup(row->name) : NULL;
     member->name_version = row->name_version;
     member->app = row->app;
+    member->posted_ms = row->posted_ms;
     for (size_t i = 0; i < row->n_spans; i++) {
         span_add(member, row->spans[i]->from, row->spans[i]->to);
     }
@@ -520,6 +524,11 @@ static void chat_put(store_chats *chats, store_chat *chat)
 {
     mesh_table_put(chats->table, mesh_table_str(chat->id), chat);
     count_members(chats, chat);
+}
+
+store_chat *store_chats_cached(const store_chats *chats, const char *id)
+{
+    return mesh_table_get(chats->table, mesh_table_str(id));
 }
 
 mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p)

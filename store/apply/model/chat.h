@@ -48,6 +48,7 @@ typedef struct store_member {
     uint32_t name_version;    /* version of the profile name; 0 if the name came from the member's own entries */
     bool app;                 /* the member is an API key's user, for whom no `undelivered` webhook event is sent */
     bool subscriber;       /* a temporary record without a member row; see store/apply/channel/subscriber.h */
+    uint64_t posted_ms; /* time of the member's last message in slow mode */
     /* Number of membership periods. It is 0 if the user blocked the peer before the direct chat was created, and so
      * was never a member. */
     unsigned n_spans;
@@ -94,6 +95,10 @@ typedef struct store_chat {
     Mesh__Switch grow;
     uint32_t slow_s;
     Mesh__Notify notify;
+    uint32_t n_bans; /* rows of store/apply/common/bans.h */
+    /* The time, in Unix microseconds, at which the channel's recent posts are paid for at the channel post rate. It is
+     * not stored and never affects how a log entry is applied (store/apply/chat/post_limits.h). */
+    uint64_t posts_due_us;
     /* Seq and author of the last message (last_by is NULL if the author is not a member). Loading a chat initializes
      * both from its last entry, even if that entry is not a message. The next message updates them. */
     uint64_t last_seq;
@@ -113,6 +118,7 @@ void store_chats_destroy(store_chats **chats_p);
 /* Looks up a chat, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */
 MESH_MUST mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p);
+store_chat *store_chats_cached(const store_chats *chats, const char *id); /* NULL if the chat is not in the cache */
 /* Returns the chat's name without loading its members, of which a large group may have thousands. Returns NULL if the
  * chat is not stored here. */
 char *store_chats_name(store_chats *chats, const char *id, mesh_arena *arena);

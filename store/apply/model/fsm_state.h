@@ -168,6 +168,7 @@ typedef struct store_fsm {
     /* work and bytes that this log entry has spent on notices, both of which are limited */
     size_t notice_work, notice_bytes;
     mesh_arena *row_arena;  /* scratch space for one row at a time */
+    mesh_arena *ban_arena;  /* scratch space of store/apply/common/bans.c */
     mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
     uint64_t ticket;        /* identifies the last applied entry's write batch (store_kv_write) */
     mesh_err error;

@@ -45,6 +45,7 @@ const none = () => ({});
 const at = (message, more) => (f) => ({ chat: f.chat, seq: f[message].seq, ...more });
 const inChat = (more) => (f) => ({ chat: f.chat, ...more });
 const file = (message) => (f) => ({ ...at(message)(f), ref: f[message].ref });
+const wrongLink = (f) => ({ invite: `${f.chat}.${'0'.repeat(32)}` });
 const forward = (message) => (f) => ({ to: f.peer, forward: at(message)(f) });
 
 export const rows = [
@@ -132,6 +133,14 @@ export const rows = [
   row('chat.add', 'ack', (f) => ({ chat: f.chat, members: [f.guest] }), MANAGE, MEMBERS),
   row('chat.role', 'ack', (f) => ({ chat: f.chat, user: f.member, role: 'admin' }), MANAGE, MEMBERS),
   row('chat.rules', 'ack', inChat({ pin: 'member' }), MANAGE, MEMBERS),
+  row('chat.invite', 'invite', inChat(), MANAGE, MEMBERS, { stores: false }), // links are not part of the snapshot
+  row('chat.invites', 'invites', inChat(), READ, MEMBERS),
+  row('chat.uninvite', 'done', inChat({ invite_id: '0123456789abcdef' }), MANAGE, MEMBERS, { stores: false }),
+  row('chat.peek', 'chat', inChat(), READ, AFTER_REMOVAL, { get: false }),
+  row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, { stores: false }), // a member's request has no effect
+  row('chat.join with a wrong link', 'chat', wrongLink, MANAGE, AFTER_REMOVAL, { stores: false }),
+  row('chat.ban', 'ack', (f) => ({ chat: f.chat, user: f.guest }), MANAGE, MEMBERS),
+  row('chat.bans', 'bans', inChat(), READ, MEMBERS),
   row('chat.remove', 'ack', (f) => ({ chat: f.chat, members: [f.member] }), MANAGE, MEMBERS),
   row(
     'chat.import',

@@ -1,0 +1,119 @@
+/* Handles ban_set and bans. */
+#include "store/apply/admission/apply_ban.h"
+
+#include "mesh/num.h"
+#include "store/apply/admission/moderator.h"
+#include "store/apply/channel/roster.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/apply_chat.h"
+#include "store/apply/chat/erase_chat.h"
+#include "store/apply/common/bans.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
+
+/* As with removal, nobody may ban the owner, and only the owner may ban an admin. */
+static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
+{
+    const store_member *target = store_chat_member(chat, set->ban->user);
+    Mesh__Role role = target != NULL ? target->role : MESH__ROLE__ROLE_NONE;
+    return role == MESH__ROLE__ROLE_NONE || store_chat_member(chat, set->user)->role < role;
+}
+
+/* Takes away the user's access. Returns false if that failed, in which case `answer` is the error. */
+static bool expel(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Mesh__Msg *answer)
+{
+    const store_member *target = store_subscriber_lookup(fsm, fsm->arena, chat, set->ban->user);
+    if (target == NULL || !store_member_present(target)) {
+        if (chat->channel) { /* the user may be watching an open room */
+            store_roster_log_removal(fsm, chat, set->ban->user);
+            store_chat_save(chat, fsm->rows);
+        }
+        return true;
+    }
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
+    edit.user = set->user;
+    edit.user_name = set->user_name;
+    edit.chat = msg.key = set->chat;
+    edit.client_msg_id = set->client_msg_id;
+    edit.op = MESH__EDIT_OP__EDIT_REMOVE;
+    edit.members = &set->ban->user;
+    edit.n_members = 1;
+    store_apply_chat_edit(fsm, &msg, answer);
+    return answer->body_case == MESH__MSG__BODY_SENT;
+}
+
+static bool impose(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Mesh__Msg *answer)
+{
+    static char full[] = FAULT_DETAIL_BANS;
+    if (!store_bans_reserve(fsm, chat, set->ban->user)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
+        answer->fault->detail = full;
+        return false;
+    }
+    if (!set->ban->mute && !expel(fsm, chat, set, answer)) {
+        return false;
+    }
+    Mesh__Ban ban = MESH__BAN__INIT;
+    ban.user = set->ban->user;
+    ban.until_ms = set->ban->until_ms;
+    ban.mute = set->ban->mute;
+    ban.by = set->user;
+    store_bans_put(fsm, chat, &ban);
+    if (set->delete_messages) {
+        store_erase_chat_delete_messages(fsm, chat, ban.user, set->user);
+    }
+    return true;
+}
+
+void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    static char none[] = "";
+    const Mesh__BanSet *set = msg->ban_set;
+    if (store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
+        return;
+    }
+    store_chat *chat = store_moderator_chat(fsm, fsm->arena, set->chat, set->user, answer);
+    Mesh__BanSet content = *set;
+    content.user_name = none;
+    uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
+    if (chat == NULL || store_entry_dedupe_check(fsm, set->chat, set->user, set->client_msg_id, hash, answer)) {
+        return;
+    }
+    /* A muted admin may lift the mutes of members, but not their own. */
+    if (!outranks(chat, set) && !(set->off && store_chat_member(chat, set->user)->role == MESH__ROLE__ROLE_OWNER)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
+        return;
+    }
+    if (set->off) {
+        store_bans_remove(fsm, chat, set->ban->user);
+    } else if (!impose(fsm, chat, set, answer)) {
+        return;
+    }
+    if (answer->body_case != MESH__MSG__BODY_SENT) {
+        store_entry_respond_head(fsm, chat, set->client_msg_id, answer);
+    }
+    answer->sent->dup = false;
+    /* This replaces the dedupe row that a removal has written. */
+    store_entry_dedupe_save(fsm, set->chat, set->user, set->client_msg_id, hash, answer->sent->seq);
+}
+
+void store_apply_ban_list(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__Bans *ask = msg->bans;
+    const store_chat *chat = store_moderator_chat(fsm, arena, ask->chat, ask->user, answer);
+    if (chat == NULL) {
+        return;
+    }
+    Mesh__BanList *list = mesh_arena_alloc(arena, sizeof *list);
+    mesh__ban_list__init(list);
+    list->chat = mesh_arena_strdup(arena, chat->id);
+    size_t limit = mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS);
+    if (store_bans_list(fsm, arena, chat, ask->after, limit, list) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_BAN_LIST;
+    answer->ban_list = list;
+}

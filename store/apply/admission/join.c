@@ -1,0 +1,134 @@
+/* Handles chat_join and chat_peek. A user who may not join gets FAULT_NOT_FOUND, as if the chat did not exist. */
+#include "store/apply/admission/join.h"
+
+#include "store/apply/admission/invites.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/apply_chat.h"
+#include "store/apply/common/bans.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/model/permissions.h"
+#include "store/apply/read/read.h"
+
+/* Returns the group or channel. If there is none, sets `answer` to the error and returns NULL. */
+static store_chat *find_chat(store_fsm *fsm, mesh_arena *arena, const char *id, Mesh__Msg *answer)
+{
+    store_chat *chat;
+    mesh_err err = mesh_id_is_direct(id) ? MESH_NOT_FOUND : store_chats_get(fsm->chats, id, &chat);
+    if (err == MESH_OK) {
+        return chat;
+    }
+    if (err == MESH_NOT_FOUND) {
+        store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
+    } else {
+        store_entry_respond_corrupt(fsm, arena, answer);
+    }
+    return NULL;
+}
+
+static Mesh__Role role_of(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+{
+    const store_member *member = store_subscriber_lookup(fsm, arena, chat, user);
+    return member != NULL ? member->role : MESH__ROLE__ROLE_NONE;
+}
+
+/* Responds with what a user may know about the chat before joining it. */
+static void respond_preview(mesh_arena *arena, const store_chat *chat, Mesh__Role role, Mesh__Msg *answer)
+{
+    Mesh__ChatList *list = mesh_arena_alloc(arena, sizeof *list);
+    Mesh__Summary *summary = mesh_arena_alloc(arena, sizeof *summary);
+    mesh__chat_list__init(list);
+    mesh__summary__init(summary);
+    summary->chat = mesh_arena_strdup(arena, chat->id);
+    summary->kind = chat->kind;
+    summary->name = mesh_arena_strdup(arena, chat->name);
+    summary->member_count = store_chat_size(chat);
+    summary->channel = chat->channel;
+    summary->role = role;
+    summary->rules = store_permissions_list(chat, arena);
+    list->chats = mesh_arena_alloc(arena, sizeof *list->chats);
+    list->chats[list->n_chats++] = summary;
+    answer->body_case = MESH__MSG__BODY_CHAT_LIST;
+    answer->chat_list = list;
+}
+
+/* Responds with the chat as it appears in the member's chat list. */
+static void respond_summary(store_fsm *fsm, const store_chat *chat, const Mesh__ChatJoin *join, Mesh__Msg *answer)
+{
+    Mesh__HeadAsk ask = MESH__HEAD_ASK__INIT;
+    Mesh__HeadAsk *asks = &ask;
+    Mesh__Heads heads = MESH__HEADS__INIT;
+    ask.chat = join->chat;
+    heads.user = join->user;
+    heads.chats = &asks;
+    heads.n_chats = 1;
+    MESH_MSG(msg, HEADS, heads, &heads);
+    store_read_heads(fsm, fsm->arena, &msg, answer);
+    if (answer->body_case == MESH__MSG__BODY_CHAT_LIST && answer->chat_list->n_chats == 0) {
+        /* The chat list omits a chat whose last entry is missing. */
+        respond_preview(fsm->arena, chat, role_of(fsm, fsm->arena, chat, join->user), answer);
+    }
+}
+
+/* Returns true if the request admits a user who is not in the chat. Otherwise sets `answer` to the error. `open` means
+ * that no invite link is needed. */
+static bool admits(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChatJoin *join, bool open,
+                   uint64_t now_ms, Mesh__Msg *answer)
+{
+    static char banned[] = FAULT_DETAIL_BANNED;
+    if (join->invite_hash.len > 0 ? !store_invites_admit(fsm, arena, chat, join->invite_hash, now_ms) : !open) {
+        store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
+        return false;
+    }
+    if (store_bans_get(fsm, chat, join->user, now_ms) == STORE_BAN_BANNED) {
+        store_entry_respond_fault(arena, answer, FAULT_DENIED);
+        answer->fault->detail = banned;
+        return false;
+    }
+    return true;
+}
+
+void store_join_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__ChatJoin *join = msg->chat_join;
+    store_chat *chat = find_chat(fsm, fsm->arena, join->chat, answer);
+    if (chat == NULL) {
+        return;
+    }
+    if (role_of(fsm, fsm->arena, chat, join->user) == MESH__ROLE__ROLE_NONE) {
+        bool open = chat->join_access == MESH__ACCESS__ACCESS_ANYONE;
+        if (!admits(fsm, fsm->arena, chat, join, open, fsm->stamp, answer)) {
+            return;
+        }
+        store_apply_chat_admit(fsm, join, answer);
+        if (answer->body_case != MESH__MSG__BODY_SENT) {
+            return;
+        }
+        if (role_of(fsm, fsm->arena, chat, join->user) == MESH__ROLE__ROLE_NONE) {
+            /* This is a retry, and the user has left or was removed since the original request. */
+            store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
+            return;
+        }
+        if (join->invite_hash.len > 0) {
+            store_invites_use(fsm, chat, join->invite_hash);
+        }
+    }
+    respond_summary(fsm, chat, join, answer);
+}
+
+void store_join_peek(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__ChatJoin *peek = msg->chat_peek;
+    const store_chat *chat = find_chat(fsm, arena, peek->chat, answer);
+    if (chat == NULL) {
+        return;
+    }
+    Mesh__Role role = role_of(fsm, arena, chat, peek->user);
+    bool open = chat->join_access == MESH__ACCESS__ACCESS_ANYONE ||
+                (chat->channel && chat->read_access == MESH__ACCESS__ACCESS_ANYONE);
+    if (role != MESH__ROLE__ROLE_NONE || admits(fsm, arena, chat, peek, open, fsm->read_ms, answer)) {
+        respond_preview(arena, chat, role, answer);
+    }
+    if (fsm->error != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+    }
+}

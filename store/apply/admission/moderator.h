@@ -1,0 +1,11 @@
+/* The permission check shared by the requests that manage invite links and bans. */
+#ifndef STORE_MODERATOR_H
+#define STORE_MODERATOR_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Returns the chat if the user is its owner or an admin. Otherwise sets `answer` to the error and returns NULL. */
+store_chat *store_moderator_chat(store_fsm *fsm, mesh_arena *arena, const char *id, const char *user,
+                                 Mesh__Msg *answer);
+
+#endif

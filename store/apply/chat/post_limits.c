@@ -1,0 +1,74 @@
+/* Enforces slow mode and the channel post rate. */
+#include "store/apply/chat/post_limits.h"
+
+#include "mesh/num.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/model/permissions.h"
+
+#define SECOND_US 1000000u
+#define DEBT_MAX_US (10 * (uint64_t)SECOND_US) /* a larger debt is ignored, in case the clock has jumped back */
+
+static bool is_exempt(const store_chat *chat, const char *user)
+{
+    const store_member *member = store_chat_member(chat, user);
+    return member != NULL && store_permissions_manages(member);
+}
+
+static uint64_t posted_ms(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    const Store__SubscriberRow *subscriber = chat->channel ? store_subscriber_get(fsm, fsm->arena, chat, user) : NULL;
+    const store_member *member = store_chat_member(chat, user);
+    return subscriber != NULL ? subscriber->posted_ms : member != NULL ? member->posted_ms : 0;
+}
+
+bool store_post_limits_allow(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Msg *answer)
+{
+    if (chat->slow_s == 0 || is_exempt(chat, user)) {
+        return true;
+    }
+    uint64_t interval_ms = chat->slow_s * (uint64_t)1000;
+    uint64_t last_ms = posted_ms(fsm, chat, user);
+    if (last_ms == 0 || fsm->stamp >= last_ms + interval_ms) {
+        return true;
+    }
+    store_entry_respond_fault(fsm->arena, answer, FAULT_RATE_LIMITED);
+    answer->fault->after_ms = (uint32_t)mesh_min(last_ms + interval_ms - fsm->stamp, interval_ms);
+    return false;
+}
+
+void store_post_limits_record(store_fsm *fsm, store_chat *chat, const char *user)
+{
+    if ((chat->slow_s == 0 && !chat->channel) || is_exempt(chat, user)) {
+        return;
+    }
+    store_member *member = store_chat_member(chat, user);
+    if (chat->slow_s > 0 && member != NULL && store_member_present(member)) {
+        member->posted_ms = fsm->stamp;
+        store_chat_save_member(chat, member, fsm->rows);
+    }
+    uint64_t rate = chat->channel ? (uint64_t)mesh_conf_int(fsm->conf, "store.channel_posts") : 0;
+    if (rate > 0) {
+        uint64_t now_us = fsm->stamp * 1000;
+        chat->posts_due_us = mesh_min(mesh_max(chat->posts_due_us, now_us) + SECOND_US / rate, now_us + DEBT_MAX_US);
+    }
+}
+
+bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t now_ms)
+{
+    store_chat *chat;
+    bool posts = msg->body_case == MESH__MSG__BODY_SEND || msg->body_case == MESH__MSG__BODY_SEND_MORE ||
+                 msg->body_case == MESH__MSG__BODY_SEND_JUDGED;
+    if (!posts || mesh_id_is_direct(msg->send->chat) || (chat = store_chats_cached(fsm->chats, msg->send->chat)) == NULL) {
+        return false;
+    }
+    uint64_t now_us = now_ms * 1000;
+    if (chat->posts_due_us < now_us + SECOND_US || chat->posts_due_us > now_us + DEBT_MAX_US ||
+        is_exempt(chat, msg->send->user)) {
+        return false;
+    }
+    /* An outsider must get the usual error, which does not reveal that the channel exists. */
+    mesh_arena_reset(fsm->row_arena);
+    return chat->join_access == MESH__ACCESS__ACCESS_ANYONE ||
+           store_subscriber_get(fsm, fsm->row_arena, chat, msg->send->user) != NULL;
+}

@@ -1,0 +1,20 @@
+/* Limits on how often the members of a group or channel may post. Owners and admins are exempt.
+ *
+ * Slow mode is a rule of the chat, so every replica enforces it when it applies a message. The channel post rate is a
+ * setting, which may differ between replicas. The leader therefore enforces it before it logs a message. Only stored
+ * posts count towards it, so rejected requests cannot use up a channel's rate. */
+#ifndef STORE_POST_LIMITS_H
+#define STORE_POST_LIMITS_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Returns true if slow mode lets the user post now. Otherwise sets `answer` to FAULT_RATE_LIMITED. */
+bool store_post_limits_allow(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Msg *answer);
+
+/* Records a post that has been appended. */
+void store_post_limits_record(store_fsm *fsm, store_chat *chat, const char *user);
+
+/* Returns true if msg is a post to a channel that is over its post rate. now_ms is the leader's wall clock. */
+bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t now_ms);
+
+#endif

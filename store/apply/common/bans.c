@@ -1,0 +1,157 @@
+/* Stores and looks up bans and mutes. */
+#include "store/apply/common/bans.h"
+
+#include <string.h>
+
+#include "store/apply/common/entry.h"
+
+static bool is_current(const Mesh__Ban *ban, uint64_t now_ms)
+{
+    return ban->until_ms == 0 || now_ms < ban->until_ms;
+}
+
+static mesh_err unpack(mesh_slice value, mesh_arena *arena, Mesh__Ban **ban_p)
+{
+    ProtobufCMessage *row;
+    if (mesh_wire_unpack(&mesh__ban__descriptor, value, arena, &row) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    *ban_p = (Mesh__Ban *)row;
+    return MESH_OK;
+}
+
+/* Returns the row, or NULL if there is none or it is unreadable. The result is valid until the next call. */
+static const Mesh__Ban *load(store_fsm *fsm, const store_key *key)
+{
+    mesh_slice value;
+    Mesh__Ban *ban = NULL;
+    mesh_arena_reset(fsm->ban_arena);
+    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
+    err = err == MESH_OK ? unpack(value, fsm->ban_arena, &ban) : err;
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return ban;
+}
+
+static const Mesh__Ban *find(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    store_key key;
+    store_key_ban(&key, chat->slot, chat->id, user);
+    return load(fsm, &key);
+}
+
+store_ban_state store_bans_get(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms)
+{
+    if (chat->n_bans == 0) {
+        return STORE_BAN_NONE;
+    }
+    const Mesh__Ban *ban = find(fsm, chat, user);
+    if (ban == NULL || !is_current(ban, now_ms)) {
+        return fsm->error == MESH_OK ? STORE_BAN_NONE : STORE_BAN_BANNED;
+    }
+    return ban->mute ? STORE_BAN_MUTED : STORE_BAN_BANNED;
+}
+
+bool store_bans_allow_write(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Msg *answer)
+{
+    static char muted[] = FAULT_DETAIL_MUTED, banned[] = FAULT_DETAIL_BANNED;
+    store_ban_state state = store_bans_get(fsm, chat, user, fsm->stamp);
+    if (state != STORE_BAN_NONE) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
+        answer->fault->detail = state == STORE_BAN_MUTED ? muted : banned;
+    }
+    return state == STORE_BAN_NONE;
+}
+
+bool store_bans_allow_add(store_fsm *fsm, const store_chat *chat, char **users, size_t n, Mesh__Msg *answer)
+{
+    static char banned[] = FAULT_DETAIL_BANNED;
+    for (size_t i = 0; i < n; i++) {
+        if (store_bans_get(fsm, chat, users[i], fsm->stamp) == STORE_BAN_BANNED) {
+            store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
+            answer->fault->detail = banned;
+            answer->fault->users = &users[i];
+            answer->fault->n_users = 1;
+            return false;
+        }
+    }
+    return true;
+}
+
+static void remove_ended(store_fsm *fsm, store_chat *chat)
+{
+    store_key key;
+    store_key_bans(&key, chat->slot, chat->id);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
+    for (store_kv_iter_first(it); store_kv_iter_valid(it) && fsm->error == MESH_OK; store_kv_iter_next(it)) {
+        /* The iterator does not see the writes of the current log entry, so read the row again. */
+        store_key_from(&key, store_kv_iter_key(it));
+        const Mesh__Ban *ban = load(fsm, &key);
+        if (ban != NULL && !is_current(ban, fsm->stamp)) {
+            store_rows_remove(fsm->rows, &key);
+            chat->n_bans--;
+        }
+        fsm->notice_work++; /* limits the number of these scans in one log entry */
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    store_chat_save(chat, fsm->rows);
+}
+
+bool store_bans_reserve(store_fsm *fsm, store_chat *chat, const char *user)
+{
+    if (chat->n_bans < STORE_BANS_MAX || find(fsm, chat, user) != NULL) {
+        return true;
+    }
+    remove_ended(fsm, chat);
+    return chat->n_bans < STORE_BANS_MAX;
+}
+
+void store_bans_put(store_fsm *fsm, store_chat *chat, const Mesh__Ban *ban)
+{
+    if (find(fsm, chat, ban->user) == NULL) {
+        chat->n_bans++;
+        store_chat_save(chat, fsm->rows);
+    }
+    store_key key;
+    store_key_ban(&key, chat->slot, chat->id, ban->user);
+    store_rows_pack(fsm->rows, &key, ban, STORE_ROW_ENTRY);
+}
+
+void store_bans_remove(store_fsm *fsm, store_chat *chat, const char *user)
+{
+    if (find(fsm, chat, user) != NULL) {
+        store_key key;
+        store_key_ban(&key, chat->slot, chat->id, user);
+        store_rows_remove(fsm->rows, &key);
+        chat->n_bans--;
+        store_chat_save(chat, fsm->rows);
+    }
+}
+
+mesh_err store_bans_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after, size_t limit,
+                         Mesh__BanList *list)
+{
+    store_key key;
+    mesh_err err = MESH_OK;
+    list->bans = mesh_arena_alloc(arena, limit * sizeof *list->bans);
+    store_key_bans(&key, chat->slot, chat->id);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
+    store_key_ban(&key, chat->slot, chat->id, after);
+    for (store_kv_iter_seek(it, store_key_slice(&key)); store_kv_iter_valid(it) && err == MESH_OK && !list->has_more;
+         store_kv_iter_next(it)) {
+        Mesh__Ban *ban;
+        err = unpack(store_kv_iter_value(it), arena, &ban);
+        if (err != MESH_OK || !is_current(ban, fsm->read_ms) || strcmp(ban->user, after) == 0) {
+            continue;
+        }
+        list->has_more = list->n_bans == limit;
+        if (!list->has_more) {
+            list->bans[list->n_bans++] = ban;
+        }
+    }
+    err = err == MESH_OK && store_kv_iter_status(it) == MESH_OK ? MESH_OK : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    return err;
+}

@@ -1,0 +1,35 @@
+/* The bans and mutes of a group or channel. Each is a 'B' row that holds a Mesh__Ban.
+ *
+ * A ban ends without a log entry, when its time has passed. Its row stays until the chat needs the space. */
+#ifndef STORE_BANS_H
+#define STORE_BANS_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Maximum ban rows per chat. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
+ * proto/README.md. */
+#define STORE_BANS_MAX 10000
+
+typedef enum store_ban_state { STORE_BAN_NONE, STORE_BAN_MUTED, STORE_BAN_BANNED } store_ban_state;
+
+/* Returns the user's state at now_ms, which is fsm->stamp in a log entry and fsm->read_ms in a read. Reads no row if
+ * the chat has no bans. If the row is unreadable, sets fsm->error and returns STORE_BAN_BANNED. */
+store_ban_state store_bans_get(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms);
+
+/* Returns true if the user is neither banned nor muted. Otherwise sets `answer` to FAULT_DENIED with the reason. */
+bool store_bans_allow_write(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Msg *answer);
+
+/* Returns true if none of the users is banned. Otherwise sets `answer` to FAULT_DENIED with the first banned user. */
+bool store_bans_allow_add(store_fsm *fsm, const store_chat *chat, char **users, size_t n, Mesh__Msg *answer);
+
+/* Returns true if a ban of the user can be stored. If the chat is at STORE_BANS_MAX, first deletes its ended bans. */
+bool store_bans_reserve(store_fsm *fsm, store_chat *chat, const char *user);
+/* Stores the ban, replacing an earlier one of the same user. store_bans_reserve must have returned true. */
+void store_bans_put(store_fsm *fsm, store_chat *chat, const Mesh__Ban *ban);
+void store_bans_remove(store_fsm *fsm, store_chat *chat, const char *user);
+
+/* Fills `list` with at most `limit` current bans of users whose IDs sort after `after`. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_bans_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after,
+                                   size_t limit, Mesh__BanList *list);
+
+#endif
