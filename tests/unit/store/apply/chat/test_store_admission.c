@@ -345,13 +345,13 @@ TEST(slow_mode_delays_members_but_not_retries_or_admins)
     harness *r;
     EACH_KIND (r) {
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 2);
-        ASSERT_KIND(fixture_send(r, "bob", "g", "", "first", "text"), SENT);
+        ASSERT_KIND(fixture_send(r, "bob", fixture_qualify(r, "g"), NULL, "first", "text"), SENT);
         evict_chat(r);
         fixture_sleep(r, 500);
         Mesh__Msg *early = post(r, "bob");
         ASSERT_FAULT(early, FAULT_RATE_LIMITED);
         assert_in_range(early->fault->after_ms, 1400, 1500);
-        assert_true(fixture_send(r, "bob", "g", "", "first", "text")->sent->dup);
+        assert_true(fixture_send(r, "bob", fixture_qualify(r, "g"), NULL, "first", "text")->sent->dup);
         ASSERT_KIND(post(r, "cat"), SENT);
         ASSERT_KIND(post(r, "ann"), SENT);
         ASSERT_KIND(post(r, "ann"), SENT);
