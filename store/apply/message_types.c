@@ -93,7 +93,13 @@ static uint32_t append_level(const Mesh__Msg *msg)
             return STORE_GROUP_LEVEL_REFERENCES;
         }
     }
-    return msg->append->entry != NULL && msg->append->entry->n_marks > 0 ? STORE_GROUP_LEVEL_CONVERSATION : 0;
+    size_t n_marks = msg->append->entry != NULL ? msg->append->entry->n_marks : 0;
+    for (size_t i = 0; i < n_marks; i++) {
+        if (msg->append->entry->marks[i]->channel_notice != NULL) {
+            return STORE_GROUP_LEVEL_CHANNELS;
+        }
+    }
+    return n_marks > 0 ? STORE_GROUP_LEVEL_CONVERSATION : 0;
 }
 
 static uint32_t chat_create_level(const Mesh__Msg *msg)

@@ -26,16 +26,16 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
-/* Applies the queued notices whose recipient is on this shard. Three kinds still go through the outbox:
+/* Applies the queued notices whose recipient is on this shard. These kinds still go through the outbox:
  * - the continuation of a scan or erasure, which must wait for a later log entry
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
- * - a block, which must pass through the blocked user's router */
+ * - a block or a channel notice, which must pass through the user's router */
 static void apply_local(store_fsm *fsm)
 {
     size_t kept = 0;
     for (size_t i = 0; i < fsm->n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
-        if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' &&
+        if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' && marks->channel_notice == NULL &&
             store_fsm_owns_id(fsm, marks->to) && !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {

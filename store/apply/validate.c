@@ -213,12 +213,21 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
 
 /* Validates a notice addressed to `to`. A notice to a chat must name the user who sent it. A notice to a user must name
  * a chat or another user, or continue a scan. */
+static bool check_channel_notice(const Mesh__Marks *m, const char *to)
+{
+    return mesh_qid_valid(to) && strcmp(m->to, to) == 0 && mesh_qid_chat_valid(m->chat) &&
+           m->channel_notice->roster_version > 0 && short_string(m->channel_notice->name, NAME_MAX_BYTES);
+}
+
 static bool check_notice(const Mesh__Marks *m, const char *to)
 {
     /* `chat` and `person` can become part of a row key, so check their length even for notice types that do not
      * normally use them. */
     if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
         return false;
+    }
+    if (m->channel_notice != NULL) {
+        return check_channel_notice(m, to);
     }
     if (m->claim != NULL) {
         return check_claim(m, to);

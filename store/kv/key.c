@@ -372,6 +372,21 @@ void store_key_person(store_key *key, mesh_slot slot, const char *user)
     one(key, 'z', slot, user);
 }
 
+void store_key_waiting(store_key *key, mesh_slot slot, const char *chat, uint64_t number)
+{
+    numbered(key, 'W', slot, chat, number);
+}
+
+void store_key_pass(store_key *key, mesh_slot slot, const char *chat)
+{
+    one(key, 'N', slot, chat);
+}
+
+void store_key_passes(store_key *key)
+{
+    start(key, 'N');
+}
+
 void store_key_outbox(store_key *key, uint64_t index)
 {
     start(key, 'o');

@@ -377,3 +377,8 @@ mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot,
     *inbox_seq_p = err == MESH_OK ? position.inbox_seq : 0;
     return err;
 }
+
+bool store_entry_user_has_chat(const Store__UserChatRow *row)
+{
+    return row->last_seq > 0 || row->roster_version > 0;
+}

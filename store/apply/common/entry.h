@@ -97,4 +97,7 @@ MESH_MUST mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_
 MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
                                          Store__UserChatRow *row);
 
+/* Returns true if the chat is in the user's list, because the inbox has received an entry or a channel notice of it. */
+bool store_entry_user_has_chat(const Store__UserChatRow *row);
+
 #endif

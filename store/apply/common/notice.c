@@ -47,6 +47,11 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
         copy->erasing->by = mesh_arena_strdup(fsm->arena, marks->erasing->by);
         copy->erasing->after = mesh_arena_strdup(fsm->arena, marks->erasing->after);
     }
+    if (marks->channel_notice != NULL) {
+        copy->channel_notice = mesh_arena_alloc(fsm->arena, sizeof *copy->channel_notice);
+        *copy->channel_notice = *marks->channel_notice;
+        copy->channel_notice->name = mesh_arena_strdup(fsm->arena, marks->channel_notice->name);
+    }
     fsm->notices[fsm->n_notices++] = copy;
     fsm->notice_bytes += mesh_wire_size(copy);
     mesh_stats_add(fsm->stats, STORE_M_MARKS_OWED, 1);

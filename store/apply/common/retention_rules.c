@@ -81,6 +81,7 @@ void store_retention_rules_tombstone(Mesh__Entry *row)
     row->quote = NULL;
     row->forwarded = NULL;
     row->rules = NULL;
+    row->channel_notice = NULL;
     row->role = MESH__ROLE__ROLE_NONE;
     row->mention_all = row->off = row->noted = row->body_elsewhere = row->reference = row->counted = row->erased =
         false;

@@ -128,6 +128,24 @@ static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
     return err;
 }
 
+/* A channel notice counts as one message. It has no text, so its notification cannot show a deleted post. */
+static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
+{
+    const Mesh__ChannelNotice *notice = row->channel_notice;
+    size_t chat;
+    if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
+        return MESH_OK;
+    }
+    mesh_err err = chat_of(m, row, &chat);
+    if (err == MESH_OK && !m->chats[chat].silent && notice->count > m->chats[chat].read_count) {
+        Mesh__PushChat *of = m->chats[chat].chat;
+        of->last = of->last == NULL ? row : of->last;
+        m->unseen[m->n_unseen++] =
+            (unseen_message){ chat, store_key_number(key), notice->mention_seq, notice->count, row->ts_ms };
+    }
+    return err;
+}
+
 static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -137,6 +155,9 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
         return MESH_CORRUPT;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
+    if (entry->channel_notice != NULL) {
+        return add_notice(m, key, (Mesh__Entry *)message);
+    }
     if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted || strcmp(entry->sender, m->user->id) == 0) {
         return MESH_OK;
     }
@@ -257,6 +278,10 @@ static void put_name(const builder *m, Mesh__PushChat *chat)
 {
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         chat->name = chat->last->sender_name;
+        return;
+    }
+    if (chat->last->channel_notice != NULL) {
+        chat->name = chat->last->channel_notice->name;
         return;
     }
     char *name = store_fsm_owns_id(m->fsm, chat->chat) ? store_chats_name(m->fsm->chats, chat->chat, m->arena) : NULL;

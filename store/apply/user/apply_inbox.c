@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
@@ -15,6 +16,7 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/import_order.h"
 #include "store/apply/user/inbox_legacy.h"
+#include "store/apply/user/inbox_notice.h"
 #include "store/apply/user/inbox_retention.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/apply/user/push.h"
@@ -196,6 +198,33 @@ static void end_delivery(store_fsm *fsm, const delivery *d)
     }
 }
 
+/* Updates the user's row before an append. Returns true if the user remains a placeholder, who gets no inbox row. */
+static bool prepare_user(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, const Store__UserChatRow *position)
+{
+    bool many = fsm->level >= STORE_GROUP_LEVEL_APPS && user->chats >= STORE_PLACEHOLDER_USER_CHATS_MAX;
+    bool asleep = user->is_placeholder && fsm->level >= STORE_GROUP_LEVEL_SPARSE && !many;
+    bool first = !store_entry_user_has_chat(position);
+    if (!asleep) {
+        store_placeholder_user_wake(user, fsm->rows);
+    }
+    bool ruled = !asleep && store_inbox_retention_add(fsm, user, entry);
+    if (first) {
+        user->chats++;
+    }
+    if ((first || ruled) && !asleep) {
+        store_user_save(user, fsm->rows);
+    }
+    return asleep;
+}
+
+/* Acks normally trim the inbox. Appends trim it too, or the inbox of a user who never acks would grow forever. */
+static void trim_after_append(store_fsm *fsm, store_user *user)
+{
+    if (user->head % TRIM_EVERY == 0) {
+        trim(fsm, user, 0, expiry_cutoff(fsm), TRIM_ROWS_OLD);
+    }
+}
+
 /* Appends the entry to one inbox. `prev` is the seq of the chat's previous entry that the user was entitled to. The
  * append succeeds only if `prev` is the chat's last entry in this inbox. That check alone guarantees ordered,
  * exactly-once delivery:
@@ -223,24 +252,14 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
         result->expected = position.last_seq;
         return MESH_OK;
     }
-    bool many = fsm->level >= STORE_GROUP_LEVEL_APPS && user->chats >= STORE_PLACEHOLDER_USER_CHATS_MAX;
-    bool asleep = user->is_placeholder && fsm->level >= STORE_GROUP_LEVEL_SPARSE && !many;
-    if (!asleep) {
-        store_placeholder_user_wake(user, fsm->rows);
-    }
-    bool ruled = !asleep && store_inbox_retention_add(fsm, user, entry);
-    if (position.last_seq == 0) {
-        user->chats++;
-    }
-    if ((position.last_seq == 0 || ruled) && !asleep) {
-        store_user_save(user, fsm->rows);
-    }
+    bool asleep = prepare_user(fsm, user, entry, &position);
     uint64_t before = position.inbox_seq;
     store_import_order_on_entry(fsm, user, entry, &position);
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         store_blocks_on_entry(fsm, user, entry, &position);
         store_receipts_user_on_entry(fsm, user, entry, &position);
-        position.count = entry->count;
+        /* a channel notice may have overtaken this entry */
+        position.count = entry->seq <= position.news_seq ? mesh_max(position.count, entry->count) : entry->count;
     }
     if (user->n_push_devices > 0 && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT &&
         strcmp(entry->sender, user->id) != 0) {
@@ -266,10 +285,7 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
     }
     store_rows_add(fsm->rows, &key, mesh_buf_slice(d->row), d->use);
     d->rows++;
-    if (user->head % TRIM_EVERY == 0) {
-        /* Acks normally trim the inbox. Trim here too, or the inbox of a user who never acks would grow forever. */
-        trim(fsm, user, 0, expiry_cutoff(fsm), TRIM_ROWS_OLD);
-    }
+    trim_after_append(fsm, user);
     return fsm->error;
 }
 
@@ -317,20 +333,53 @@ static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Re
     return err;
 }
 
-/* Applies the notices in an append, which has one recipient per notice. The router's ring epoch is not checked:
- * notices are not forwarded to sessions, so even an outdated router may deliver them. Success is reported as DUP, so
- * that the router does not look for a new inbox entry. */
-static void apply_notices(store_fsm *fsm, const Mesh__Append *append, Mesh__Appended *appended)
+/* Appends a channel notice to an inbox, unless it is a duplicate or outdated. Returns the inbox's head. */
+static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    Store__UserChatRow position;
+    store_user *user;
+    store_key key;
+    store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, marks->to), marks->to, marks->chat);
+    if (store_users_get(fsm->users, marks->to, &user) != MESH_OK ||
+        store_entry_user_chat(fsm, fsm->arena, &key, true, &position) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return 0;
+    }
+    if (store_inbox_notice_is_new(fsm, user, marks, &position)) {
+        Mesh__Entry row = store_inbox_notice_row(fsm, marks, &position);
+        bool asleep = prepare_user(fsm, user, &row, &position);
+        store_inbox_notice_apply(fsm, user, marks, &position);
+        position.inbox_seq = ++user->head;
+        store_recent_move(&user->recent, marks->chat, row.before, position.inbox_seq);
+        store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
+        if (!asleep) {
+            store_key_inbox(&key, user->slot, user->id, user->head);
+            store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+            trim_after_append(fsm, user);
+        }
+    }
+    store_inbox_notice_apply_read(fsm, marks);
+    return user->head;
+}
+
+/* Applies the notices in an append, which has one recipient per notice. Success is reported as DUP, so that the router
+ * does not forward the append's entry to sessions. The result of a channel notice has the inbox's head, from which the
+ * router learns that the user's sessions must read the inbox. Only the user's current router may therefore deliver a
+ * channel notice. Even an outdated router may deliver the other notices. */
+static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t epoch, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {
         const Mesh__Marks *marks = append->entry->marks[i];
         mesh_slot slot = mesh_id_slot(fsm->hash_key, marks->to);
         Mesh__AppendResult *result = appended->results[i];
+        bool fenced = marks->channel_notice != NULL && fsm->fences[slot] > epoch;
         bool takes =
-            store_fsm_owns(fsm, slot) && !store_notice_budget_spent(fsm) && !store_blocks_leave_is_early(fsm, marks);
+            store_fsm_owns(fsm, slot) && !fenced && !store_notice_budget_spent(fsm) && !store_blocks_leave_is_early(fsm, marks);
         result->era = fsm->eras[slot];
         result->state = takes ? MESH__APPEND_STATE__APPEND_DUP : MESH__APPEND_STATE__APPEND_REFUSED;
-        if (takes) {
+        if (takes && marks->channel_notice != NULL) {
+            result->inbox_seq = append_channel_notice(fsm, marks);
+        } else if (takes) {
             fsm->apply_notice(fsm, marks);
         }
     }
@@ -352,7 +401,7 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         appended->results[i] = &results[i];
     }
     if (append->entry->n_marks > 0) {
-        apply_notices(fsm, append, appended);
+        apply_notices(fsm, append, msg->epoch, appended);
     }
     for (size_t i = 0; i < append->n_users && append->entry->n_marks == 0; i++) {
         if (append_unless_fenced(fsm, &d, append->users[i], msg->epoch, &results[i]) != MESH_OK) {

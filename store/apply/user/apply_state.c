@@ -18,7 +18,7 @@ static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *ch
 {
     store_key_user_chat(key, user->slot, user->id, chat);
     mesh_err err = store_entry_user_chat(fsm, fsm->arena, key, true, row);
-    return err == MESH_OK && row->last_seq == 0 ? MESH_NOT_FOUND : err;
+    return err == MESH_OK && !store_entry_user_has_chat(row) ? MESH_NOT_FOUND : err;
 }
 
 static void set_flag(int *flag, bool on, bool *changed)

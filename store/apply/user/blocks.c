@@ -152,6 +152,9 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     if (first) {
         notify_name(fsm, user, entry->chat);
     }
+    if (entry->seq <= position->news_seq) {
+        return; /* a channel notice overtook this entry and has set a newer standing */
+    }
     if ((entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT && own) ||
         (entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED && names(entry, user->id))) {
         answer(fsm, user, entry->chat, position, STORE_STANDING_LEFT);
@@ -159,6 +162,24 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         answer(fsm, user, entry->chat, position, STORE_STANDING_ANSWERED);
     } else if (first || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
         ask(fsm, user, entry, position);
+    }
+}
+
+void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, const Mesh__ChannelNotice *notice,
+                            Store__UserChatRow *position)
+{
+    bool joins = !store_entry_user_has_chat(position) || position->standing == STORE_STANDING_LEFT;
+    if (notice->role == MESH__ROLE__ROLE_NONE) {
+        answer(fsm, user, chat, position, STORE_STANDING_LEFT);
+        return;
+    }
+    if (notice->own) {
+        answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
+    } else if (joins) {
+        set_standing(fsm, user, position, STORE_STANDING_ASKED);
+    }
+    if (joins) {
+        notify_name(fsm, user, chat);
     }
 }
 
@@ -171,7 +192,7 @@ static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *ch
     store_key_user_chat(key, user->slot, user->id, chat);
     mesh_err err = store_entry_user_chat(fsm, fsm->arena, key, true, row);
     fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
-    return err == MESH_OK && row->last_seq == 0 ? MESH_NOT_FOUND : err;
+    return err == MESH_OK && !store_entry_user_has_chat(row) ? MESH_NOT_FOUND : err;
 }
 
 bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks)

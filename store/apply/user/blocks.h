@@ -24,6 +24,9 @@
 /* Call when an entry is appended to the user's inbox. Updates whether the chat counts as asked, answered or left in
  * `position`, the user's row for the chat. The caller saves that row. */
 void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
+/* Like store_blocks_on_entry, for a channel notice. Call it before the notice is recorded in `position`. */
+void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, const Mesh__ChannelNotice *notice,
+                            Store__UserChatRow *position);
 /* Returns true if the user has written a message in this direct chat. */
 bool store_blocks_has_written(const Store__UserChatRow *position);
 /* Returns true if the notice reports that the user left a direct chat, but earlier entries of that chat have not

@@ -38,6 +38,11 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
     if (sweep->read) {
         const store_state_item *item = store_state_feed_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
+        if (position->news_seq > 0 && position->news_seq >= position->last_seq) {
+            /* This shard knows only a lower bound of a channel's head, so the channel also gets the time. */
+            marks->read_seq = position->news_seq;
+            marks->read_ms = fsm->stamp;
+        }
         clear_marked_unread(fsm, user, marks->to);
     }
     return marks->hide != 0 || marks->named != 0 || marks->delivered_seq != 0 || marks->read_seq != 0;

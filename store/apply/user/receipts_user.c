@@ -65,7 +65,7 @@ static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Mark
     size_t before = position->n_mentions;
     uint64_t cleared = fsm->level >= STORE_GROUP_LEVEL_REFERENCES ? marks->cleared_seq : 0;
     drop_mentions(position, mesh_max(state != NULL ? state->read_seq : marks->read_seq, cleared));
-    bool holds_position = position->deleted_unread > 0 || (state == NULL && position->last_seq > 0);
+    bool holds_position = position->deleted_unread > 0 || (state == NULL && store_entry_user_has_chat(position));
     bool moved = holds_position && store_unread_advance(position, marks->read_count);
     if (moved || position->n_mentions < before) {
         store_rows_pack(fsm->rows, &key, position, STORE_ROW_HOT);
@@ -244,6 +244,24 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
         return;
     }
     if (comes_back && item->row.chat->muted_until_ms <= fsm->stamp) {
+        position->archived = item->row.chat->archived = false;
+        item->changed = true;
+    }
+    set_mentions(item, position);
+}
+
+void store_receipts_user_on_notice(store_fsm *fsm, store_user *user, const char *chat, uint64_t mention_seq,
+                                   Store__UserChatRow *position)
+{
+    if (mention_seq != 0) {
+        set_mention(fsm, position, mention_seq, true);
+    }
+    bool in_feed = !user->is_placeholder && (mention_seq != 0 || position->archived);
+    store_state_item *item = in_feed ? store_state_feed_chat(fsm, user, chat) : NULL;
+    if (item == NULL) {
+        return;
+    }
+    if (position->archived && item->row.chat->muted_until_ms <= fsm->stamp) {
         position->archived = item->row.chat->archived = false;
         item->changed = true;
     }

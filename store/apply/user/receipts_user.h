@@ -24,4 +24,9 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
 /* Sends a notice to each of the user's chats: up to STORE_SCAN_CHATS in this log entry, and the rest in later ones. */
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
 
+/* Call for a channel notice about new posts. Unarchives the chat unless it is muted, and counts the unread mention
+ * mention_seq unless that is 0. The caller saves `position`. */
+void store_receipts_user_on_notice(store_fsm *fsm, store_user *user, const char *chat, uint64_t mention_seq,
+                                   Store__UserChatRow *position);
+
 #endif

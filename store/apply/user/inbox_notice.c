@@ -1,0 +1,82 @@
+/* Decides whether an inbox accepts a channel notice, and applies the notice to the user's row for the channel. */
+#include "store/apply/user/inbox_notice.h"
+
+#include "mesh/num.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/user/blocks.h"
+#include "store/apply/user/push.h"
+#include "store/apply/user/receipts_user.h"
+#include "store/apply/user/unread.h"
+
+static bool is_newest(const Mesh__ChannelNotice *notice, const Store__UserChatRow *position)
+{
+    return notice->roster_version > position->roster_version ||
+           (notice->roster_version == position->roster_version && notice->last_seq > position->news_seq);
+}
+
+/* A mention notice is created together with its post, so notice->count is the post's count. */
+static bool is_new_mention(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
+                           const Store__UserChatRow *position)
+{
+    const Mesh__ChannelNotice *notice = marks->channel_notice;
+    if (notice->mention_seq == 0 || position->n_mentions >= STORE_MENTIONS_MAX) {
+        return false;
+    }
+    for (size_t i = 0; i < position->n_mentions; i++) {
+        if (position->mentions[i] == notice->mention_seq) {
+            return false;
+        }
+    }
+    const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, marks->chat);
+    return notice->count > store_unread_position(position, item != NULL ? item->row.chat : NULL);
+}
+
+bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
+                               const Store__UserChatRow *position)
+{
+    return is_newest(marks->channel_notice, position) ||
+           (position->standing != STORE_STANDING_LEFT && is_new_mention(fsm, user, marks, position));
+}
+
+Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *marks, const Store__UserChatRow *position)
+{
+    Mesh__Entry row = MESH__ENTRY__INIT;
+    row.chat = marks->chat;
+    row.ts_ms = fsm->stamp;
+    row.before = position->inbox_seq;
+    row.channel_notice = marks->channel_notice;
+    return row;
+}
+
+void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position)
+{
+    const Mesh__ChannelNotice *notice = marks->channel_notice;
+    /* A later chat entry in this inbox shows that the user has become a member since. */
+    if (is_newest(notice, position) && notice->last_seq >= position->last_seq) {
+        store_blocks_on_notice(fsm, user, marks->chat, notice, position);
+    }
+    position->roster_version = mesh_max(position->roster_version, notice->roster_version);
+    position->news_seq = mesh_max(position->news_seq, notice->last_seq);
+    position->count = mesh_max(position->count, notice->count);
+    if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
+        return;
+    }
+    uint64_t mention_seq = is_new_mention(fsm, user, marks, position) ? notice->mention_seq : 0;
+    store_receipts_user_on_notice(fsm, user, marks->chat, mention_seq, position);
+    if (user->n_push_devices > 0) {
+        store_push_schedule(fsm, user);
+    }
+}
+
+void store_inbox_notice_apply_read(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    Mesh__Marks read = MESH__MARKS__INIT;
+    read.to = marks->to;
+    read.chat = marks->chat;
+    read.read_seq = marks->read_seq;
+    read.read_count = marks->read_count;
+    if (read.read_count > 0) {
+        store_receipts_user_apply(fsm, &read);
+    }
+}
