@@ -7,6 +7,7 @@
 #include "mesh/rand.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
+#include "store/channel_passes.h"
 #include "store/consensus/consensus.h"
 #include "store/core.h"
 #include "store/leases.h"
@@ -80,6 +81,7 @@ struct store_core {
     store_pusher *pusher;
     store_webhooks *hooks;
     store_retention_scan *expiry;
+    store_channel_passes passes;
     const mesh_peer_levels *peers;
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;

@@ -160,6 +160,8 @@ static void reset(store_core *core)
     core->level_logged = false;
     core->hooks_logged = 0;
     core->done_since = MESH_NEVER;
+    core->passes = (store_channel_passes){ 0 };
+    mesh_stats_set(core->stats, STORE_M_PASSES_DUE, 0);
     store_outbox_destroy(&core->outbox);
     core->outbox = store_outbox_new(core->fsm);
     store_slot_move_destroy(&core->slot_move);
@@ -251,6 +253,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     if (msg->body_case == MESH__MSG__BODY_EXPIRE || msg->body_case == MESH__MSG__BODY_TICK) {
         store_retention_scan_applied(core->expiry);
     }
+    if (msg->body_case == MESH__MSG__BODY_CHANNEL_PASS) {
+        store_channel_passes_applied(&core->passes);
+    }
     if (msg->body_case == MESH__MSG__BODY_PUSH_FATES) {
         store_pusher_applied(core->pusher, msg->push_fates, core->now);
     }
@@ -282,6 +287,9 @@ static void applied_own(store_core *core, uint64_t index)
     }
     if (core->fsm->slots_changed || core->fsm->adopted_outbox_row) {
         store_slot_move_applied(core->slot_move);
+    }
+    if (core->fsm->pass_scheduled || core->fsm->slots_changed || core->fsm->ring_changed) {
+        store_channel_passes_wake(&core->passes);
     }
     if (core->fsm->ring_changed) {
         store_core_notify_routers(core);
@@ -376,6 +384,23 @@ static mesh_ms log_expired(store_core *core)
         store_leader_log(core, &msg);
     }
     return next;
+}
+
+static mesh_ms log_passes(store_core *core)
+{
+    Mesh__ChannelPass steps[STORE_PASS_STEP_USERS];
+    if (core->fsm->level < STORE_GROUP_LEVEL_CHANNELS || store_kv_full(core->kv)) {
+        return MESH_NEVER;
+    }
+    mesh_arena_reset(core->arena);
+    uint64_t backlog = store_outbox_items(core->outbox);
+    size_t n = store_channel_passes_turn(&core->passes, core->fsm, core->now, backlog, core->arena, steps);
+    for (size_t i = 0; i < n; i++) {
+        MESH_MSG(msg, CHANNEL_PASS, channel_pass, &steps[i]);
+        msg.key = steps[i].chat;
+        store_leader_log(core, &msg);
+    }
+    return store_channel_passes_deadline(&core->passes);
 }
 
 /* Background conversion of inbox rows advances only when a log entry is applied (store/apply/user/inbox_sweep.h).
@@ -474,6 +499,7 @@ mesh_ms store_leader_turn(store_core *core)
         next = mesh_earlier(next, store_core_webhooks_turn(core));
         next = mesh_earlier(next, log_expired(core));
         next = mesh_earlier(next, log_sweep(core));
+        next = mesh_earlier(next, log_passes(core));
         if (core->done_since != MESH_NEVER) {
             next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);
         }

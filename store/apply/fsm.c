@@ -176,6 +176,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     fsm->webhook_chats = NULL;
     fsm->n_notices = fsm->notice_work = fsm->notice_bytes = 0;
     fsm->needs_purge = false;
+    fsm->pass_scheduled = false;
     fsm->ring_changed = false;
     fsm->slots_changed = false;
     fsm->n_moved = 0;

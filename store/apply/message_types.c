@@ -12,6 +12,7 @@
 #include "store/apply/admission/join.h"
 #include "store/apply/apply_shard.h"
 #include "store/apply/apply_slot_move.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/apply_create.h"
@@ -168,6 +169,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_READ] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
         .body_level = read_level, .uses_outbox = read_has_receipts },
+    [MESH__MSG__BODY_CHAT_NOTIFY] = {
+        .kind = STORE_KIND_WRITE, .apply = store_notices_apply_chat_notify, .keyed = true,
+        .validate = store_validate_chat_notify, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
     [MESH__MSG__BODY_REPORT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report, .keyed = true, .validate = store_validate_report,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
@@ -322,6 +326,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_HOOK_MISSED] = {
         .apply = store_apply_webhook_missed, .keyed = true, .validate = store_validate_hook_missed,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
+    [MESH__MSG__BODY_CHANNEL_PASS] = {
+        .apply = store_notices_apply_pass, .keyed = true, .validate = store_validate_channel_pass,
+        .level = STORE_GROUP_LEVEL_CHANNELS },
     [MESH__MSG__BODY_EXPIRE] = {
         .apply = store_apply_expire, .validate = store_validate_expire, .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_TICK] = { .apply = store_apply_tick, .validate = always, .level = STORE_GROUP_LEVEL_CONVERSATION },

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/chat/erase_chat.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/entry.h"
@@ -21,6 +22,7 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
         store_erase_chat_apply_notice(fsm, marks);
     } else if (marks->user[0] != '\0') {
         store_receipts_chat_apply(fsm, marks);
+        store_notices_from_user(fsm, marks);
     } else {
         store_receipts_user_apply(fsm, marks);
     }

@@ -8,6 +8,7 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/invite.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/account.h"
 #include "store/kv/key.h"
@@ -457,6 +458,19 @@ bool store_validate_send(const Mesh__Msg *msg)
 bool store_validate_read(const Mesh__Msg *msg)
 {
     return user_and_chat(msg->key, msg->read->user, msg->read->chat);
+}
+
+bool store_validate_chat_notify(const Mesh__Msg *msg)
+{
+    const Mesh__ChatNotify *m = msg->chat_notify;
+    return user_and_chat(msg->key, m->user, m->chat) && (uint32_t)m->notify <= MESH__NOTIFY__NOTIFY_MENTIONS;
+}
+
+bool store_validate_channel_pass(const Mesh__Msg *msg)
+{
+    const Mesh__ChannelPass *m = msg->channel_pass;
+    return mesh_qid_chat_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && m->limit > 0 &&
+           m->limit <= STORE_NOTICES_STEP_MAX;
 }
 
 bool store_validate_history(const Mesh__Msg *msg)

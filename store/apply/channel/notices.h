@@ -1,8 +1,8 @@
 /* Tells a channel's subscribers about new posts and membership changes. Runs on the channel's shard.
  *
- * A subscriber gets one notice for new posts, and no other until the subscriber's next `read`. The cost of notices
- * therefore depends on the number of reads, not on posts times subscribers. docs/internals/channel-notices.md describes
- * the design.
+ * By default a subscriber gets one notice for new posts, and no other until the subscriber's next `read`. The cost of
+ * notices therefore depends on the number of reads, not on posts times subscribers. docs/internals/channel-notices.md
+ * describes the design.
  *
  * Before a request calls these functions, it must fail with FAULT_BUSY if store_notice_budget_spent is true. The
  * functions read and rewrite subscriber rows, so the caller must not save an older copy of such a row afterwards. They
@@ -12,14 +12,33 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Call after saving the row of a new subscriber. `own` is true if the user joined on their own request. */
-void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, bool own);
+/* Maximum ChannelPass.limit. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
+ * proto/README.md. */
+#define STORE_NOTICES_STEP_MAX 500
 
-/* Call before deleting a subscriber's row. `role` is the user's role afterwards: ROLE_NONE if the user is no longer in
- * the chat, or the role of the member that the subscriber becomes. */
-void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Role role);
+/* Saves the row of a new subscriber and sends a roster notice. `own` is true if the user joined on their own
+ * request. */
+void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row, bool own);
 
-/* Call after appending a post to a channel. `replied_to` is the author of the post that it replies to, or NULL. */
-void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const char *replied_to);
+/* Call before deleting a subscriber's row. If the user becomes a member (`promoted`), no notice is sent, because the
+ * user's inbox receives the entry that announces the change. */
+void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *user, bool promoted);
+
+/* Call after appending a message. Notifies the subscribers that it mentions or replies to, and makes a pass due. Does
+ * nothing if the chat is not a channel. */
+void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post);
+
+/* Applies a subscriber's `read`. read->seq must not be above the channel's head. */
+void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read *read);
+
+/* Applies a notice from a user's shard if that user is a subscriber of marks->to. The notice may carry the user's name,
+ * or the read position of a `read_all`. */
+void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks);
+
+/* Returns the subscriber's own setting, or else the channel's. */
+Mesh__Notify store_notices_setting(const store_chat *chat, const Store__SubscriberRow *row);
+
+store_fsm_handler store_notices_apply_chat_notify;
+store_fsm_handler store_notices_apply_pass;
 
 #endif

@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 
 /* Stores a new subscriber. Every way of becoming a subscriber ends here. */
 static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row)
 {
     chat->subscribers++;
-    store_subscriber_save(fsm, chat, user, row);
+    store_notices_joined(fsm, chat, user, row, false);
 }
 
 static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
@@ -32,6 +33,7 @@ void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const 
 
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
 {
+    store_notices_leaving(fsm, chat, user, false);
     delete_row(fsm, chat, user);
     store_roster_log_removal(fsm, chat, user);
 }
@@ -73,6 +75,7 @@ void store_roster_promote(store_fsm *fsm, store_chat *chat, const char *user, Me
         store_member_rename(member, row->name);
     }
     store_chat_save_member(chat, member, fsm->rows);
+    store_notices_leaving(fsm, chat, user, true);
     delete_row(fsm, chat, user);
 }
 

@@ -7,6 +7,7 @@
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/post_limits.h"
@@ -159,6 +160,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                                                : store_chat_ensure_member(chat, send->user);
         fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
     }
+    if (fault == FAULT_NONE && chat->channel && store_notice_budget_spent(fsm)) {
+        fault = FAULT_BUSY;
+    }
     if (fault != FAULT_NONE) {
         store_entry_respond_fault(fsm->arena, answer, fault);
         return;
@@ -171,6 +175,7 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     if (!past) {
         store_post_limits_record(fsm, chat, send->user);
     }
+    store_notices_posted(fsm, chat, entry);
     store_reply_count(fsm, chat, entry);
     store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
     store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);
@@ -232,15 +237,19 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     const Mesh__Read *read = msg->read;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, read->chat, &chat);
-    store_member *member = err == MESH_OK ? store_chat_member(chat, read->user) : NULL;
+    store_member *member = err == MESH_OK ? store_subscriber_lookup(fsm, fsm->arena, chat, read->user) : NULL;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else if (member == NULL) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (read->seq > store_member_end(member, chat->head_seq)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
-    } else if (read->marks && store_notice_budget_spent(fsm)) {
+    } else if ((read->marks || member->subscriber) && store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
+    } else if (member->subscriber) {
+        store_notices_read(fsm, chat, read);
+        store_entry_respond_done(fsm->arena, answer);
+        return; /* a subscriber has no receipts */
     } else if (read->seq > member->read_seq &&
                store_receipts_chat_read(fsm, chat, member, read->seq, read->marks) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);

@@ -8,6 +8,8 @@
 #include "mesh/msg/chat_list.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
+#include "store/apply/channel/notices.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
@@ -102,7 +104,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->read_seq = member->read_seq;
     if (store_member_present(member)) {
         bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
-        summary->member_count = direct ? (uint32_t)chat->n_members : chat->member_count;
+        summary->member_count = direct ? (uint32_t)chat->n_members : store_chat_size(chat);
         summary->n_pinned = chat->n_pinned;
         summary->pinned = mesh_arena_alloc(arena, (chat->n_pinned + 1) * sizeof *summary->pinned);
         for (size_t i = 0; i < chat->n_pinned; i++) {
@@ -113,6 +115,9 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     } else { /* a former member must not see a later name or the member count */
         summary->name = summary->last->name;
     }
+    const Store__SubscriberRow *row = member->subscriber ? store_subscriber_get(fsm, arena, chat, member->user) : NULL;
+    summary->notify = row != NULL ? store_notices_setting(chat, row) : MESH__NOTIFY__NOTIFY_NONE;
+    summary->channel = chat->channel;
     summary->role = member->role;
     summary->inbox_seq = ask->inbox_seq;
     summary->imported_ms = ask->imported_ms;
@@ -120,6 +125,18 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     /* ask->mentions comes from the user's shard, which may not know yet that the chat was read. */
     summary->mentions = summary->unread > 0 ? ask->mentions : 0;
     return MESH_OK;
+}
+
+/* Returns the user's record in the chat, or NULL if the response omits the chat. The chat list shows the chats that the
+ * user has been in. A client's `heads` covers the channels that the user can read now, including open rooms. */
+static const store_member *head_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                       const Mesh__Heads *heads)
+{
+    if (!heads->readable_only || !chat->channel) {
+        return store_subscriber_lookup(fsm, arena, chat, heads->user);
+    }
+    const store_member *member = store_subscriber_lookup_reader(fsm, arena, chat, heads->user);
+    return member != NULL && store_member_present(member) ? member : NULL;
 }
 
 void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -137,7 +154,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
             continue;
         }
         mesh_err err = store_chats_get(fsm->chats, heads->chats[i]->chat, &chat);
-        const store_member *member = err == MESH_OK ? store_chat_member(chat, heads->user) : NULL;
+        const store_member *member = err == MESH_OK ? head_reader(fsm, arena, chat, heads) : NULL;
         if (err != MESH_OK && err != MESH_NOT_FOUND) {
             store_entry_respond_corrupt(fsm, arena, answer);
             return;

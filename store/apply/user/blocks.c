@@ -139,6 +139,12 @@ static bool names(const Mesh__Entry *entry, const char *user)
     return i < entry->n_users;
 }
 
+/* Returns true if an entry for this row starts a membership. A subscriber who becomes a member keeps the standing. */
+static bool is_new_member(const Store__UserChatRow *position)
+{
+    return position->roster_version > 0 ? position->standing == STORE_STANDING_LEFT : position->last_seq == 0;
+}
+
 void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
 {
     bool own = strcmp(entry->sender, user->id) == 0;
@@ -160,7 +166,7 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         answer(fsm, user, entry->chat, position, STORE_STANDING_LEFT);
     } else if (own) {
         answer(fsm, user, entry->chat, position, STORE_STANDING_ANSWERED);
-    } else if (first || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
+    } else if (is_new_member(position) || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
         ask(fsm, user, entry, position);
     }
 }

@@ -35,6 +35,9 @@ static bool is_new_mention(store_fsm *fsm, store_user *user, const Mesh__Marks *
 bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
                                const Store__UserChatRow *position)
 {
+    if (marks->channel_notice->last_seq < position->last_seq) {
+        return false; /* the user has since become a member, whose inbox receives the entries themselves */
+    }
     return is_newest(marks->channel_notice, position) ||
            (position->standing != STORE_STANDING_LEFT && is_new_mention(fsm, user, marks, position));
 }
@@ -52,8 +55,7 @@ Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *mark
 void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position)
 {
     const Mesh__ChannelNotice *notice = marks->channel_notice;
-    /* A later chat entry in this inbox shows that the user has become a member since. */
-    if (is_newest(notice, position) && notice->last_seq >= position->last_seq) {
+    if (is_newest(notice, position)) {
         store_blocks_on_notice(fsm, user, marks->chat, notice, position);
     }
     position->roster_version = mesh_max(position->roster_version, notice->roster_version);

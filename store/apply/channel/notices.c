@@ -1,0 +1,330 @@
+/* Decides when a subscriber gets a notice, and runs the steps of a channel's notification pass.
+ *
+ * Invariant: a subscriber has either been sent a notice since their last read, or waits in the queue, or wants only
+ * mentions. */
+#include "store/apply/channel/notices.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/apply/channel/notice_queue.h"
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/model/metrics.h"
+
+typedef struct channel {
+    store_fsm *fsm;
+    const store_chat *chat;
+    Store__NoticeQueueRow *queue;
+} channel;
+
+static channel open_channel(store_fsm *fsm, const store_chat *chat)
+{
+    return (channel){ fsm, chat, store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id) };
+}
+
+Mesh__Notify store_notices_setting(const store_chat *chat, const Store__SubscriberRow *row)
+{
+    return row->notify != MESH__NOTIFY__NOTIFY_NONE ? (Mesh__Notify)row->notify : chat->notify;
+}
+
+/* ---- sending ---- */
+
+static Mesh__ChannelNotice describe(const channel *c, Mesh__NoticeReason reason)
+{
+    Mesh__ChannelNotice notice = MESH__CHANNEL_NOTICE__INIT;
+    notice.reason = reason;
+    notice.name = c->chat->name;
+    notice.last_seq = c->chat->head_seq;
+    notice.count = c->chat->head_count;
+    notice.role = MESH__ROLE__ROLE_MEMBER;
+    notice.member_count = store_chat_size(c->chat);
+    notice.roster_version = c->queue->roster_version;
+    return notice;
+}
+
+/* The caller saves `row`. */
+static void send_notice(const channel *c, const char *user, Store__SubscriberRow *row, Mesh__ChannelNotice *notice)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = c->chat->id;
+    marks.channel_notice = notice;
+    if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
+        marks.read_seq = row->read_seq;
+        marks.read_count = row->read_count;
+    }
+    row->known = notice->last_seq;
+    store_notice_enqueue(c->fsm, &marks);
+    mesh_stats_add(c->fsm->stats, STORE_M_CHANNEL_NOTICES, 1);
+}
+
+/* Sends the subscriber's read position to the user's devices. */
+static void send_read_position(store_fsm *fsm, const store_chat *chat, const char *user,
+                               const Store__SubscriberRow *row, bool seen)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = chat->id;
+    marks.read_seq = row->read_seq;
+    marks.read_count = row->read_count;
+    marks.read_ms = fsm->stamp;
+    marks.seen = seen;
+    store_notice_send(fsm, &marks);
+}
+
+/* Sends a notice if the subscriber does not know of the last post, and otherwise lets the subscriber wait for the next
+ * one. Saves `row`. */
+static void notify_or_wait(const channel *c, const char *user, Store__SubscriberRow *row)
+{
+    Mesh__Notify setting = store_notices_setting(c->chat, row);
+    bool wanted = setting != MESH__NOTIFY__NOTIFY_MENTIONS;
+    bool behind = mesh_max(row->known, row->read_seq) < c->queue->post_seq;
+    if (wanted && behind) {
+        Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_NEWS);
+        send_notice(c, user, row, &notice);
+    }
+    if (wanted && (!behind || setting == MESH__NOTIFY__NOTIFY_ALL)) {
+        store_notice_queue_add(c->fsm, c->chat, c->queue, user, row);
+    } else {
+        store_notice_queue_remove(c->fsm, c->chat, row);
+    }
+    store_subscriber_save(c->fsm, c->chat, user, row);
+}
+
+/* Records the channel's rule `notify`. If the rule now asks for more notices than before, subscribers are missing from
+ * the queue, so a scan of all subscribers starts. Saves the queue. */
+static void close_channel(const channel *c)
+{
+    Store__NoticeQueueRow *queue = c->queue;
+    Mesh__Notify rule = c->chat->notify;
+    bool widened = rule != (Mesh__Notify)queue->rule && rule != MESH__NOTIFY__NOTIFY_MENTIONS;
+    queue->rule = rule;
+    if (widened) {
+        queue->scan = true;
+        queue->scan_after = (char *)(uintptr_t) "";
+        store_notice_queue_schedule(c->fsm, c->chat, queue);
+    }
+    store_notice_queue_save(c->fsm, c->chat, queue);
+}
+
+/* ---- membership ---- */
+
+void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row, bool own)
+{
+    channel c = open_channel(fsm, chat);
+    c.queue->roster_version++;
+    Mesh__ChannelNotice notice = describe(&c, MESH__NOTICE_REASON__NOTICE_ROSTER);
+    notice.own = own;
+    /* The entry that ends a membership may not be appended yet. An inbox rejects a notice that is older than it. */
+    const store_member *former = store_chat_member(chat, user);
+    if (former != NULL) {
+        notice.last_seq = mesh_max(notice.last_seq, former->spans[former->n_spans - 1].to);
+    }
+    send_notice(&c, user, row, &notice);
+    notify_or_wait(&c, user, row);
+    close_channel(&c);
+}
+
+void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *user, bool promoted)
+{
+    Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, user);
+    if (row == NULL) {
+        return;
+    }
+    store_notice_queue_remove(fsm, chat, row);
+    if (promoted) {
+        return;
+    }
+    channel c = open_channel(fsm, chat);
+    c.queue->roster_version++;
+    Mesh__ChannelNotice notice = describe(&c, MESH__NOTICE_REASON__NOTICE_ROSTER);
+    notice.role = MESH__ROLE__ROLE_NONE;
+    notice.member_count = 0;
+    row->read_seq = chat->head_seq; /* nothing stays unread */
+    row->read_count = chat->head_count;
+    send_notice(&c, user, row, &notice);
+    close_channel(&c);
+}
+
+/* ---- posts ---- */
+
+static void mention(const channel *c, const Mesh__Entry *post, const char *user)
+{
+    Store__SubscriberRow *row = store_subscriber_get(c->fsm, c->fsm->arena, c->chat, user);
+    if (row != NULL && row->known < post->seq && strcmp(user, post->sender) != 0) {
+        Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_MENTION);
+        notice.mention_seq = post->seq;
+        send_notice(c, user, row, &notice);
+        store_subscriber_save(c->fsm, c->chat, user, row);
+    }
+}
+
+void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
+{
+    if (!chat->channel || post->count == 0) { /* imported history has no count and is never unread */
+        return;
+    }
+    channel c = open_channel(fsm, chat);
+    bool was_due = store_notice_queue_is_due(c.queue);
+    c.queue->post_seq = post->seq;
+    if (!was_due && c.queue->taken == c.queue->added) {
+        c.queue->pass_seq = post->seq; /* no subscriber is waiting */
+    } else if (!was_due) {
+        store_notice_queue_schedule(fsm, chat, c.queue);
+    }
+    for (size_t i = 0; i < post->n_mentions; i++) {
+        mention(&c, post, post->mentions[i]);
+    }
+    if (post->quote != NULL && mesh_qid_valid(post->quote->sender)) {
+        mention(&c, post, post->quote->sender);
+    }
+    Store__SubscriberRow *author = store_subscriber_get(fsm, fsm->arena, chat, post->sender);
+    if (author != NULL) { /* a post marks the channel as read */
+        send_read_position(fsm, chat, post->sender, author, false);
+        notify_or_wait(&c, post->sender, author);
+    }
+    close_channel(&c);
+}
+
+/* ---- requests of subscribers ---- */
+
+static void advance(store_fsm *fsm, const store_chat *chat, Store__SubscriberRow *row, uint64_t seq)
+{
+    Mesh__Entry *entry;
+    if (seq <= row->read_seq) {
+        return;
+    }
+    row->read_seq = seq;
+    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, chat->id, seq, &entry);
+    if (err == MESH_OK) {
+        row->read_count = mesh_max(row->read_count, entry->count);
+    } else if (err == MESH_NOT_FOUND) {
+        store_entry_log_missing(fsm, chat->id, seq);
+    } else {
+        fsm->error = MESH_CORRUPT;
+    }
+}
+
+static void update(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row)
+{
+    channel c = open_channel(fsm, chat);
+    notify_or_wait(&c, user, row);
+    close_channel(&c);
+}
+
+void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read *read)
+{
+    Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, read->user);
+    if (row == NULL) {
+        return;
+    }
+    advance(fsm, chat, row, read->seq);
+    row->known = mesh_max(row->known, mesh_min(read->known, chat->head_seq));
+    if (read->seq == row->read_seq) { /* even an unchanged position clears a "marked as unread" flag */
+        send_read_position(fsm, chat, read->user, row, read->seen);
+    }
+    update(fsm, chat, read->user, row);
+}
+
+void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    store_chat *chat;
+    if ((marks->named == 0 && marks->read_seq == 0) || store_chats_get(fsm->chats, marks->to, &chat) != MESH_OK) {
+        return;
+    }
+    Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, marks->user);
+    if (row != NULL && marks->named > row->name_version) {
+        row->name = marks->name;
+        row->name_version = marks->named;
+        store_subscriber_save(fsm, chat, marks->user, row);
+    }
+    if (row != NULL && marks->read_seq > 0) {
+        /* The user's shard knows only the last notice. Read up to the head, unless it is newer than the request. */
+        bool to_head = chat->head_ts <= marks->read_ms;
+        advance(fsm, chat, row, to_head ? chat->head_seq : mesh_min(marks->read_seq, chat->head_seq));
+        send_read_position(fsm, chat, marks->user, row, false);
+        update(fsm, chat, marks->user, row);
+    }
+}
+
+void store_notices_apply_chat_notify(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__ChatNotify *request = msg->chat_notify;
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, request->chat, &chat);
+    Store__SubscriberRow *row = err == MESH_OK ? store_subscriber_get(fsm, fsm->arena, chat, request->user) : NULL;
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
+    } else if (row == NULL) {
+        bool member = err == MESH_OK && store_chat_member(chat, request->user) != NULL;
+        store_entry_respond_fault(fsm->arena, answer, member ? FAULT_DENIED : FAULT_NOT_FOUND);
+    } else if (store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
+    } else {
+        row->notify = request->notify;
+        update(fsm, chat, request->user, row);
+        store_entry_respond_done(fsm->arena, answer);
+    }
+}
+
+/* ---- the pass ---- */
+
+static void scan_step(const channel *c, size_t limit)
+{
+    char *users[STORE_NOTICES_STEP_MAX];
+    Store__NoticeQueueRow *queue = c->queue;
+    size_t n = store_subscriber_list(c->fsm, c->fsm->arena, c->chat, queue->scan_after, users, limit);
+    for (size_t i = 0; i < n; i++) {
+        Store__SubscriberRow *row = store_subscriber_get(c->fsm, c->fsm->arena, c->chat, users[i]);
+        if (row != NULL && queue->scan_roster) {
+            Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_ROSTER);
+            send_notice(c, users[i], row, &notice);
+        }
+        if (row != NULL) {
+            notify_or_wait(c, users[i], row);
+        }
+    }
+    queue->scan = n == limit;
+    queue->scan_roster = queue->scan_roster && queue->scan;
+    queue->scan_after = queue->scan ? users[n - 1] : (char *)(uintptr_t) "";
+}
+
+/* A subscriber who knows of the last post is appended again, behind the end of this pass. */
+static void queue_step(const channel *c, size_t limit)
+{
+    Store__NoticeQueueRow *queue = c->queue;
+    if (queue->taken == queue->pass_end && queue->post_seq > queue->pass_seq) {
+        queue->pass_seq = queue->post_seq;
+        queue->pass_end = queue->added;
+        queue->pass_ms = c->fsm->stamp;
+    }
+    for (size_t i = 0; i < limit && queue->taken < queue->pass_end; i++) {
+        const char *user = store_notice_queue_next(c->fsm, c->chat, queue);
+        Store__SubscriberRow *row = user != NULL ? store_subscriber_get(c->fsm, c->fsm->arena, c->chat, user) : NULL;
+        if (row != NULL) {
+            store_notice_queue_remove(c->fsm, c->chat, row);
+            notify_or_wait(c, user, row);
+        }
+    }
+}
+
+void store_notices_apply_pass(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    (void)answer;
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, msg->channel_pass->chat, &chat);
+    if (err == MESH_NOT_FOUND) { /* a salvage lost the chat */
+        store_key key;
+        store_key_pass(&key, fsm->slot, msg->channel_pass->chat);
+        store_rows_remove(fsm->rows, &key);
+    } else if (err != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    } else if (!store_notice_budget_spent(fsm)) { /* otherwise the pass stays due, and the leader logs another step */
+        channel c = open_channel(fsm, chat);
+        (c.queue->scan ? scan_step : queue_step)(&c, msg->channel_pass->limit);
+        store_notice_queue_schedule(fsm, chat, c.queue);
+        close_channel(&c);
+    }
+}

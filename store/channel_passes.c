@@ -1,0 +1,110 @@
+/* Finds the channels whose notification pass is due, and divides each step among them. */
+#include "store/channel_passes.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/apply/channel/notice_queue.h"
+#include "store/apply/model/metrics.h"
+
+/* Returns the time until the pass may start. A longer wait than the interval means that the clock was set back. */
+static mesh_ms wait_of(store_fsm *fsm, mesh_arena *arena, mesh_slice value, mesh_time now)
+{
+    ProtobufCMessage *row;
+    if (mesh_wire_unpack(&store__pass_row__descriptor, value, arena, &row) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return STORE_NOTICE_PASS_EVERY_MS;
+    }
+    uint64_t start = ((const Store__PassRow *)row)->start_ms, wall = (uint64_t)now.wall;
+    return start > wall && start - wall <= STORE_NOTICE_PASS_EVERY_MS ? (mesh_ms)(start - wall) : 0;
+}
+
+/* Returns the chat of a key in table 'N', or NULL if this shard does not serve it. */
+static char *chat_of(const store_fsm *fsm, mesh_arena *arena, mesh_slice key)
+{
+    size_t size = key.size - mesh_min(key.size, STORE_KEY_SLOT);
+    char *chat = mesh_arena_alloc(arena, size + 1);
+    memcpy(chat, key.data + key.size - size, size);
+    return mesh_qid_chat_valid(chat) && store_fsm_owns_id(fsm, chat) ? chat : NULL;
+}
+
+/* Returns how many of the step's `left` subscribers the channel can use; at least 1. */
+static uint32_t share_of(store_fsm *fsm, mesh_arena *arena, const char *chat, uint32_t left)
+{
+    const Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, arena, mesh_id_slot(fsm->hash_key, chat), chat);
+    return queue->scan ? left : (uint32_t)mesh_min(left, mesh_max(queue->added - queue->taken, 1));
+}
+
+/* Continues the round at `it`. Leaves `it` at the first row that it has not examined. */
+static size_t collect(store_channel_passes *p, store_fsm *fsm, mesh_time now, mesh_arena *arena, store_kv_iter *it,
+                      Mesh__ChannelPass *steps)
+{
+    uint32_t left = STORE_PASS_STEP_USERS;
+    size_t n = 0;
+    for (size_t rows = 0; rows < STORE_PASS_STEP_ROWS && left > 0 && store_kv_iter_valid(it);
+         rows++, store_kv_iter_next(it)) {
+        char *chat = chat_of(fsm, arena, store_kv_iter_key(it));
+        if (chat == NULL) {
+            continue;
+        }
+        mesh_ms wait = wait_of(fsm, arena, store_kv_iter_value(it), now);
+        p->counted++;
+        p->earliest = mesh_earlier(p->earliest, now.mono + wait);
+        if (wait == 0) {
+            mesh__channel_pass__init(&steps[n]);
+            steps[n].chat = chat;
+            steps[n].limit = share_of(fsm, arena, chat, left);
+            left -= steps[n++].limit;
+        }
+    }
+    return n;
+}
+
+size_t store_channel_passes_turn(store_channel_passes *p, store_fsm *fsm, mesh_time now, uint64_t outbox_items,
+                                 mesh_arena *arena, Mesh__ChannelPass *steps)
+{
+    if (now.mono < store_channel_passes_deadline(p)) {
+        return 0;
+    }
+    p->last = now.mono;
+    p->due = now.mono + STORE_PASS_STEP_MS;
+    if (outbox_items >= STORE_PASS_OUTBOX_MAX) {
+        return 0;
+    }
+    store_key prefix;
+    store_key_passes(&prefix);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    if (p->next.size == 0) {
+        p->next = prefix;
+        p->counted = 0;
+        p->earliest = MESH_NEVER;
+    }
+    store_kv_iter_seek(it, store_key_slice(&p->next));
+    p->logged = collect(p, fsm, now, arena, it, steps);
+    if (store_kv_iter_valid(it)) {
+        store_key_from(&p->next, store_kv_iter_key(it));
+    } else {
+        p->next.size = 0;
+        p->due = mesh_later(p->due, p->earliest);
+        mesh_stats_set(fsm->stats, STORE_M_PASSES_DUE, p->counted);
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    return p->logged;
+}
+
+mesh_ms store_channel_passes_deadline(const store_channel_passes *p)
+{
+    return p->logged > 0 ? MESH_NEVER : p->due;
+}
+
+void store_channel_passes_applied(store_channel_passes *p)
+{
+    p->logged -= p->logged > 0 ? 1 : 0;
+}
+
+void store_channel_passes_wake(store_channel_passes *p)
+{
+    p->earliest = 0; /* the current round may already be past the channel */
+    p->due = mesh_earlier(p->due, p->last + STORE_PASS_STEP_MS);
+}

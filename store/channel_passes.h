@@ -1,0 +1,35 @@
+/* Paces the notification passes of channels (store/apply/channel/notices.h). Runs on the shard leader.
+ *
+ * It takes turns among the channels whose pass is due, and logs one small step at a time, so that a pass does not delay
+ * other messages. All progress is in the rows. A new leader, or the new shard of a slot, therefore continues a pass. */
+#ifndef STORE_CHANNEL_PASSES_H
+#define STORE_CHANNEL_PASSES_H
+
+#include "store/apply/model/fsm_state.h"
+
+#define STORE_PASS_STEP_USERS 32   /* subscribers per step, in all channels together */
+#define STORE_PASS_STEP_MS 10      /* minimum time between two steps */
+#define STORE_PASS_STEP_ROWS 200   /* due channels examined per step */
+#define STORE_PASS_OUTBOX_MAX 4096 /* passes pause while the outbox has this many items */
+
+/* All zero for a new leader. */
+typedef struct store_channel_passes {
+    store_key next;   /* the current round over the due channels continues at this key; empty at its start */
+    uint64_t counted; /* due channels found in this round */
+    mesh_ms earliest; /* when the next round must start */
+    mesh_ms due;      /* time of the next step */
+    mesh_ms last;     /* time of the last step */
+    size_t logged;    /* logged messages that are not applied yet */
+} store_channel_passes;
+
+/* Runs a step if one is due. Fills `steps` with at most STORE_PASS_STEP_USERS messages, which the caller must append to
+ * the log, and returns their number. They borrow from arena. Sets fsm->error if a row is unreadable. */
+size_t store_channel_passes_turn(store_channel_passes *p, store_fsm *fsm, mesh_time now, uint64_t outbox_items,
+                                 mesh_arena *arena, Mesh__ChannelPass *steps);
+mesh_ms store_channel_passes_deadline(const store_channel_passes *p);
+/* Call for each ChannelPass that was applied. */
+void store_channel_passes_applied(store_channel_passes *p);
+/* Call if a pass may have become due: a log entry has scheduled one, or a slot has arrived. */
+void store_channel_passes_wake(store_channel_passes *p);
+
+#endif
