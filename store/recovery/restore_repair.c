@@ -16,6 +16,7 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/unread.h"
 #include "store/kv/key.h"
+#include "store/recovery/restore_channels.h"
 #include "store/recovery/restore_copies.h"
 
 #define REDELIVERIES_PER_ROW 1024 /* items in one outbox row */
@@ -277,6 +278,24 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
+/* Lowers the fields that channel notices have written, and sets *ahead_p if one was too high. A subscriber may read the
+ * whole channel, so *end_p and *count_p are then raised to its head. */
+static mesh_err rewind_notices(repairer *m, const char *user, const char *chat, uint64_t *end_p, uint64_t *count_p,
+                               Store__UserChatRow *row, bool *ahead_p)
+{
+    const restore_shard *shard = &m->shards[mesh_ring_shard_of(m->ring, chat)];
+    restore_subscription found;
+    mesh_err err = restore_channels_lookup(shard->kv, m->arena, mesh_ring_slot(m->ring, chat), chat, user, &found);
+    row->last_seq = mesh_min(row->last_seq, *end_p);
+    if (err == MESH_OK && found.subscribed) {
+        err = last_entry(m, shard, chat, end_p, count_p);
+    }
+    *ahead_p = *ahead_p || row->news_seq > *end_p || row->roster_version > found.roster_version;
+    row->news_seq = mesh_min(row->news_seq, *end_p);
+    row->roster_version = mesh_min(row->roster_version, found.roster_version);
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
 static mesh_err on_position(repairer *m, const char *user, const char *chat, const ProtobufCMessage *stored)
 {
     Store__UserChatRow row = *(const Store__UserChatRow *)stored;
@@ -290,8 +309,10 @@ static mesh_err on_position(repairer *m, const char *user, const char *chat, con
         return err;
     }
     err = end_for(m, chat, user, &end, &count);
+    bool ahead = row.last_seq > end;
+    err = err == MESH_OK && row.roster_version > 0 ? rewind_notices(m, user, chat, &end, &count, &row, &ahead) : err;
     row.n_mentions = err == MESH_OK ? mentions_up_to(&row, end) : 0;
-    bool ahead = row.last_seq > end || row.read_count > count;
+    ahead = ahead || row.read_count > count;
     err = err == MESH_OK && ahead && end > 0 ? rewind_row(m, user, chat, end, &count, &row) : err;
     err = err == MESH_OK ? repair_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
     if (err != MESH_OK || !ahead) {
@@ -491,6 +512,7 @@ mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, siz
     m->redelivery_arena = mesh_arena_new();
     for (m->at = 0; m->at < n && n > 1 && err == MESH_OK; m->at++) {
         err = repair_shard(m);
+        err = err == MESH_OK ? restore_channels_rescan(shards[m->at].kv, shards[m->at].extra) : err;
         err = err == MESH_OK ? restore_copies_repair(ring, shards, m->at) : err;
     }
     mesh_arena_destroy(&m->arena);

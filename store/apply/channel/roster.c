@@ -8,10 +8,10 @@
 #include "store/apply/channel/subscriber.h"
 
 /* Stores a new subscriber. Every way of becoming a subscriber ends here. */
-static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row)
+static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row, bool own)
 {
     chat->subscribers++;
-    store_notices_joined(fsm, chat, user, row, false);
+    store_notices_joined(fsm, chat, user, row, own);
 }
 
 static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
@@ -22,13 +22,13 @@ static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
     chat->subscribers--;
 }
 
-void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name)
+void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, bool own)
 {
     Store__SubscriberRow row = STORE__SUBSCRIBER_ROW__INIT;
     row.name = (char *)(uintptr_t)name;
     row.read_seq = chat->head_seq;
     row.read_count = chat->head_count;
-    insert(fsm, chat, user, &row);
+    insert(fsm, chat, user, &row, own);
 }
 
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
@@ -46,7 +46,7 @@ void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member,
     row.read_count = member->read_count;
     store_chat_part(chat, member, seq);
     store_chat_save_member(chat, member, fsm->rows);
-    insert(fsm, chat, member->user, &row);
+    insert(fsm, chat, member->user, &row, false);
 }
 
 bool store_roster_may_promote(const store_chat *chat, char *const *users, size_t n)

@@ -42,7 +42,7 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     entry->chat_kind = create->kind;
     store_entry_append(fsm, chat, entry);
     for (size_t i = n_members; i < n; i++) {
-        store_roster_add(fsm, chat, users[i], empty);
+        store_roster_add(fsm, chat, users[i], empty, false);
     }
     store_chat_save(chat, fsm->rows);
     entry->name = mesh_arena_strdup(fsm->arena, chat->name);

@@ -274,6 +274,54 @@ TEST_WITH(inbox_behind_its_chat_is_delivered_again, restore_fixture_setup, resto
     mesh_arena_destroy(&arena);
 }
 
+static void put_notice_position(const char *user, const char *chat)
+{
+    store_key key;
+    Store__UserChatRow row = STORE__USER_CHAT_ROW__INIT;
+    row.inbox_seq = 1;
+    row.news_seq = row.count = row.roster_version = 9;
+    store_key_user_chat(&key, mesh_ring_slot(restore_fixture_ring, user), user, chat);
+    restore_fixture_pack(restore_fixture_to[1].batch, &key, &row);
+}
+
+TEST_WITH(subscribers_are_rolled_back_and_notified_again, restore_fixture_setup, restore_fixture_teardown)
+{
+    const char *chat = id_of("chat", 0), *ann = id_of("ann", 1), *late = id_of("late", 1);
+    mesh_slot slot = mesh_ring_slot(restore_fixture_ring, chat);
+    Store__SubscriberRow subscriber = STORE__SUBSCRIBER_ROW__INIT;
+    Store__NoticeQueueRow queue = STORE__NOTICE_QUEUE_ROW__INIT;
+    store_key key;
+    restore_fixture_open_shards();
+    put_entry(0, chat, 5);
+    store_key_subscriber(&key, slot, chat, ann);
+    restore_fixture_pack(restore_fixture_to[0].batch, &key, &subscriber);
+    queue.roster_version = 3;
+    store_key_waiting(&key, slot, chat, 0);
+    restore_fixture_pack(restore_fixture_to[0].batch, &key, &queue);
+    put_notice_position(ann, chat);
+    put_state(1, ann, chat, 7);
+    put_notice_position(late, chat);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
+    mesh_arena *arena = mesh_arena_new();
+    store_kv *kv = open_made("store2");
+    assert_int_equal(position(kv, ann, chat, arena)->news_seq, 5);
+    assert_int_equal(position(kv, ann, chat, arena)->count, 5);
+    assert_int_equal(position(kv, ann, chat, arena)->roster_version, 3);
+    assert_int_equal(state_with(kv, ann, chat, arena)->read_seq, 5);
+    assert_null(position(kv, late, chat, arena));
+    store_kv_close(&kv);
+    kv = open_made("store1");
+    const Store__NoticeQueueRow *restored = get(kv, &key, &store__notice_queue_row__descriptor, arena);
+    assert_true(restored->scan && restored->scan_roster);
+    assert_int_equal(restored->roster_version, 4);
+    store_key_pass(&key, slot, chat);
+    assert_non_null(get(kv, &key, &store__pass_row__descriptor, arena));
+    store_kv_close(&kv);
+    mesh_arena_destroy(&arena);
+}
+
 TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fixture_teardown)
 {
     store_key key;
