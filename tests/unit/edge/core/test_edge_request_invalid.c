@@ -211,7 +211,7 @@ EDGE_TEST(member_lists_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    for (int n = 999; n <= 1000; n++) {
+    for (int n = 999; n <= 1001; n++) {
         mesh_buf list = { 0 };
         for (int i = 0; i < n; i++) {
             mesh_buf_printf(&list, "%s\"u%d\"", i == 0 ? "" : ",", i);
@@ -221,7 +221,7 @@ EDGE_TEST(member_lists_are_limited)
         for (size_t i = 0; i < 3; i++) {
             send_json(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"members\":[%s]}",
                       kinds[i], (char *)list.data);
-            if (n == 999) {
+            if (n <= (i == 0 ? 999 : 1000)) { /* a new chat also has its creator */
                 assert_int_equal(edge_collect(w), 1);
             } else {
                 assert_error(w, id, 1, FAULT_TOO_MANY_MEMBERS);
