@@ -21,7 +21,8 @@ void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *u
 store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 
 /* Like store_subscriber_lookup, for requests that only read. If anyone may read the channel, a user who is not in it
- * gets a temporary record with ROLE_NONE. */
+ * gets a temporary record with ROLE_NONE, unless the user is banned. Danger: the result depends on fsm->read_ms, so
+ * log entry handlers must not call this function. */
 store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                              const char *user);
 

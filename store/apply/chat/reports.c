@@ -62,7 +62,7 @@ static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Repor
 /* Returns true if the user may read the message. A removed member may report messages from before the removal. */
 static bool may_report(store_fsm *fsm, const store_chat *chat, const Mesh__Report *report)
 {
-    const store_member *member = store_subscriber_lookup_reader(fsm, fsm->arena, chat, report->user);
+    const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, report->user);
     return member != NULL && report->seq > chat->expired_seq &&
            report->seq <= store_member_end(member, chat->head_seq) &&
            (store_chat_is_open(chat) || store_member_entitled(member, report->seq));

@@ -211,24 +211,27 @@ EDGE_TEST(member_lists_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    for (int n = 999; n <= 1001; n++) {
-        mesh_buf list = { 0 };
-        for (int i = 0; i < n; i++) {
-            mesh_buf_printf(&list, "%s\"u%d\"", i == 0 ? "" : ",", i);
-        }
-        mesh_buf_put(&list, "", 1);
-        static const char *kinds[] = { "chat.create", "chat.add", "chat.remove" };
-        for (size_t i = 0; i < 3; i++) {
+    static const struct {
+        const char *type;
+        int limit;
+    } kinds[] = { { "chat.create", 999 }, { "chat.add", 1000 }, { "chat.remove", 1000 } };
+    for (size_t i = 0; i < 3; i++) {
+        for (int n = kinds[i].limit; n <= kinds[i].limit + 1; n++) {
+            mesh_buf list = { 0 };
+            for (int user = 0; user < n; user++) {
+                mesh_buf_printf(&list, "%s\"u%d\"", user == 0 ? "" : ",", user);
+            }
+            mesh_buf_put(&list, "", 1);
             send_json(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"members\":[%s]}",
-                      kinds[i], (char *)list.data);
-            if (n <= (i == 0 ? 999 : 1000)) { /* a new chat also has its creator */
+                      kinds[i].type, (char *)list.data);
+            mesh_buf_fini(&list);
+            if (n == kinds[i].limit) {
                 assert_int_equal(edge_collect(w), 1);
             } else {
                 assert_error(w, id, 1, FAULT_TOO_MANY_MEMBERS);
                 assert_mesh_idle(w);
             }
         }
-        mesh_buf_fini(&list);
     }
 }
 
