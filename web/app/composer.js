@@ -1,6 +1,7 @@
 // The message composer: per-chat drafts that sync across devices, replies, edits and the typing indicator. If the user
 // cannot post, a bar with the reason replaces it (see people.js).
 import { newId } from '../client/id.js';
+import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './files.js';
 import { html, live, nothing } from './lit.js';
 import {
@@ -209,6 +210,7 @@ function submit(chat) {
   const hasFiles = !editing && filesFor(chat.id).length > 0;
   if (!text.trim() && !hasFiles) return void (editing && showToast(t.emptyEdit));
   if (editing) return saveEdit(chat, editing);
+  if (secondsLeft(chat) > 0) return; // the text stays in the composer until the countdown ends
   // Check the text length now, so that no files are uploaded for a message that would be rejected.
   if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return showError({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
@@ -267,13 +269,13 @@ export function composer(chat) {
     submit(chat);
   };
   const files = model.edits.has(chat.id) ? nothing : chosenFiles({ chat: chat.id });
-  return html`${banner(chat)}${files}${suggestionList()}
+  return html`${slowModeNote(chat)}${banner(chat)}${files}${suggestionList()}
     <form id="composer" class="composer" @submit=${send} @mousedown=${keepFocus}>
       ${attachButton(chat.id)}
       <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId() ?? nothing} dir="auto"
         .value=${live(text)} @input=${() => typed(chat)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${closeSuggestions}
         @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(chat.id, e)}></textarea>
-      <button type="submit" aria-label=${t.send}>➤</button>
+      <button type="submit" aria-label=${t.send} aria-disabled=${(secondsLeft(chat) > 0 && !model.edits.has(chat.id)) || nothing}>➤</button>
     </form>`;
 }
 
@@ -285,7 +287,7 @@ export function composerBar(chat) {
   const { words, actions } = postingRestriction(chat) ?? {};
   if (!words) return;
   const buttons = Object.entries(actions ?? {}).map(
-    ([label, run]) => html`<button class=${label === t.accept || label === t.unblock ? '' : 'plain'} type="button"
+    ([label, run]) => html`<button class=${[t.accept, t.unblock, t.joinChannel].includes(label) ? '' : 'plain'} type="button"
     @click=${() => run().catch(showError)}>${label}</button>`,
   );
   return html`<div id="answer" class="answer"><p>${words}</p><div class="actions">${buttons}</div></div>`;

@@ -8,6 +8,7 @@ import { messageList } from './message.js';
 import { model } from './model.js';
 import { isWide, openChat, openPanel } from './open.js';
 import { openMember } from './people.js';
+import { canRead } from './roles.js';
 import { observeResize, isAtEnd, captureScroll, updateAtEnd } from './scroll.js';
 import { unknownUserChat, unknownPeerWarning } from './unknown_user.js';
 import { $, avatarOf, showError, showToast } from './text.js';
@@ -33,6 +34,7 @@ function markReadIfVisible() {
   const { chat, isActive, timeline } = model;
   if (
     !chat?.last ||
+    (chat.channel && chat.role === 'none') ||
     !isActive ||
     isCovered() ||
     !document.hasFocus() ||
@@ -61,6 +63,7 @@ function detail(chat) {
   if (names.length > 0) return t.typing(names);
   if (chat.kind === 'direct')
     return presenceText(model.presenceOf(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
+  if (chat.channel) return chat.memberCount > 0 ? t.subscribers(chat.memberCount) : t.aChannel;
   return t.groupOf(model.memberCountOf(chat));
 }
 
@@ -130,7 +133,7 @@ export function conversation() {
   }
   return html`<main id="conversation" class="conversation" data-drop=${t.dropHere} @click=${onClick}>
     ${head(chat)}${pinned(chat)}
-    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${messageList(chat)}${model.isEndMissing ? END_MISSING : nothing}</div>
+    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${canRead(chat) ? messageList(chat) : nothing}${model.isEndMissing ? END_MISSING : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest}</button></div>
     ${composerBar(chat) ?? html`${unknownPeerWarning(chat)}${composer(chat)}`}
   </main>`;

@@ -60,6 +60,16 @@ export function formatDay(ms, now = Date.now()) {
  */
 export const isSameDay = (a, b) => midnight(a) === midnight(b);
 
+/** Formats the end of a ban or an invite link. @param {number} ms */
+export const formatDeadline = (ms) => `${formats.date.format(ms)} ${formatTime(ms)}`;
+
+const UNITS = Object.entries({ day: 86400, hour: 3600, minute: 60, second: 1 });
+/** Formats a duration in the largest unit that divides it. @param {number} seconds */
+export function formatDuration(seconds) {
+  const [unit, size] = UNITS.find(([, one]) => seconds % one === 0) ?? ['second', 1];
+  return new Intl.NumberFormat(locale, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size);
+}
+
 const minutesFormat = new Intl.RelativeTimeFormat(locale);
 /**
  * Formats a "last seen" time, which the server reports to the minute.
@@ -84,6 +94,9 @@ function describeRules(rules = {}) {
       .map(([, what]) => what);
   const roles = /** @type {const} */ (['member', 'admin', 'owner']).filter((role) => doing(role).length > 0);
   const lines = roles.map((role) => t.may(t.allowed[role], doing(role)));
+  if (rules.slowS) lines.push(t.slowRule(formatDuration(rules.slowS)));
+  if (rules.join === 'anyone') lines.push(t.anyoneJoins);
+  if (rules.read === 'anyone') lines.push(t.anyoneReads);
   return [...lines, ...(rules.keepDays || lines.length === 0 ? [t.kept(rules.keepDays ?? 0)] : [])].join('; ');
 }
 
@@ -121,10 +134,12 @@ export function textOf({ deleted, body, attachments = [] }) {
  * Describes a change of a group's name or photo.
  * @param {Message} message
  * @param {string} who
+ * @param {boolean} isChannel
  */
-function describeCard({ name = '', attachments, off }, who) {
-  if (attachments) return t.newPicture(who);
-  return off ? t.noPicture(who) : t.renamed(who, sanitizeName(name));
+function describeCard({ name = '', attachments, off }, who, isChannel) {
+  if (attachments) return (isChannel ? t.newChannelPicture : t.newPicture)(who);
+  if (off) return (isChannel ? t.noChannelPicture : t.noPicture)(who);
+  return (isChannel ? t.renamedChannel : t.renamed)(who, sanitizeName(name));
 }
 
 /**
@@ -132,7 +147,7 @@ function describeCard({ name = '', attachments, off }, who) {
  * @param {Names} names
  * @param {string} me
  */
-export function describe(message, names, me) {
+export function describe(message, names, me, isChannel = false) {
   const who = senderLabel(names, me, message.sender);
   const users = (message.users ?? []).map((user) => (user === me ? t.you : names.of(user)));
   switch (message.kind) {
@@ -141,16 +156,18 @@ export function describe(message, names, me) {
     case 'created':
       return t.started(who, sanitizeName(message.name ?? ''));
     case 'added':
-      return t.added(who, users);
+      return message.users?.join() === message.sender ? t.joined(who) : t.added(who, users);
     case 'removed':
       return t.removed(who, users);
     case 'left':
       return t.left(who);
     case 'renamed':
-      return describeCard(message, who);
+      return describeCard(message, who, isChannel);
     case 'role':
       return t.gaveRole(who, users, t.titles[/** @type {keyof typeof t.titles} */ (message.role ?? 'member')]);
     case 'rules':
+      // Only the entry that converts a group lists users: the channel's staff.
+      if (message.channel && users.length > 0) return t.madeChannel(who);
       return t.changedRules(who, describeRules(message.rules));
     default:
       return '';

@@ -1,5 +1,7 @@
 // The group info panel: name and photo, pinned messages, members and their roles, and permissions.
 import { addMembersForm, toggleAddMembers } from './add_members.js';
+import { bansSection, invitesSection } from './channels/moderation.js';
+import { notifySection, settingsSection } from './channels/settings.js';
 import { uploadsEnabled } from './files.js';
 import { openSearch } from './search.js';
 import { retentionSection } from './retention.js';
@@ -30,11 +32,11 @@ const at = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
  * @param {Chat} chat
  * @param {Element} button
  */
-function rename({ id, title }, button) {
+function rename({ id, title, channel }, button) {
   const save = (/** @type {string} */ name) =>
     sanitizeName(name) && model.client.rename(id, sanitizeName(name)).catch(showError);
   openPrompt(
-    { at: button, title: t.groupName },
+    { at: button, title: channel ? t.channelName : t.groupName },
     { label: t.name, action: t.save, max: TITLE_MAX, value: sanitizeName(title) },
     save,
   );
@@ -139,8 +141,23 @@ function member([user, role]) {
   return html`<li><button type="button" class="member" data-user=${user} aria-haspopup="menu" @click=${(/** @type {Event} */ e) => model.chat && openMember(model.chat, user, at(e))}>${inside}</button></li>`;
 }
 
+const PAGE = 200; // members per page
+let counted = ''; // the channel and its subscriber count when the list was last loaded
+
+/**
+ * Reloads a channel's member list when the count changes, because joins and leaves are not entries. A list of several
+ * pages is kept, so that it does not shrink while the user scrolls through it.
+ * @param {Chat} chat
+ */
+function followSubscribers({ id, memberCount }) {
+  const now = `${id} ${memberCount}`;
+  if (now !== counted && (model.members.get(id)?.size ?? 0) <= PAGE) model.loadMembers(id);
+  counted = now;
+}
+
 /** @param {Chat} chat */
 function members(chat) {
+  if (chat.channel) followSubscribers(chat);
   if (wantedIn !== chat.id) [wanted, wantedIn] = ['', chat.id];
   const all = membersOf(chat);
   const rest = model.membersEnd.get(chat.id);
@@ -148,7 +165,7 @@ function members(chat) {
   const minute = Math.floor(Date.now() / 60000);
   const look = (/** @type {[string, Role]} */ one) =>
     guard([...one, minute, model.names.version, model.presenceOf(one[0])], () => member(one));
-  return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${t.members(model.memberCountOf(chat))}</h3>
+  return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${(chat.channel ? t.subscribers : t.members)(model.memberCountOf(chat))}</h3>
       <button id="add-people" class="plain" type="button" ?hidden=${!isPermitted(chat, 'add')} @click=${() => toggleAddMembers(chat)}>${t.addPeople}</button></div>
     ${isPermitted(chat, 'add') ? addMembersForm(chat) : nothing}
     <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${model.memberCountOf(chat) < MANY} .value=${live(wanted)}
@@ -195,7 +212,10 @@ function scrolled(e, id) {
 
 /** @param {Chat} chat */
 export function groupInfo(chat) {
-  if (chat.role === 'none') return html`<div class="inside">${head(chat)}<p class="note">${t.notInGroup}</p></div>`;
-  return html`<div id="group" class="inside" @scroll=${(/** @type {Event} */ e) => scrolled(e, chat.id)}>${head(chat)}${pinned(chat)}${members(chat)}${rules(chat)}${retentionSection(chat)}
-    <button id="leave" class="plain wide danger" type="button" @click=${(/** @type {Event} */ e) => confirmLeave(chat, at(e))}>${t.leaveThis}</button></div>`;
+  if (chat.role === 'none') return html`<div class="inside">${head(chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
+  const settings = html`${rules(chat)}${settingsSection(chat)}${invitesSection(chat)}${bansSection(chat)}${retentionSection(chat)}
+    <button id="leave" class="plain wide danger" type="button" @click=${(/** @type {Event} */ e) => confirmLeave(chat, at(e))}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>`;
+  // A channel's member list grows as the user scrolls, so nothing can follow it.
+  const sections = chat.channel ? [notifySection(chat), settings, members(chat)] : [members(chat), settings];
+  return html`<div id="group" class="inside" @scroll=${(/** @type {Event} */ e) => scrolled(e, chat.id)}>${head(chat)}${pinned(chat)}${sections}</div>`;
 }

@@ -24,7 +24,7 @@ function preview(chat) {
   if (waits) return withSender(t.You, waits.fields.body ?? t.aForwarded);
   if (!chat.last) return chat.unavailable ? t.notAvailable : '';
   const { kind, sender } = chat.last;
-  const words = describe(chat.last, names, me);
+  const words = describe(chat.last, names, me, chat.channel);
   return kind !== 'text' || (chat.kind === 'direct' && sender !== me)
     ? words
     : withSender(senderLabel(names, me, sender), words);
@@ -87,6 +87,7 @@ const hasLeft = ({ kind, role }) => kind === 'direct' && role === 'none';
 /** @param {Chat} chat */
 const isListed = (chat) =>
   (chat.last && !hasLeft(chat)) ||
+  chat.channel ||
   chat.unavailable ||
   chat.id === model.openId ||
   model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);

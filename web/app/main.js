@@ -1,6 +1,9 @@
 // Entry point of the web app: logs the user in and re-renders on every change. UI state is in model.js; chat data is in
 // the client (web/client/).
 import { observeImages } from './attachments.js';
+import { startLinks } from './channels/links.js';
+import { startModeration } from './channels/moderation.js';
+import { startUnread } from './channels/unread.js';
 import { resizeTextarea, startDrafts } from './composer.js';
 import { startConnection } from './connection.js';
 import { conversation, renderKeepingScroll } from './conversation.js';
@@ -102,12 +105,15 @@ async function start(login) {
   startNotifications();
   startFiles();
   startDrafts();
+  startModeration();
+  startUnread();
   followUse();
   followKeyboard();
   addEventListener('resize', resizeTextarea);
   // The viewer covered the chat. Re-render, so that messages that arrived meanwhile are marked as read.
   $('viewer').addEventListener('close', () => model.changed());
   await client.connect();
+  startLinks();
   model.changed();
   client
     .live()

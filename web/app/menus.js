@@ -43,7 +43,7 @@ const hasReacted = ({ reactions = [] }, reaction) =>
 export const react = (message, reaction) =>
   model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(showClientError);
 
-async function copy(text = '') {
+export async function copy(text = '') {
   try {
     await navigator.clipboard.writeText(text);
   } catch {
@@ -79,7 +79,7 @@ function forward({ chat, seq }, at) {
   };
   openMenu(
     { at, title: t.forwardTo },
-    client.chats.filter(({ last }) => last).map((to) => ({ label: model.fullTitleOf(to), run: () => send(to) })),
+    client.chats.filter((to) => to.last && (!to.channel || isPermitted(to, 'post'))).map((to) => ({ label: model.fullTitleOf(to), run: () => send(to) })),
   );
 }
 
@@ -94,7 +94,7 @@ function remove(chat, { seq, sender }, at) {
     () =>
       model.client.remove(chat.id, seq, { forMe }).catch(showClientError);
   openMenu({ at, title: t.deleteThis }, [
-    { label: t.deleteForMe, run: run(true), isDanger: true },
+    !chat.channel && { label: t.deleteForMe, run: run(true), isDanger: true },
     (sender === model.me || isAdminOrOwner(chat)) && { label: t.deleteForAll, run: run(), isDanger: true },
   ]);
 }
@@ -151,6 +151,7 @@ export function openMessageMenu(at, seq, byFinger = false) {
   const message = model.timeline.find(seq);
   if (!chat || message?.kind !== 'text' || message.deleted) return;
   const isMine = message.sender === me;
+  const canDelete = !chat.channel || isMine || isAdminOrOwner(chat); // a channel has no "delete for me"
   const isPinned = chat.pinnedMessages.includes(seq);
   const reactions = Object.entries(t.reactionNames).map(([label, words]) => ({
     label,
@@ -161,7 +162,7 @@ export function openMessageMenu(at, seq, byFinger = false) {
   openMenu(
     { at, byFinger },
     [
-      { label: t.reply, run: () => reply(chat, message) },
+      (!chat.channel || isPermitted(chat, 'post')) && { label: t.reply, run: () => reply(chat, message) },
       { label: t.copyText, run: () => copy(message.body) },
       isMine && !message.forwarded && isPermitted(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
       isPermitted(chat, 'pin') && {
@@ -170,11 +171,11 @@ export function openMessageMenu(at, seq, byFinger = false) {
       },
       { label: t.forward, run: () => forward(message, at) },
       hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(showError) },
-      isMine && { label: t.whoHasRead, run: () => showReaders(message, at).catch(showError) },
+      isMine && !chat.channel && { label: t.whoHasRead, run: () => showReaders(message, at).catch(showError) },
       !isMine && { label: t.report, run: () => report(message, at) },
-      { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
+      canDelete && { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
     ],
-    reactions,
+    chat.channel && chat.role === 'none' ? [] : reactions,
   );
 }
 
@@ -209,6 +210,7 @@ export function openChatMenu(chat, at, byFinger = false) {
     if (model.openId !== id) openChat(id);
     openSearch(true);
   };
+  if (chat.channel && chat.role === 'none') return openMenu({ at, byFinger }, [{ label: t.search, run: search }]);
   openMenu({ at, byFinger }, [
     { label: t.search, run: search },
     { label: t.markUnread, run: () => markUnread(chat) },

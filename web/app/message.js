@@ -34,7 +34,8 @@ const call = (/** @type {string} */ user) => senderLabel(model.names, model.me, 
  * @param {number} seq
  * @returns {keyof typeof MARKS}
  */
-function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
+function markOf({ othersReadSeq, othersDeliveredSeq, channel }, seq) {
+  if (channel) return 'sent'; // subscribers send no receipts
   if (seq <= othersReadSeq) return 'read';
   return seq <= othersDeliveredSeq ? 'delivered' : 'sent';
 }
@@ -227,7 +228,7 @@ function draw(chat, line) {
     case 'new':
       return html`<div class="first-new">${t.newMessages}</div>`;
     case 'event':
-      return html`<div class="event" data-seq=${line.message.seq}>${describe(line.message, model.names, model.me)}</div>`;
+      return html`<div class="event" data-seq=${line.message.seq}>${describe(line.message, model.names, model.me, chat.channel)}</div>`;
     case 'readBy':
       return html`<div class="read-by">${t.readBy(line.count)}</div>`;
     case 'pending':
@@ -248,7 +249,7 @@ function rowDeps(chat, line) {
     case 'day':
       return [formatDay(line.ms)];
     case 'event':
-      return [line.message, names.version];
+      return [line.message, names.version, chat.channel];
     case 'readBy':
       return [line.count];
     case 'new':
@@ -280,7 +281,7 @@ function rowDeps(chat, line) {
 export function messageList(chat) {
   const { timeline, seen, me, readBy } = model;
   const pending = [...model.pending, ...uploading()];
-  const hasRead = chat.kind === 'group' && readBy.seq === chat.last?.seq;
+  const hasRead = chat.kind === 'group' && !chat.channel && readBy.seq === chat.last?.seq;
   const all = linesOf({
     messages: timeline.lines,
     atStart: timeline.atStart,

@@ -148,7 +148,10 @@ export class Model {
       this.pins.clear();
       this.#isOld = true; // The loaded messages count as stale until the new chat list arrives.
     });
-    client.on('gap', ({ chat }) => void (chat === this.openId && this.#reload()));
+    client.on('gap', ({ chat }) => {
+      for (const key of this.pins.keys()) if (key.startsWith(`${chat} `)) this.pins.delete(key);
+      if (chat === this.openId) this.#reload();
+    });
     client.on('typing', ({ chat, users = [] }) => {
       if (chat === this.openId) this.typing = users.filter((user) => user !== this.me);
       this.changed();
@@ -240,6 +243,7 @@ export class Model {
    * @param {Chat} chat
    */
   fullTitleOf(chat) {
+    if (chat.channel) return t.channel(this.titleOf(chat));
     return chat.kind === 'group' ? t.group(this.titleOf(chat)) : this.titleOf(chat);
   }
 
@@ -429,7 +433,8 @@ export class Model {
    * @param {Chat} chat
    * @returns {number} 0 if unknown.
    */
-  memberCountOf({ id, role, memberCount }) {
+  memberCountOf({ id, role, memberCount, channel }) {
+    if (channel) return memberCount;
     const loaded = this.members.get(id)?.size ?? 0;
     if (role === 'none') return 0;
     return this.membersEnd.get(id) === '' ? loaded : Math.max(memberCount, loaded);

@@ -1,6 +1,7 @@
 // The "new chat" input above the chat list. One name or ID starts a direct chat; several start a group. Warnings about
 // unknown IDs are in unknown_user.js.
 import { truncate } from '../client/text.js';
+import { askNewChannel } from './channels/settings.js';
 import { openSearch } from './search.js';
 import { USER_ID } from './form.js';
 import { html, nothing } from './lit.js';
@@ -176,9 +177,18 @@ function usersIn(text) {
   ];
 }
 
+function offerKinds() {
+  const at = $('new-who');
+  openMenu({ at }, [
+    { label: t.newChatOrGroup, run: () => at.focus() },
+    { label: t.newChannel, run: () => askNewChannel(at) },
+  ]);
+}
+
 /** @param {Event} e */
 function submit(e) {
   e.preventDefault();
+  if (!box.text.trim() && !box.chosen) return offerKinds();
   try {
     startWith();
   } catch (error) {

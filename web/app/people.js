@@ -1,4 +1,6 @@
 // Actions on other users: message requests, contacts, blocking, member roles and leaving a chat.
+import { joinBar } from './channels/links.js';
+import { banItems } from './channels/moderation.js';
 import { model } from './model.js';
 import { openChat, createAndOpen, openPanel } from './open.js';
 import { openMenu, openPrompt } from './popup.js';
@@ -49,6 +51,7 @@ export function postingRestriction(chat) {
   }
   if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
     return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
+  if (chat.channel && chat.role === 'none') return joinBar(chat);
   if (chat.kind === 'group' && chat.role === 'none') return { words: t.notInGroup, actions: {} };
   if (!isPermitted(chat, 'post'))
     return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
@@ -115,7 +118,7 @@ function contactItems(user, at) {
  */
 export function openMember(chat, user, at) {
   const { client } = model;
-  const role = model.members.get(chat.id)?.get(user);
+  const role = model.members.get(chat.id)?.get(user) ?? (chat.channel ? 'member' : undefined); // may not be loaded
   const make = (/** @type {Role} */ to) => () => client.setRole(chat.id, user, to).catch(showError);
   const isOwner = chat.role === 'owner';
   const pass = { label: t.makeOwner, run: make('owner'), isDanger: true };
@@ -127,10 +130,11 @@ export function openMember(chat, user, at) {
     isOwner && { label: t.makeOwnerAsk, run: () => openMenu({ at, title: t.ownerInstead(nameOf(user)) }, [pass]) },
     isAdminOrOwner(chat) &&
       role !== 'owner' && {
-        label: t.removeMember,
+        label: chat.channel ? t.removeSubscriber : t.removeMember,
         run: () => client.removeMembers(chat.id, [user]).catch(showError),
         isDanger: true,
       },
+    ...(isAdminOrOwner(chat) && role !== 'owner' ? banItems(chat, user, at) : []),
     blockItem(user),
   ]);
 }
@@ -163,5 +167,5 @@ export function peopleItems(chat, at) {
     if (model.openId !== chat.id) openChat(chat.id);
     openPanel('group');
   };
-  return [{ label: t.aboutGroup, run: about }, leaves];
+  return [{ label: chat.channel ? t.aboutChannel : t.aboutGroup, run: about }, leaves];
 }

@@ -14,7 +14,7 @@ const WATCH_INTERVAL_MS = 600; // Minimum interval between watch requests; the s
  * @param {string} selector
  * @returns {HTMLElement[]}
  */
-function inView(box, selector) {
+export function inView(box, selector) {
   if (!box) return [];
   const { top, bottom } = box.getBoundingClientRect();
   return /** @type {HTMLElement[]} */ ([...box.querySelectorAll(selector)]).filter((node) => {

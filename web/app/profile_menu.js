@@ -1,4 +1,5 @@
 // The sidebar header and the profile menu: name, photo, status, privacy, contacts, notifications, account and logout.
+import { askNewChannel } from './channels/settings.js';
 import { offlineNote, connectionState } from './connection.js';
 import { chooseOwnAvatar, removeOwnAvatar } from './avatars.js';
 import { countUnsent } from './files.js';
@@ -240,6 +241,7 @@ function openProfileMenu(at) {
     { label: t.yourStatusAsk, run: () => openStatus(at) },
     { label: t.yourNameAsk, run: () => askName(at) },
     { label: t.yourPicture, run: () => openAvatarMenu(at) },
+    { label: t.newChannel, run: () => askNewChannel(at) },
     { label: t.contacts, run: () => openContacts(at) },
     { label: t.readAll, run: () => model.client.readAll().catch(showError) },
     offersNotifications() && { label: t.notifyHere, isOn: notificationsEnabled(), run: turn },

@@ -13,3 +13,10 @@ export const isAdminOrOwner = ({ kind, role }) => kind === 'group' && (role === 
  */
 export const isPermitted = ({ kind, role, rules }, action) =>
   kind === 'direct' || RANKS[role] <= RANKS[rules[action] ?? 'admin'];
+/** @param {Chat} chat */
+export const isSubscriber = ({ channel, role }) => channel && role === 'member';
+/**
+ * Returns false for a channel whose posts are hidden from the user. A former member of a group keeps its messages.
+ * @param {Chat} chat
+ */
+export const canRead = ({ channel, role, rules }) => !channel || role !== 'none' || rules.read === 'anyone';

@@ -93,7 +93,21 @@ const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
 const MENTIONS = { mentions: list(user), mentionAll: flag };
 const page = options({ after: (value, name) => value && user(value, name), limit: pageSize });
 const shown = object({ to: oneOf('known', 'contacts', 'nobody'), except: list(user) });
-const rules = { add: rule, rename: rule, pin: rule, post: rule, keepDays: count };
+const access = oneOf('members', 'anyone');
+const notify = oneOf('all', 'mentions');
+const rules = {
+  add: rule,
+  rename: rule,
+  pin: rule,
+  post: rule,
+  keepDays: count,
+  join: access,
+  read: access,
+  grow: oneOf('on', 'off'),
+  slowS: integer(0, 86400),
+  notify,
+};
+const joinTarget = object({ chat: id, invite: id }, { some: ['chat', 'invite'], exclusive: ['chat', 'invite'] });
 const message = object(
   {
     chat: id,
@@ -157,6 +171,18 @@ export const ASYNCHRONOUS = {
   leave: { chat: id },
   setRole: { chat: id, user, role },
   setRules: { chat: id, rules: object(rules, { some: Object.keys(rules) }) },
+  createChannel: { name: text, subscribers: optional(list(user)) },
+  convert: { chat: id, to: oneOf('channel', 'group') },
+  setNotify: { chat: id, notify },
+  heads: { chats: list(id) },
+  join: { target: joinTarget },
+  peek: { target: joinTarget },
+  createInvite: { chat: id, options: options({ untilMs: time, uses: count }) },
+  invites: { chat: id },
+  revokeInvite: { chat: id, inviteId: id },
+  ban: { chat: id, user, options: options({ untilMs: time, mute: flag, deleteMessages: flag }) },
+  unban: { chat: id, user },
+  bans: { chat: id, options: page },
   answer: { chat: id, accept: boolean },
   read: { chat: id, seq: optional(seq) },
   markUnread: { chat: id, on: flag },

@@ -102,7 +102,19 @@ export class ChatCache {
     return [...this.#chats.values()].reduce((max, { order }) => Math.max(max, order), 0);
   }
   get outdated() {
-    return [...this.#chats.values()].filter((chat) => chat.outdated);
+    return [...this.#chats.values()].filter((chat) => chat.outdated && !chat.channel);
+  }
+  /** The IDs of the channels whose summaries must be fetched with `heads`. */
+  get outdatedChannels() {
+    return [...this.#chats.values()].filter((chat) => chat.outdated && chat.channel).map(({ id }) => id);
+  }
+  /**
+   * Returns true if a chat limits how often its members can post.
+   * @param {string} id
+   */
+  hasRateLimit(id) {
+    const chat = this.#chats.get(id);
+    return Boolean(chat?.channel || chat?.rules?.slowS);
   }
 
   /**
@@ -152,6 +164,7 @@ export class ChatCache {
     if ((this.#chats.get(id)?.order ?? 0) > 0 || (!isDirect && type !== 'chat.create')) return;
     const chat = this.edit(id);
     chat.order = 1; // a chat is listed only if its `order` is above 0
+    if (fields.channel) chat.channel = true;
     if (!isDirect)
       Object.assign(chat, { name: fields.name, role: 'owner', memberCount: (fields.members ?? []).length + 1 });
   }

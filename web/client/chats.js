@@ -1,5 +1,6 @@
 // Pure functions that apply inbox entries, chat summaries and the user's own changes to cached chats and messages.
 // They implement the rules in docs/reference/derived-state.md.
+import { applyChannelSummary } from './channels/records.js';
 import { quoteBody } from './text.js';
 
 /**
@@ -237,6 +238,10 @@ function applyMembership(chat, entry, me) {
     chat.seen = Math.max(chat.seen, entry.count ?? 0);
   }
   if (entry.kind === 'rules') chat.rules = entry.rules;
+  // The entry that creates or converts a channel lacks the number of subscribers.
+  if (/^(created|added|rules)$/.test(entry.kind) && Boolean(entry.channel) !== Boolean(chat.channel))
+    Object.assign(chat, { channel: entry.channel, outdated: true });
+  if (entry.kind === 'created' && chat.channel) chat.outdated = true;
   if (entry.kind !== 'role') return;
   if (users.includes(me)) chat.role = entry.role ?? 'member';
   else if (entry.role === 'owner' && entry.sender === me) chat.role = 'admin';
@@ -254,6 +259,8 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.kind = summary.kind;
   chat.unavailable = summary.unavailable ?? false;
   if (chat.unavailable) return; // An unavailable chat's summary has no details, so keep the cached ones.
+  if (summary.channel) return applyChannelSummary(chat, summary, isBehind);
+  chat.channel = chat.notify = undefined;
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
   chat.peerName = summary.peerName ?? chat.peerName;
   chat.request = summary.request ?? false;
@@ -347,6 +354,7 @@ export function applyOwn(chat, { type, fields, count = 0, order = Infinity }) {
   if (fields.chat !== chat.id) return;
   if (type === 'read') applyRead(chat, fields.seq, count);
   if (type === 'chat.mute') chat.own = { ...chat.own, mutedUntilMs: fields.untilMs };
+  if (type === 'chat.notify') chat.notify = fields.notify;
   if (type === 'chat.pin') chat.own = { ...chat.own, pinned: !fields.off };
   if (type === 'chat.archive') chat.own = { ...chat.own, archived: !fields.off };
   if (type === 'chat.unread') chat.own = { ...chat.own, markedUnread: !fields.off };
@@ -377,10 +385,12 @@ export function toPublicChat(record, items, contacts) {
   return {
     id: chat.id,
     kind: chat.kind,
+    channel: chat.channel ?? false,
+    notify: [chat.notify, chat.rules?.notify].find((one) => one === 'all' || one === 'mentions') ?? 'all',
     title: chat.kind === 'direct' ? contactName || chat.peerName || chat.peer : chat.name || chat.id,
     peer: chat.peer,
     role,
-    memberCount: role === 'none' ? 0 : chat.memberCount,
+    memberCount: role === 'none' && !chat.channel ? 0 : chat.memberCount,
     last: chat.last && toPublicMessage(chat.last),
     importedMs: chat.importedMs ?? 0,
     unread,
@@ -388,7 +398,7 @@ export function toPublicChat(record, items, contacts) {
     readSeq: own.readSeq ?? 0,
     othersDeliveredSeq: own.othersDeliveredSeq ?? 0,
     othersReadSeq: own.othersReadSeq ?? 0,
-    pinnedMessages: role === 'none' ? [] : chat.pinnedMessages,
+    pinnedMessages: role === 'none' && !chat.channel ? [] : chat.pinnedMessages,
     rules: { ...DEFAULT_RULES, ...chat.rules },
     picture: chat.picture,
     pinned: own.pinned ?? false,

@@ -3,6 +3,7 @@
 // render synchronously.
 import { addressOf } from './address.js';
 import { ASYNCHRONOUS, checkArguments, checkOptions, invalid, SYNCHRONOUS } from './arguments.js';
+import { ChannelMethods } from './channels/methods.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
 import { Files } from './files.js';
@@ -52,7 +53,7 @@ const newestFirst = (a, b) =>
   (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0) ||
   Number(BigInt(b.last?.messageId ?? 0) - BigInt(a.last?.messageId ?? 0));
 
-export class BaseClient {
+export class BaseClient extends ChannelMethods {
   /** @type {import('./index.js').Connection} */
   connection = { state: 'closed', live: false };
   /** @type {import('./index.js').Me} */
@@ -97,6 +98,12 @@ export class BaseClient {
 
   /** @param {Options} options @param {Platform} platform */
   constructor(options, platform) {
+    super({
+      call: (method, ...args) => this.#call(method, ...args),
+      write: (type, fields) => this.#write(type, fields),
+      set: (type, fields) => this.#set(type, fields),
+      chat: (id) => this.chat(id),
+    });
     const { user, token } = options;
     const url = addressOf(options.url);
     if (typeof user !== 'string' || !/^[!-~]{1,255}$/.test(user))
@@ -113,7 +120,7 @@ export class BaseClient {
     return this.#options.user;
   }
   get chats() {
-    this.#sorted ??= [...this.#chats.values()].sort(newestFirst);
+    this.#sorted ??= [...this.#chats.values()].filter(({ channel, role }) => !channel || role !== 'none').sort(newestFirst);
     return this.#sorted;
   }
   get unread() {
@@ -480,7 +487,7 @@ export class BaseClient {
   }
   /** @param {string} chat @param {import('./protocol.js').ChatRules} rules @returns {Promise<Sent>} */
   setRules(chat, rules) {
-    return this.#write('chat.rules', { ...rules, chat });
+    return this.#write('chat.rules', { ...rules, noSlow: rules.slowS === 0 || undefined, chat });
   }
   /** @param {string} chat @param {boolean} accept */
   answer(chat, accept) {

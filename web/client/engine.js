@@ -3,6 +3,8 @@
 //
 // An inbox entry flows: session -> #inbox -> message and chat rows -> events -> cursor -> acknowledgement.
 // For outgoing messages, see mutations.js.
+import { Channels } from './channels/channels.js';
+import { readsLog } from './channels/records.js';
 import { ChatCache, newMe } from './chat_cache.js';
 import { isDisplayed } from './chats.js';
 import { OptimisticUpdates } from './optimistic.js';
@@ -45,6 +47,7 @@ export class Engine {
   #optimistic = new OptimisticUpdates();
   #hints;
   #mutations;
+  #channels;
   /** @type {ConnectionDriver | null} */
   #driver = null;
   /** @type {import('./internal.js').Cursor | null} */
@@ -88,6 +91,22 @@ export class Engine {
       emitChanged: this.#emitChanged.bind(this),
       find: async (chat, seq) => (await this.#messages.get([{ chat, seq }]))[0] ?? this.#history.again(chat, seq),
       written: (chat) => this.#hints.written(chat),
+      confirmed: (item, answer) => this.#channels.confirmed(item, answer),
+    });
+    this.#channels = new Channels({
+      ...options,
+      ...shared,
+      cache: this.#cache,
+      messages: this.#messages,
+      keep: this.#persist.bind(this),
+      failed: this.#break.bind(this),
+      store: this.#store.bind(this),
+      fetchPage: this.#fetchPage.bind(this),
+      refetch: this.#refetch.bind(this),
+      emitChanged: this.#emitChanged.bind(this),
+      refocus: (chat) => this.#hints.refocus(chat),
+      completeList: () => this.#listing.complete(),
+      skipped: () => this.#mutations.reset(),
     });
   }
 
@@ -103,7 +122,8 @@ export class Engine {
     this.#listing.set(listing);
     this.#cache.load(await rows.range('c/', 'c0'), me);
     this.#mutations.load(await rows.range('o/', 'o0'));
-    const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
+    const hasOwnLimit = (/** @type {Frame} */ { type, chat }) => type === 'send' && this.#cache.hasRateLimit(chat);
+    const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor, hasOwnLimit });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#update((session, now) => session.connect(now));
     this.#buildIndex();
@@ -204,6 +224,7 @@ export class Engine {
     this.#driver?.close();
     this.#mutations.close();
     this.#listing.close();
+    this.#channels.close();
     for (const answer of this.#callbacks.values())
       answer({ type: 'error', name: 'closed', message: 'the client was closed' });
     await this.#options.rows.close();
@@ -233,6 +254,7 @@ export class Engine {
         this.#inbox.push(action.frame);
         return void this.#drainInbox();
       case 'hint':
+        if (action.frame.type === 'posts') return this.#channels.applyPosts(/** @type {any} */ (action.frame));
         return this.#hints.take(action.frame);
       case 'delayed':
         return this.#delayed(action.key, action.frame);
@@ -281,6 +303,7 @@ export class Engine {
       if (this.#isBroken) return;
     }
     if (state !== 'online') this.#hints.lost();
+    if (state !== 'online') this.#channels.lost();
     if (state === 'online') this.#failures = 0;
     if (state === 'offline')
       this.#failures = !error || TRANSPORT_ERRORS.has(error.name) ? this.#failures + 1 : ALL_TRANSPORTS_TRIED;
@@ -320,6 +343,7 @@ export class Engine {
   #welcome({ type: _, id: __, ...server }) {
     this.#connection = { ...this.#connection, server: /** @type {any} */ (server) };
     this.#emitConnection();
+    this.#channels.begin();
     this.#hints.begin();
     this.#mutations.send();
     this.#listing.complete();
@@ -358,9 +382,9 @@ export class Engine {
   }
 
   async #applyNext() {
-    const { type } = this.#inbox[0];
+    const { type, notice } = this.#inbox[0];
     if (type === 'message') {
-      const end = this.#inbox.findIndex((frame) => frame.type !== 'message');
+      const end = this.#inbox.findIndex((frame) => frame.type !== 'message' || !frame.notice !== !notice);
       const n = Math.min(end < 0 ? this.#inbox.length : end, INBOX_BATCH);
       return this.#applyEntries(this.#inbox.splice(0, n).map(({ type: _, ...entry }) => /** @type {any} */ (entry)));
     }
@@ -371,18 +395,32 @@ export class Engine {
     this.#emitConnection();
   }
 
-  /** @param {Message[]} entries */
+  /** @param {Message[]} entries Either chat entries or channel notices. */
   async #applyEntries(entries) {
-    const { changed, stale, gaps } = await this.#messages.applyEntries(entries);
-    if (this.#isClosed) return;
+    if (entries[0].notice) {
+      await this.#channels.applyNotices(entries);
+      return void (await this.#emitMessages(entries));
+    }
+    const { stale, gaps } = await this.#store(entries);
+    if (!(await this.#emitMessages(entries))) return;
+    for (const chat of gaps) this.#options.emit('gap', { chat });
+    for (const place of stale) this.#refetch(place);
+  }
+
+  /**
+   * Stores entries from the inbox or from a channel's log, and reports what they changed.
+   * @param {Message[]} entries
+   */
+  async #store(entries) {
+    const { changed, ...missing } = await this.#messages.applyEntries(entries);
+    if (this.#isClosed) return missing;
     this.#optimistic.forget((chat, seq) => this.#cache.has(chat, seq));
     for (const entry of entries) if (entry.sender === this.#options.user) this.#mutations.arrived(entry);
     this.#emitUpdates();
     this.#emitChanged(changed);
     if (entries.some(({ chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
-    if (!(await this.#emitMessages(entries))) return;
-    for (const chat of gaps) this.#options.emit('gap', { chat });
-    for (const place of stale) this.#refetch(place);
+    this.#channels.entriesApplied(entries);
+    return missing;
   }
 
   /**
@@ -400,7 +438,7 @@ export class Engine {
     for (const entry of entries) {
       if (this.#isDeliveryStopped || this.#isClosed) return false;
       const { era, inboxSeq } = entry;
-      const waits = isDisplayed(entry) ? this.#options.emit('message', entry) : undefined;
+      const waits = !entry.notice && isDisplayed(entry) ? this.#options.emit('message', entry) : undefined;
       if (waits) {
         this.#hasAsyncListener = true;
         this.#listening = Promise.resolve(waits);
@@ -580,6 +618,7 @@ export class Engine {
 
   /** @param {string} chat @param {import('./index.js').HistoryOptions} options */
   async history(chat, options) {
+    await this.#channels.sync(chat);
     const page = await this.#history.page(chat, options);
     this.#emitUpdates(); // the page may have updated the chat's last message
     return { ...page, messages: this.#withOwn(page.messages) };
@@ -587,11 +626,20 @@ export class Engine {
 
   /** @param {string} words @param {{chat?: string, limit?: number}} [options] */
   async search(words, options) {
-    return this.#withOwn(await this.#messages.search(words, options));
+    return this.#withOwn(await this.#channels.searchCurrent(() => this.#messages.search(words, options)));
   }
   /** @param {string} words @param {string} chat @param {number} [before] */
-  searchOlder(words, chat, before) {
+  async searchOlder(words, chat, before) {
+    await this.#channels.sync(chat);
     return this.#history.search(words, chat, before);
+  }
+  /** @param {string[]} chats */
+  heads(chats) {
+    return this.#channels.heads(chats);
+  }
+  /** @param {{chat?: string, invite?: string}} where */
+  peek(where) {
+    return this.#channels.peek(where);
   }
 
   // ---- what the tabs display ----
@@ -602,16 +650,17 @@ export class Engine {
    */
   screen(tab, screen) {
     this.#hints.screen(tab, screen);
+    this.#channels.setOpen(this.#hints.open);
   }
   /**
-   * Sends a typing indicator, unless the user's status is invisible.
+   * Sends a typing indicator, unless the user's status is invisible or the user is a channel's subscriber.
    * @param {string} chat
    * @param {boolean} on
    */
   typing(chat, on) {
     const { show, untilMs = 0 } = this.#cache.me(this.#mutations.items).status;
     const isHidden = show === 'invisible' && (untilMs === 0 || untilMs > this.#options.clock.wall());
-    this.#hints.typing(chat, on && !isHidden);
+    this.#hints.typing(chat, on && !isHidden && !readsLog(this.#cache.get(chat)));
   }
 
   /**

@@ -53,6 +53,22 @@ export class Hints {
     this.#sync();
   }
 
+  /** The chats that are open in any tab. */
+  get open() {
+    return this.#screens.open;
+  }
+  /**
+   * Subscribes to an open chat again.
+   * @param {string} chat
+   */
+  refocus(chat) {
+    if (!this.#opened.includes(chat)) return;
+    this.#options.update((session) => {
+      session.sendFrame({ type: 'focus', chat, off: true });
+      session.sendFrame({ type: 'focus', chat });
+    });
+  }
+
   #sync() {
     const { activity, open } = this.#screens;
     this.#options.update((session, now) => {

@@ -43,7 +43,8 @@ export class History {
     const record = this.#cache.get(chat);
     // The chat list can report a message before the inbox delivers it.
     const isBehind = !before && !around && record?.head && (record.last?.seq ?? 0) > record.head;
-    if (messagesOnly || isBehind || record?.role === 'none' || record?.own.left) {
+    // Reactions in a channel are not entries, so only the server has the current counts.
+    if (messagesOnly || isBehind || record?.channel || record?.role === 'none' || record?.own.left) {
       try {
         return await this.#remote(fields);
       } catch (error) {
@@ -105,7 +106,11 @@ export class History {
   async #remote(fields) {
     // The server treats `after: 0` as absent, so request the start of the chat with `fromStart` instead.
     const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);
-    await this.#messages.storePage(page);
+    const { after, around, thread, messagesOnly, before = 0 } = fields;
+    // A channel's copy grows by these pages, for use while offline.
+    const isPlain = after === undefined && !around && !thread && !messagesOnly;
+    const chat = this.#cache.get(fields.chat);
+    await this.#messages.storePage(page, isPlain && chat?.channel && chat.head ? before : undefined);
     const entries = page.messages ?? [];
     const places = entries.map(({ seq }) => ({ chat: fields.chat, seq }));
     const messages = (await this.#messages.get(places)).filter(fields.messagesOnly ? isMessage : isDisplayed);

@@ -2,15 +2,19 @@
 import type {
   Attachment,
   Audience,
+  BanList,
   BlockList,
   CardShown,
+  ChannelNotice,
   ChatKind,
   ChatRules,
   ContactList,
   DevicePush,
+  Invite,
   MemberList,
   Message,
   MessageAt,
+  Notify,
   PersonNow,
   Picture,
   PushList,
@@ -141,6 +145,10 @@ export declare class ParleyError extends Error implements ErrorData {
 export interface Chat {
   id: string;
   kind: ChatKind;
+  /** True for a channel. Its `kind` is `group`, and `memberCount` includes the subscribers, whose role is `member`. */
+  channel: boolean;
+  /** In a channel, which posts notify the user. */
+  notify: Notify;
   /** The group's name, or the other user's name in a direct chat. */
   title: string;
   /** The other user's ID in a direct chat. */
@@ -152,6 +160,7 @@ export interface Chat {
   last: Message | null;
   /** The time of the last imported message, or 0 if the chat was not imported or has a regular message. */
   importedMs: number;
+  /** In a channel that is not open, this is a lower bound until `heads()` is called. */
   unread: number;
   /** The number of unread messages that mention the user. */
   mentions: number;
@@ -175,6 +184,17 @@ export interface Chat {
   request: boolean;
   /** True if the server could not load the chat's details. The client retries automatically. */
   unavailable: boolean;
+}
+
+/** The secret of an invite link, or the ID of a chat that anyone can join. */
+export type JoinTarget = { invite: string } | { chat: string };
+export interface BanOptions {
+  /** When the ban ends, in ms since the Unix epoch. Default: never. */
+  untilMs?: number;
+  /** The user stays in the chat and can read, but cannot post, edit or react. */
+  mute?: boolean;
+  /** Also deletes the user's messages in this chat. */
+  deleteMessages?: boolean;
 }
 
 export interface NewMessage {
@@ -285,8 +305,12 @@ export interface Events {
    * If a listener returns a promise, the next message and the acknowledgement to the server wait for it. After a crash,
    * messages whose promise was still pending are redelivered, and others may be too. Messages from before the first
    * start or a `reset` are not emitted; use `history` to read them.
+   *
+   * A channel's subscriber receives its posts only while it is open. These are not awaited or redelivered.
    */
   message: Message;
+  /** A channel that the user subscribes to has changed. After a `news` notice, the next one follows a `read()`. */
+  notice: ChannelNotice & { chat: string };
   /** An earlier message has a new text, quote, reaction or reply count, or was deleted. Carries the updated message. */
   changed: Message;
   /** These chats are new or have changed. */
@@ -362,7 +386,7 @@ export declare class Client {
 
   readonly user: string;
   readonly connection: Connection;
-  /** All chats: pinned ones first, then by most recent message. Chats that have only imported messages come last. */
+  /** All chats: pinned ones first, then by most recent message. Chats that have only imported messages come last. A channel is listed only while the user is in it. */
   readonly chats: Chat[];
   readonly unread: number;
   readonly me: Me;
@@ -430,6 +454,29 @@ export declare class Client {
   /** Accepts or declines a message request. */
   answer(chat: string, accept: boolean): Promise<void>;
 
+  createChannel(name: string, subscribers?: string[]): Promise<Sent>;
+  /** Converts a group to a channel or back, keeping its ID and history. Only the owner can do this. */
+  convert(chat: string, to: 'channel' | 'group'): Promise<Sent>;
+  /** Selects which posts of a channel notify the user. */
+  setNotify(chat: string, notify: Notify): Promise<void>;
+  /** Updates these chats of the chat list from the server, with exact unread counts, and returns them. */
+  heads(chats: string[]): Promise<Chat[]>;
+  /** Joins a group or channel. Succeeds without a change if the user is already a member. */
+  join(target: JoinTarget): Promise<Chat>;
+  /** Returns a chat's title and member count without joining it. */
+  peek(target: JoinTarget): Promise<Chat>;
+  /** Creates an invite link that expires at `untilMs` and admits `uses` users. By default it has no limits. */
+  createInvite(chat: string, options?: { untilMs?: number; uses?: number }): Promise<Invite & { invite: string }>;
+  /** Lists a chat's invite links, without their secrets. */
+  invites(chat: string): Promise<Invite[]>;
+  revokeInvite(chat: string, inviteId: string): Promise<void>;
+  /** Removes a user from a group or channel and keeps the user out, or mutes the user. */
+  ban(chat: string, user: string, options?: BanOptions): Promise<void>;
+  /** Lifts a ban or mute. */
+  unban(chat: string, user: string): Promise<void>;
+  /** Lists a chat's bans and mutes. For the next page, pass the last user ID as `after`. */
+  bans(chat: string, options?: { after?: string; limit?: number }): Promise<BanList>;
+
   /** Marks the chat as read up to `seq`, or completely if `seq` is omitted. An unknown chat is `not_found`. */
   read(chat: string, seq?: number): Promise<void>;
   readAll(): Promise<void>;
@@ -476,7 +523,7 @@ export declare class Client {
   request(type: string, fields?: Record<string, Json>): Promise<Json>;
 
   /**
-   * Declares that this tab displays the chat, which enables its `typing` and `readBy` events. At most 8 chats can be
+   * Declares that this tab displays the chat, which enables its `typing` and `readBy` events and a channel's live posts. At most 8 chats can be
    * open across all tabs.
    */
   open(chat: string, on?: boolean): void;

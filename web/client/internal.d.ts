@@ -1,5 +1,5 @@
 // Types shared by the modules of the client. They are not part of the public API.
-import type { Attachment, ChatRules, ChatState, Message, Picture, Quote, Summary } from './protocol.js';
+import type { Attachment, ChatRules, ChatState, Message, MessageAt, Notify, Page, Picture, Reaction, Quote, Summary } from './protocol.js';
 import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Options, Pending } from './index.js';
 import type { ChatCache } from './chat_cache.js';
 import type { Engine } from './engine.js';
@@ -34,7 +34,7 @@ export type Action =
   | { do: 'connection'; state: ConnectionState; error?: ErrorData; waitMs?: number }
   | { do: 'welcome'; frame: Frame }
   | { do: 'inbox'; frame: Frame } // a resync, message, state or live frame; store these in order
-  | { do: 'hint'; frame: Frame } // a typing, read.by or presence frame
+  | { do: 'hint'; frame: Frame } // a typing, read.by, presence or posts frame
   | { do: 'delayed'; key: number; frame: Frame } // a temporary error; the request will be retried
   | { do: 'answer'; key: number; frame: Frame }; // the final response to a request
 
@@ -85,6 +85,9 @@ export interface StoredMessage extends Message {
 export interface ChatRecord {
   id: string;
   kind: 'group' | 'direct';
+  channel?: boolean;
+  /** The user's own choice in a channel. */
+  notify?: Notify;
   name: string;
   peer: string;
   peerName: string;
@@ -96,7 +99,7 @@ export interface ChatRecord {
   seen: number;
   /** The inbox_seq of the chat's newest entry. 0 if the chat is not listed yet. */
   order: number;
-  /** The seq of the newest entry received through the inbox. */
+  /** The seq of the newest entry received through the inbox or from a channel's log. */
   noted: number;
   /** The entries from..head are stored without gaps. `head` is 0 if there are none. */
   from: number;
@@ -251,6 +254,8 @@ export interface SessionOptions {
   attempt?: number;
   cursor?: Cursor | null;
   features?: string[];
+  /** Returns true if the request's chat has its own rate limit. */
+  hasOwnLimit?: (frame: Frame) => boolean;
 }
 export interface DriverOptions {
   url: string;
@@ -293,6 +298,43 @@ export interface MutationsOptions {
   find: (chat: string, seq: number) => Promise<Message | undefined>;
   /** Ends the typing indicator in a chat. */
   written: (chat: string) => void;
+  /** Called with the server's response to an item that succeeded. */
+  confirmed: (item: OutboxItem, answer: Record<string, Json>) => void;
+}
+export interface ChannelsOptions extends Pick<MutationsOptions, 'clock' | 'emit' | 'cache' | 'messages' | 'keep' | 'show' | 'emitChanged'> {
+  user: string;
+  ask: Ask;
+  fetchPage: (fields: Record<string, Json>) => Promise<Page>;
+  /** Stores entries and emits what they changed. */
+  store: (entries: StoredMessage[]) => Promise<{ stale: Iterable<MessageAt>; gaps: Set<string> }>;
+  /** Fetches a message again and emits it as changed. */
+  refetch: (place: MessageAt) => void;
+  refocus: (chat: string) => void;
+  /** Fetches the outdated chats that are not channels. */
+  completeList: Callback;
+  /** Called after entries were skipped, which may include those of pending mutations. */
+  skipped: Callback;
+  /** Called when the storage fails. */
+  failed: (error: unknown) => void;
+}
+export interface HeadsOptions extends Pick<ChannelsOptions, 'user' | 'cache' | 'clock' | 'ask'> {
+  /** Called for a channel that the user can no longer read. */
+  removed: (chat: string) => Promise<void>;
+  /** Persists and reports the changed chats. */
+  save: () => Promise<void>;
+}
+export interface FeedOptions extends Pick<ChannelsOptions, 'cache' | 'fetchPage'> {
+  apply: (entries: StoredMessage[]) => Promise<void>;
+  /** Discards the copy and starts an empty one after the entry `head`. */
+  restart: (chat: string, head: number) => Promise<void>;
+  setReactions: (chat: string, counts: Map<number, Reaction[]>) => Promise<void>;
+}
+/** The private methods of a Client that channels/methods.js uses. */
+export interface ClientCalls {
+  call: (method: string, ...args: Json[]) => Promise<Json>;
+  write: (type: string, fields: Record<string, Json>) => Promise<Json>;
+  set: (type: string, fields: Record<string, Json>) => Promise<void>;
+  chat: (id: string) => Chat | undefined;
 }
 export interface UploadOptions {
   headers: Record<string, string>;

@@ -10,6 +10,7 @@ import {
   applyToMessage,
   asDeleted,
   isDisplayed,
+  isSameReaction,
   toPublicMessage,
   withoutErased,
 } from './chats.js';
@@ -157,8 +158,8 @@ export class Messages {
       chat.atStart = false;
       await this.#drop(chat.id, chat.from, changes);
     }
-    const old = entry.seq <= before ? await changes.get(key) : undefined;
-    if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.seq });
+    const old = entry.seq <= before || chat.channel ? await changes.get(key) : undefined;
+    if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.asOf ?? entry.seq });
     if (entry.quote) changes.put.set(quoteOf(chat.id, entry.quote.seq, entry.seq), entry.seq);
     if (chat.own.hidden?.includes(entry.seq)) await this.#hide(chat.id, entry.seq, changes);
     if (entry.erased) changes.erasures.set(`${chat.id} ${entry.sender}`, entry);
@@ -170,6 +171,47 @@ export class Messages {
     const { last } = chat;
     if (entry.kind === 'edited' && entry.off && last && last.quote?.seq === entry.refSeq)
       changes.stale.set(rowOf(chat.id, last.seq), { chat: chat.id, seq: last.seq });
+  }
+
+  /**
+   * Deletes all rows of a channel and starts an empty stored range after the entry `head`.
+   * @param {string} id
+   * @param {number} head 0 for no stored range.
+   */
+  restart(id, head) {
+    return this.serialize(async () => {
+      const changes = new Changes(this.#rows);
+      // An empty range is not cleared, because clearing discards the search index.
+      if ((await this.#rows.range(`m/${id}/`, `m/${id}0`, 1)).length > 0)
+        for (const table of ['m', 'q']) changes.drop(`${table}/${id}/`, `${table}/${id}0`);
+      Object.assign(this.#cache.edit(id), { from: head && head + 1, head, noted: head, atStart: false });
+      await this.#write(changes);
+    });
+  }
+
+  /**
+   * Replaces the reaction counts of a channel's posts. The counts do not say which reactions are the user's own.
+   * @param {string} chat
+   * @param {Map<number, import('./protocol.js').Reaction[]>} counts By seq.
+   * @returns {Promise<Message[]>} The messages that changed.
+   */
+  setReactions(chat, counts) {
+    return this.serialize(async () => {
+      const changes = new Changes(this.#rows);
+      for (const [seq, all] of counts) {
+        /** @type {StoredMessage | undefined} */
+        const post = await changes.get(rowOf(chat, seq));
+        if (!post || post.deleted) continue;
+        const own = (post.reactions ?? []).filter(({ mine }) => mine);
+        const reactions = all.map((one) =>
+          own.some(({ reaction }) => isSameReaction(reaction, one.reaction)) ? { ...one, mine: true } : one,
+        );
+        if (JSON.stringify(reactions) === JSON.stringify(post.reactions ?? [])) continue;
+        changes.replace(post, { ...post, reactions: reactions.length > 0 ? reactions : undefined });
+      }
+      if (changes.put.size > 0) await this.#write(changes);
+      return [...changes.changed.values()].map(toPublicMessage);
+    });
   }
 
   /**

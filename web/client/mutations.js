@@ -28,7 +28,7 @@ const RESYNC_WAIT_MS = 10000; // how long a confirmed message stays pending afte
 const SOON_MS = 5000;
 
 // Request types that the server deduplicates by client_msg_id.
-const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|rules))$/;
+const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|rules|join|convert|ban))$/;
 
 /**
  * @param {OutboxItem} item
@@ -168,6 +168,9 @@ export class Mutations {
   async #put(item) {
     if (item.type === 'read.all') item.order = this.#options.cache.newestOrder;
     if (item.type === 'read') item.count = await this.#countAt(item);
+    const chat = item.type === 'read' ? this.#options.cache.get(item.fields.chat) : undefined;
+    // A channel sends its next notice for a post after `known`.
+    if (chat?.channel) item.fields = { ...item.fields, known: Math.max(item.fields.seq, chat.last?.seq ?? 0) };
     await this.#options.keep({ put: [rowOf(item, item)] });
     const replaced = this.#outbox.put(item);
     if (replaced.length > 0) await this.#options.keep({ put: replaced.map((one) => rowOf(one)) });
@@ -196,6 +199,8 @@ export class Mutations {
   async #countAt({ fields: { chat, seq } }) {
     const { cache, messages } = this.#options;
     const record = cache.get(chat);
+    // A notice can raise a channel's count beyond its last known post.
+    if (record?.channel && record.last && seq === record.last.seq) return record.last.count ?? 0;
     if (!record || seq >= (record.last?.seq ?? 0)) return record?.count ?? 0;
     return (await messages.get([{ chat, seq }]))[0]?.count ?? 0;
   }
@@ -302,10 +307,12 @@ export class Mutations {
     // The item stays in `pending` until its inbox entry arrives.
     else this.#outbox.confirm(item, /** @type {any} */ (answer));
     keep({ put: [rowOf(item)] });
-    if (isChange(item) && !cache.has(answer.chat, answer.seq))
+    const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;
+    if (isChange(item) && addsEntry && !cache.has(answer.chat, answer.seq))
       optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#options.clock.wall());
+    this.#options.confirmed(item, answer);
     this.#settle(item.id, ({ done }) => done(answer));
     cache.touch(item); // No `changed` event is needed, because the optimistic update already showed the result.
     this.#notify();

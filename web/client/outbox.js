@@ -10,6 +10,7 @@
 const LAST_WRITE_WINS = {
   read: ['chat'],
   'chat.mute': ['chat'],
+  'chat.notify': ['chat'],
   'chat.pin': ['chat'],
   'chat.archive': ['chat'],
   'chat.unread': ['chat'],

@@ -87,6 +87,10 @@ export interface Message {
   replies?: number;
   role?: Role;
   rules?: ChatRules;
+  /** Kinds `created`, `added` and `rules`: the chat is a channel from this entry on. */
+  channel?: boolean;
+  /** Set only on the wire. The client reports it with the `notice` event. */
+  notice?: ChannelNotice;
 }
 
 /** The minimum role for each action. In an update, absent fields are unchanged. */
@@ -96,6 +100,16 @@ export interface ChatRules {
   pin?: Role;
   post?: Role;
   keepDays?: number;
+  /** Who can join without an invite link. `anyone` means any user of the tenant. */
+  join?: Access;
+  /** Channels: who can read and watch. */
+  read?: Access;
+  /** Whether a full group becomes a channel when another member is added. */
+  grow?: 'on' | 'off';
+  /** Slow mode: the seconds between two messages of a member. In an update, 0 turns it off. */
+  slowS?: number;
+  /** Channels: the default for subscribers who have not called `setNotify`. */
+  notify?: Notify;
 }
 
 export interface Sent {
@@ -145,6 +159,8 @@ export interface Summary {
   pinned?: number[];
   rules?: ChatRules;
   picture?: Picture;
+  channel?: boolean;
+  notify?: Notify;
 }
 export interface ChatList {
   chats?: Summary[];
@@ -363,4 +379,58 @@ export interface PushList {
   fates?: PushFate[];
   why?: string;
   untilMs?: number;
+}
+
+export type Access = 'members' | 'anyone';
+export type Notify = 'all' | 'mentions';
+export interface ChannelNotice {
+  /** `news`: new posts. `mention`: a mention or a reply. `roster`: the user's membership or role changed. */
+  reason?: 'news' | 'mention' | 'roster';
+  name?: string;
+  lastSeq?: number;
+  count?: number;
+  role?: Role;
+  memberCount?: number;
+  /** For the reason `mention`: the `seq` of the post. */
+  mentionSeq?: number;
+}
+export interface PostReactions {
+  seq: number;
+  reactions?: Reaction[];
+}
+export interface Posts {
+  chat: string;
+  messages?: Message[];
+  lastSeq?: number;
+  memberCount?: number;
+  reactions?: PostReactions[];
+  ended?: boolean;
+}
+export interface Invite {
+  chat: string;
+  /** Identifies the link in `revokeInvite`. It is not secret. */
+  inviteId: string;
+  /** The secret for `join` and `peek`. The server returns it only when the link is created. */
+  invite?: string;
+  creator?: string;
+  untilMs?: number;
+  /** The use limit, and the number of users who have joined with the link. */
+  uses?: number;
+  used?: number;
+}
+export interface InviteList {
+  chat: string;
+  invites?: Invite[];
+}
+export interface Ban {
+  user: string;
+  /** Absent if the ban is permanent. */
+  untilMs?: number;
+  mute?: boolean;
+  by?: string;
+}
+export interface BanList {
+  chat: string;
+  bans?: Ban[];
+  hasMore?: boolean;
 }

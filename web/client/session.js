@@ -102,8 +102,10 @@ export class Session {
     wall,
     attempt = 0,
     cursor = null,
-    features = ['state', 'edits', 'requests'],
+    features = ['state', 'edits', 'requests', 'channels'],
+    hasOwnLimit,
   }) {
+    if (hasOwnLimit) this.#requests.hasOwnLimit = hasOwnLimit;
     this.#features = features;
     this.#user = user;
     this.#device = device;
@@ -289,6 +291,7 @@ export class Session {
         return;
       case 'pong':
         return this.#checkHead(frame.inboxHead ?? 0, now);
+      case 'posts':
       case 'typing':
       case 'read.by':
         return void this.#actions.push({ do: 'hint', frame });

@@ -1,0 +1,35 @@
+// The slow mode countdown above the composer. The server enforces slow mode, and the client retries a message that
+// was sent too early, so the countdown only has to be close.
+import { formatDuration } from '../format.js';
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { isAdminOrOwner } from '../roles.js';
+import { t } from '../texts.js';
+
+/** @typedef {import('../../client/index.js').Chat} Chat */
+
+let timer = 0;
+
+/**
+ * Returns the seconds until the user can send the next message.
+ * @param {Chat} chat
+ */
+export function secondsLeft(chat) {
+  const { slowS = 0 } = chat.rules;
+  if (!slowS || isAdminOrOwner(chat)) return 0;
+  const stored = model.timeline.lines.findLast(({ kind, sender }) => kind === 'text' && sender === model.me);
+  const pending = model.pending.findLast(({ error }) => !error);
+  const sentMs = Math.max(stored?.tsMs ?? 0, pending?.atMs ?? 0);
+  return Math.min(slowS, Math.max(0, Math.ceil((sentMs - Date.now()) / 1000 + slowS)));
+}
+
+/** @param {Chat} chat */
+export function slowModeNote(chat) {
+  const { slowS } = chat.rules;
+  if (!slowS || isAdminOrOwner(chat)) return nothing;
+  const left = secondsLeft(chat);
+  clearTimeout(timer);
+  if (left > 0) timer = window.setTimeout(() => model.changed(), 250);
+  const clock = `${Math.floor(left / 60)}:${String(left % 60).padStart(2, '0')}`;
+  return html`<p id="slow-mode" class="slow" role="timer">${left > 0 ? t.slowWait(clock) : t.slowEvery(formatDuration(slowS))}</p>`;
+}

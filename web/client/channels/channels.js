@@ -1,0 +1,279 @@
+// The engine's support for channels. A subscriber's inbox has only notices, so this module gets the rest from other
+// sources: posts from live events and `history` (feed.js), and counts and settings from `heads` (heads.js).
+import { applySummary, isDisplayed, newChat, toPublicChat, toPublicMessage } from '../chats.js';
+import { isOffline, ParleyError, report } from '../errors.js';
+import { Feed } from './feed.js';
+import { Heads } from './heads.js';
+import { applyNotice, applyRemoval, readsLog } from './records.js';
+
+/**
+ * @typedef {import('../protocol.js').Message} Message
+ * @typedef {import('../protocol.js').Summary} Summary
+ */
+
+// Requests that can change a channel's summary without adding an entry.
+const CHANGES_SUMMARY = /^chat\.(create|add|remove|leave|ban|role|convert|notify)$/;
+
+export class Channels {
+  #options;
+  #heads;
+  /** @type {Map<string, Feed>} The channels that are live or being synchronized. */
+  #feeds = new Map();
+  /** @type {Map<string, string>} Open chat -> the user's access to it when `focus` was sent. */
+  #open = new Map();
+
+  /** @param {import('../internal.js').ChannelsOptions} options */
+  constructor(options) {
+    this.#options = options;
+    this.#heads = new Heads({ ...options, removed: (id) => this.#removed(id), save: () => this.#save() });
+  }
+
+  // ---- the connection and the tabs ----
+
+  /** Handles a new session, which has no live channels yet. */
+  begin() {
+    this.lost();
+    this.#heads.schedule();
+  }
+  lost() {
+    for (const id of this.#feeds.keys()) this.#stopLive(id);
+  }
+  close() {
+    this.#heads.close();
+  }
+
+  /** @param {string[]} ids The chats that are open in any tab. */
+  setOpen(ids) {
+    for (const id of this.#open.keys()) {
+      if (ids.includes(id)) continue;
+      this.#stopLive(id);
+      // The user only watched this channel, so its posts are not kept.
+      if (this.#access(id) === 'none') this.#background(this.#options.messages.restart(id, 0));
+    }
+    this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? this.#access(id)]));
+  }
+
+  /** Returns the user's role in a channel, or '' for any other chat. @param {string} id */
+  #access(id) {
+    const chat = this.#options.cache.get(id);
+    return chat?.channel ? chat.role : '';
+  }
+
+  /** @param {string} id */
+  #stopLive(id) {
+    const feed = this.#feeds.get(id);
+    if (feed) feed.isLive = false;
+    if (feed?.isIdle) this.#feeds.delete(id);
+  }
+
+  // The server decides what a viewer receives when it gets `focus`. Send it again after a join or a conversion.
+  #refocus() {
+    for (const [id, access] of this.#open) {
+      if (access === this.#access(id)) continue;
+      this.#open.set(id, this.#access(id));
+      this.#stopLive(id);
+      this.#options.refocus(id);
+    }
+  }
+
+  // Persists and reports the changed chats.
+  async #save() {
+    const { cache, keep, show, completeList } = this.#options;
+    const rows = cache.takeDirtyRows();
+    this.#refocus();
+    this.#heads.schedule();
+    show();
+    if (cache.outdated.length > 0) completeList();
+    await keep({ put: rows });
+  }
+
+  /**
+   * Runs work that no caller waits for. After a failed request, the next live event or query repeats the work.
+   * @param {Promise<unknown>} work
+   */
+  #background(work) {
+    work.catch((error) => error instanceof ParleyError || this.#options.failed(error));
+  }
+
+  // ---- what the server sends ----
+
+  /** @param {Message[]} entries Inbox entries that are notices. */
+  async applyNotices(entries) {
+    const { cache, emit } = this.#options;
+    for (const { chat: id, notice = {}, inboxSeq = 0 } of entries) {
+      const isNews = (notice.reason ?? 'news') === 'news';
+      if (isNews && this.#feeds.get(id)?.isLive) continue; // the posts themselves are arriving
+      applyNotice(cache.edit(id), notice, inboxSeq);
+      this.#heads.expire(id);
+      if (this.#access(id) === 'none') await this.#removed(id);
+    }
+    await this.#save();
+    for (const { chat, notice } of entries) emit('notice', { reason: 'news', role: 'none', ...notice, chat });
+  }
+
+  /**
+   * Must be called after entries of any chat are applied.
+   * @param {Message[]} entries
+   */
+  entriesApplied(entries) {
+    for (const { chat, kind } of entries) if (kind !== 'text') this.#heads.touch(chat);
+    if (entries.some(({ chat }) => this.#options.cache.get(chat)?.outdated)) this.#heads.schedule();
+    this.#refocus();
+  }
+
+  /** @param {import('../protocol.js').Posts} posts */
+  applyPosts(posts) {
+    const { cache } = this.#options;
+    const { chat: id, memberCount, ended } = posts;
+    if (!this.#open.has(id)) return;
+    if (!cache.get(id)?.channel) {
+      // The chat list does not show this channel yet, or the user watches it without having joined.
+      if (ended) return;
+      cache.edit(id).channel = true;
+      return this.#heads.expire(id);
+    }
+    if (memberCount && memberCount !== cache.get(id)?.memberCount) {
+      cache.edit(id).memberCount = memberCount;
+      this.#background(this.#save());
+    }
+    this.#background(this.#withFeed(id, (feed) => feed.take(posts)));
+    if (!ended) return;
+    this.#stopLive(id);
+    this.#heads.expire(id);
+  }
+
+  /**
+   * Must be called when the server has confirmed a mutation.
+   * @param {import('../internal.js').OutboxItem} item
+   * @param {Record<string, any>} answer
+   */
+  confirmed({ type, fields }, answer) {
+    const { cache, refetch } = this.#options;
+    const id = answer.chat ?? fields.chat;
+    if (type === 'chat.join' && answer.kind) return this.#applySummary(/** @type {Summary} */ (answer));
+    if (!cache.get(id)?.channel) return;
+    if (type === 'message.react') return void refetch({ chat: id, seq: fields.seq });
+    if (CHANGES_SUMMARY.test(type)) this.#heads.expire(id);
+    if (type === 'chat.leave') this.#background(this.#removed(id).then(() => this.#save()));
+    // No inbox entry follows, and the mutation stays pending until its entry is in the copy.
+    else if (answer.seq && readsLog(cache.get(id))) this.#background(this.sync(id));
+  }
+
+  /** @param {Summary} summary */
+  #applySummary(summary) {
+    const { cache, user } = this.#options;
+    this.#heads.touch(summary.chat);
+    cache.applySummary(summary, user);
+    cache.edit(summary.chat).order ||= 1; // a chat is listed only if its `order` is above 0
+    this.#background(this.#save());
+  }
+
+  /**
+   * Handles the loss of access to a channel.
+   * @param {string} id
+   */
+  #removed(id) {
+    applyRemoval(this.#options.cache.edit(id));
+    return this.#restart(id, 0);
+  }
+
+  // ---- the cached copy ----
+
+  /** @param {string} id @param {(feed: Feed) => Promise<void>} work */
+  async #withFeed(id, work) {
+    const feed = this.#feeds.get(id) ?? this.#newFeed(id);
+    this.#feeds.set(id, feed);
+    try {
+      await work(feed);
+    } catch (error) {
+      if (error instanceof ParleyError && /^(denied|not_found)$/.test(error.name)) this.#heads.expire(id);
+      throw error;
+    } finally {
+      if (feed.isIdle && this.#feeds.get(id) === feed) this.#feeds.delete(id);
+    }
+  }
+
+  /** @param {string} id */
+  #newFeed(id) {
+    const { cache, messages, fetchPage, emitChanged } = this.#options;
+    return new Feed(id, {
+      cache,
+      fetchPage,
+      apply: (entries) => this.#apply(entries),
+      restart: (chat, head) => this.#restart(chat, head),
+      setReactions: async (chat, counts) => emitChanged(await messages.setReactions(chat, counts)),
+    });
+  }
+
+  /** @param {import('../internal.js').StoredMessage[]} entries Consecutive entries of one channel. */
+  async #apply(entries) {
+    const { store, emit, refetch } = this.#options;
+    const { stale, gaps } = await store(entries);
+    // Listeners are not awaited, because a listener may itself wait for this channel's copy by calling history().
+    for (const entry of entries.filter((one) => isDisplayed(one) && this.#open.has(one.chat)))
+      Promise.resolve(emit('message', toPublicMessage(entry))).then((errors) => {
+        if (Array.isArray(errors)) errors.forEach(report);
+      });
+    for (const chat of gaps) emit('gap', { chat });
+    for (const place of stale) refetch(place);
+  }
+
+  /**
+   * Discards the copy and starts an empty one after the entry `head`.
+   * @param {string} id
+   * @param {number} head 0 to keep no copy.
+   */
+  async #restart(id, head) {
+    const { cache, messages, emit, skipped } = this.#options;
+    const hadCopy = Boolean(cache.get(id)?.head);
+    await messages.restart(id, head);
+    if (head > 0) this.#heads.expire(id); // the skipped entries may have changed the summary
+    skipped();
+    if (hadCopy) emit('gap', { chat: id });
+  }
+
+  /**
+   * Brings the copy of a channel up to date. Does nothing for other chats, or while the client is offline.
+   * @param {string} id
+   */
+  async sync(id) {
+    if (!readsLog(this.#options.cache.get(id))) return;
+    await this.#withFeed(id, (feed) => feed.sync()).catch((error) => isOffline(error) || Promise.reject(error));
+  }
+
+  /**
+   * Runs a search of the local messages, so that it finds no text that was edited or deleted in a channel.
+   * @param {() => Promise<Message[]>} search
+   */
+  async searchCurrent(search) {
+    /** @type {Set<string>} */
+    const synced = new Set();
+    for (;;) {
+      const found = await search();
+      const ids = found.map(({ chat }) => chat).filter((id) => readsLog(this.#options.cache.get(id)));
+      const id = ids.find((one) => !synced.has(one));
+      if (!id) return found;
+      synced.add(id);
+      await this.sync(id).catch(() => this.#restart(id, 0));
+    }
+  }
+
+  // ---- queries ----
+
+  /** @param {string[]} ids */
+  heads(ids) {
+    return this.#heads.fetch(ids);
+  }
+
+  /** @param {{chat?: string, invite?: string}} where */
+  async peek(where) {
+    const { ask, user } = this.#options;
+    /** @type {Summary} */
+    const summary = await ask('chat.peek', where);
+    // A channel is cached, so that the user can watch it. A group has nothing to show to a non-member.
+    if (summary.channel) this.#applySummary(summary);
+    const chat = newChat(summary.chat);
+    applySummary(chat, summary, user);
+    return { ...toPublicChat(chat, [], {}), memberCount: chat.memberCount };
+  }
+}

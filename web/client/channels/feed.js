@@ -1,0 +1,100 @@
+// Keeps the cached copy of one channel equal to the channel's log. The copy's cursor is the `head` of the chat record.
+// Live entries that follow the cursor are applied directly. Any gap is filled with `history`, which also returns the
+// edits and deletions of older posts.
+import { readsLog } from './records.js';
+
+/** @typedef {import('../internal.js').StoredMessage} StoredMessage */
+
+const BEHIND_MAX = 200; // a copy that lacks more entries than this is discarded instead of repaired
+
+export class Feed {
+  /** True while the server sends `posts` events for this channel. */
+  isLive = false;
+  #id;
+  #options;
+  /** @type {StoredMessage[]} Live entries that are not applied yet. */
+  #entries = [];
+  /** @type {Map<number, import('../protocol.js').Reaction[]>} Post seq -> reaction counts that are not applied yet. */
+  #reactions = new Map();
+  #lastSeq = 0; // the newest entry that is known to exist
+  #mustAsk = false; // the log may have entries after #lastSeq
+  /** @type {Promise<void> | null} */
+  #running = null;
+
+  /** @param {string} id @param {import('../internal.js').FeedOptions} options */
+  constructor(id, options) {
+    this.#id = id;
+    this.#options = options;
+  }
+
+  get isIdle() {
+    return !this.isLive && !this.#running;
+  }
+
+  /**
+   * Applies a live event.
+   * @param {import('../protocol.js').Posts} posts
+   */
+  take({ messages = [], lastSeq = 0, reactions = [] }) {
+    this.isLive = true;
+    // A post with a reply count already includes the later entries of the same event.
+    const entries = messages.map((entry) => (entry.replies ? { ...entry, asOf: lastSeq } : entry));
+    this.#entries = [...this.#entries, ...entries].slice(-BEHIND_MAX);
+    this.#lastSeq = Math.max(this.#lastSeq, lastSeq);
+    for (const post of reactions) this.#reactions.set(post.seq, post.reactions ?? []);
+    return this.#run();
+  }
+
+  /** Resolves when the copy has every entry that the channel had at the time of the call, or has it on the way. */
+  sync() {
+    this.#mustAsk ||= !this.isLive || this.#options.cache.get(this.#id)?.head === 0;
+    return this.#run();
+  }
+
+  #run() {
+    // The first step waits one microtask, so that #running is set before the loop can clear it.
+    this.#running ??= Promise.resolve().then(async () => {
+      try {
+        for (let step = this.#next(); step; step = this.#next()) await step;
+      } finally {
+        this.#running = null;
+      }
+    });
+    return this.#running;
+  }
+
+  /** @returns {Promise<void> | undefined} The next step, or undefined if the copy is current. */
+  #next() {
+    const { cache, apply, restart, setReactions } = this.#options;
+    const chat = cache.get(this.#id);
+    if (chat && readsLog(chat)) {
+      const { head } = chat;
+      this.#entries = this.#entries.filter(({ seq }) => seq > head);
+      const start = (this.#entries[0]?.seq ?? this.#lastSeq + 1) - 1;
+      if (head === 0 && start > 0 && this.isLive) return restart(this.#id, start);
+      const end = this.#entries.findIndex(({ seq }, i) => seq !== head + 1 + i);
+      const ready = this.#entries.splice(0, end < 0 ? Infinity : end);
+      if (ready.length > 0) return apply(ready);
+      if (this.#mustAsk || head < this.#lastSeq) return this.#fetch(head);
+    }
+    this.#entries = [];
+    if (this.#reactions.size === 0) return undefined;
+    const reactions = this.#reactions;
+    this.#reactions = new Map();
+    return setReactions(this.#id, reactions);
+  }
+
+  /** @param {number} head */
+  async #fetch(head) {
+    const { cache, fetchPage, apply, restart } = this.#options;
+    const chat = this.#id;
+    const known = this.#lastSeq;
+    this.#mustAsk = false;
+    const page = await fetchPage(head ? { chat, after: head, limit: BEHIND_MAX } : { chat, limit: 1 });
+    const { messages = [], lastSeq = 0 } = page;
+    this.#lastSeq = this.#lastSeq === known ? lastSeq : Math.max(this.#lastSeq, lastSeq);
+    if (cache.get(chat)?.head !== head || lastSeq === head) return;
+    if (head === 0 || lastSeq - head > BEHIND_MAX || messages.length === 0) return restart(chat, lastSeq);
+    await apply(messages.map((entry) => ({ ...entry, asOf: lastSeq })));
+  }
+}

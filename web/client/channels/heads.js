@@ -1,0 +1,96 @@
+// Fetches the summaries of channels with `heads`: on request, and automatically for channels marked as outdated.
+import { backoff } from '../backoff.js';
+import { isOffline } from '../errors.js';
+
+const HEADS_MAX = 100; // chats per request
+const DELAY_MS = 20; // a burst of notices within this time causes one request
+const RETRY_MS = 1000;
+const RETRY_CAP_MS = 60000;
+
+export class Heads {
+  #options;
+  /** @type {Set<Set<string>>} For each request in flight, the chats whose details have changed since it was sent. */
+  #flights = new Set();
+  /** @type {unknown} */
+  #timer;
+  #isScheduled = false;
+  #isClosed = false;
+  #failures = 0;
+
+  /** @param {import('../internal.js').HeadsOptions} options */
+  constructor(options) {
+    this.#options = options;
+  }
+
+  close() {
+    this.#isClosed = true;
+    this.#options.clock.clear(this.#timer);
+  }
+
+  /**
+   * Records a change of a chat's details, which a response in flight must not undo.
+   * @param {string} id
+   */
+  touch(id) {
+    for (const changed of this.#flights) changed.add(id);
+  }
+
+  /**
+   * Marks a chat as outdated and schedules the request.
+   * @param {string} id
+   */
+  expire(id) {
+    this.#options.cache.edit(id).outdated = true;
+    this.touch(id);
+    this.schedule();
+  }
+
+  /** Fetches the summaries of all outdated channels soon, and retries until it has them. */
+  schedule() {
+    const { cache, clock } = this.#options;
+    if (this.#isScheduled || this.#isClosed || cache.outdatedChannels.length === 0) return;
+    this.#isScheduled = true;
+    const delay = this.#failures > 0 ? backoff(this.#failures - 1, RETRY_MS, RETRY_CAP_MS) : DELAY_MS;
+    this.#timer = clock.set(async () => {
+      const ids = cache.outdatedChannels;
+      try {
+        await this.fetch(ids);
+        this.#failures = ids.some((id) => cache.get(id)?.unavailable) ? this.#failures + 1 : 0;
+      } catch (error) {
+        this.#failures++;
+        if (!isOffline(error)) return; // a permanent error; the next notice or connection tries again
+      } finally {
+        this.#isScheduled = false;
+      }
+      this.schedule();
+    }, delay);
+  }
+
+  /** @param {string[]} ids */
+  async fetch(ids) {
+    for (let i = 0; i < ids.length; i += HEADS_MAX) await this.#fetchBatch(ids.slice(i, i + HEADS_MAX));
+  }
+
+  /** @param {string[]} ids */
+  async #fetchBatch(ids) {
+    const { cache, ask, user, removed, save } = this.#options;
+    const noted = ids.map((id) => cache.get(id)?.noted);
+    /** @type {Set<string>} */
+    const changed = new Set();
+    this.#flights.add(changed);
+    /** @type {import('../protocol.js').ChatList} */
+    const { chats = [] } = await ask('heads', { chats: ids }).finally(() => this.#flights.delete(changed));
+    for (const [i, id] of ids.entries()) {
+      const summary = chats.find(({ chat }) => chat === id);
+      const chat = cache.get(id);
+      if (!chat) continue;
+      if (changed.has(id)) cache.edit(id).outdated = true;
+      else if (summary) cache.applySummary(summary, user, chat.noted !== noted[i]);
+      else if (chat.channel) {
+        cache.edit(id).outdated = false;
+        await removed(id);
+      }
+    }
+    await save();
+  }
+}
