@@ -1,0 +1,137 @@
+// Tests the engine's channel support against a fake server, on a virtual clock.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CHANNEL, ChannelServer } from './lib/channel_server.mjs';
+import { Device } from './lib/device.mjs';
+import { World } from './lib/world.mjs';
+
+// Starts a subscriber's device, with the channel open and its first post cached.
+async function subscribe(seed = 1) {
+  const world = new World(seed);
+  const server = new ChannelServer(world);
+  const device = new Device(world, server, 'bob', 'phone');
+  const events = [];
+  device.hear = (event, detail) => void events.push([event, detail]);
+  await device.start();
+  await world.run(1000);
+  server.post('first');
+  server.notify('bob', 'roster');
+  await world.run(1000);
+  const show = (open) => {
+    device.engine.screen('tab', { activity: 'active', open, watch: [] });
+    return world.run(1000);
+  };
+  await show([CHANNEL]);
+  await world.during(device.engine.history(CHANNEL, {}));
+  const heard = (name) => events.filter(([event]) => event === name).map(([, detail]) => detail);
+  const chat = () => device.engine.snapshot().chats.find(({ id }) => id === CHANNEL);
+  const stored = async () => (await device.rows.range('m/', 'm0')).filter(({ kind }) => kind === 'text');
+  return { world, server, device, show, heard, chat, stored };
+}
+const bodies = (messages) => messages.map(({ body }) => body);
+
+test('a notice lists the channel without a message event, and heads makes the unread count exact', async () => {
+  const { world, server, device, show, heard, chat } = await subscribe();
+  await show([]);
+  assert.deepEqual([chat().channel, chat().title, chat().last.body], [true, 'News', 'first']);
+  server.post('second');
+  server.notify('bob', 'news');
+  await world.run(1000);
+  server.post('third');
+  assert.equal(chat().unread, 2);
+  await world.during(device.engine.heads([CHANNEL]));
+  assert.deepEqual([chat().unread, chat().last.body], [3, 'third']);
+  assert.deepEqual(heard('message'), []);
+  assert.deepEqual(
+    heard('notice').map(({ reason }) => reason),
+    ['roster', 'news'],
+  );
+  await world.during(device.engine.write('read', { chat: CHANNEL, seq: 2 }, 'r'));
+  assert.equal(server.requests.findLast(({ type }) => type === 'read').known, 3);
+  assert.equal(server.requests.findLast(({ type }) => type === 'ack').inbox_seq, 2);
+});
+
+test('a viewer receives every post once and in order, despite lost events and connections', async () => {
+  for (let seed = 1; seed <= 8; seed++) {
+    const { world, server, heard, stored } = await subscribe(seed);
+    const posts = [];
+    server.loss = 0.3;
+    server.trouble = 0.1;
+    for (let i = 0; i < 60; i++) {
+      const roll = world.random();
+      if (roll < 0.6 || posts.length === 0) posts.push(server.post(`post ${i}`));
+      else if (roll < 0.8) server.post(`edit ${i}`, { type: 'message.edit', seq: world.pick(posts) });
+      else if (roll < 0.9) server.post(undefined, { type: 'message.delete', seq: world.pick(posts) });
+      else for (const wire of server.wires) server.cut(wire, 1006);
+      await world.run(world.random() * 200);
+    }
+    server.loss = server.trouble = 0;
+    server.broadcast();
+    await world.run(15000);
+    const log = server.history({ chat: CHANNEL, limit: 200 }).messages.filter(({ kind }) => kind === 'text');
+    assert.deepEqual(bodies(await stored()), bodies(log), `seed ${seed}`);
+    assert.deepEqual(
+      heard('message').map(({ seq }) => seq),
+      posts,
+      `seed ${seed}`,
+    );
+  }
+});
+
+test('search does not find the old text of a post that was edited while the channel was closed', async () => {
+  const { world, server, device, show } = await subscribe();
+  await show([]);
+  server.post('corrected', { type: 'message.edit', seq: 1 });
+  assert.deepEqual(await world.during(device.engine.search('first')), []);
+  server.isDown = true;
+  for (const wire of server.wires) server.cut(wire, 1006);
+  await world.run(1000);
+  const { messages, from } = await world.during(device.engine.history(CHANNEL, {}));
+  assert.deepEqual([bodies(messages), from], [['corrected'], 'device']);
+});
+
+test('a copy that is more than 200 entries behind is discarded', async () => {
+  const { server, show, heard, chat, stored } = await subscribe();
+  await show([]);
+  server.post(undefined, { type: 'message.delete', seq: 1 });
+  for (let i = 0; i < 200; i++) server.post(`post ${i}`);
+  await show([CHANNEL]);
+  assert.deepEqual([await stored(), heard('gap'), chat().last.body], [[], [{ chat: CHANNEL }], 'post 199']);
+  server.post('live');
+  await show([CHANNEL]);
+  assert.deepEqual(bodies(heard('message')), ['live']);
+});
+
+test('a removed subscriber keeps no posts, whether a notice or a live event reports the removal', async () => {
+  for (const report of [(server) => server.notify('bob', 'roster'), (server) => server.broadcast({ ended: true })]) {
+    const { world, server, chat, stored } = await subscribe();
+    assert.equal((await stored()).length, 1);
+    server.removed.add('bob');
+    report(server);
+    await world.run(1000);
+    assert.deepEqual([chat().role, chat().last, await stored()], ['none', null, []]);
+  }
+});
+
+test('live reaction counts replace those of the post', async () => {
+  const { world, server, heard } = await subscribe();
+  for (const reactions of [[{ reaction: '👍', count: 7 }], undefined]) {
+    server.broadcast({ reactions: [{ seq: 1, reactions }] });
+    await world.run(1000);
+    assert.deepEqual(heard('changed').at(-1).reactions, reactions);
+  }
+});
+
+test('slow mode delays a post but not the messages to other chats', async () => {
+  const { world, server, device, show } = await subscribe();
+  await show([]);
+  server.slowUntil = world.time + 30000;
+  const early = device.engine.write('send', { chat: CHANNEL, body: 'too early' }, 'a');
+  await world.run(1000);
+  assert.equal(device.engine.snapshot().pending[0].delay.name, 'rate_limited');
+  await world.during(device.engine.write('send', { to: 'ann', body: 'hi' }, 'b'));
+  assert.ok(world.time < server.slowUntil);
+  await world.during(early);
+  await world.run(1000);
+  assert.deepEqual(device.engine.snapshot().pending, [], 'the post leaves the outbox although the channel is closed');
+});

@@ -1,0 +1,58 @@
+// The fake server with one channel, of which every user is a subscriber. It sends notices, `heads` and live `posts`.
+import { Server } from './server.mjs';
+
+export const CHANNEL = 'g:news';
+
+export class ChannelServer extends Server {
+  constructor(world) {
+    super(world);
+    this.channel = { members: [], entries: [], done: new Map(), count: 0 };
+    this.chats.set(CHANNEL, this.channel);
+    this.removed = new Set();
+    this.loss = 0; // probability that a viewer misses a `posts` event
+    this.requests = [];
+    this.ids = 0;
+  }
+
+  // Adds an entry as the channel's owner and returns its seq.
+  post(body, change = {}) {
+    return this.store('owner', { type: 'send', chat: CHANNEL, client_msg_id: `o${this.ids++}`, body, ...change }).seq;
+  }
+  store(user, frame) {
+    if (frame.chat === CHANNEL && frame.body === 'too early' && this.world.time < this.slowUntil)
+      return { type: 'error', name: 'rate_limited', retry: 'same', after_ms: this.slowUntil - this.world.time };
+    const ack = super.store(user, frame);
+    if (frame.chat === CHANNEL && !ack.dup) this.broadcast({ messages: [this.channel.entries.at(-1)] });
+    return ack;
+  }
+  broadcast(fields = {}) {
+    for (const wire of this.wires)
+      if (wire.isViewer && this.world.random() >= this.loss) this.say(wire, { ...this.#head(), ...fields });
+  }
+  #head() {
+    return { type: 'posts', chat: CHANNEL, last_seq: this.channel.entries.length };
+  }
+
+  notify(user, reason) {
+    const { entries } = this.inbox(user);
+    const notice = { reason, name: 'News', count: this.channel.count, role: this.removed.has(user) ? 'none' : 'member' };
+    entries.push({ chat: CHANNEL, seq: 0, notice, inbox_seq: entries.length + 1, era: this.era });
+    for (const wire of this.wires) if (wire.user === user) this.push(wire);
+  }
+
+  take(wire, frame) {
+    this.requests.push(frame);
+    if (frame.type !== 'focus') return super.take(wire, frame);
+    wire.isViewer = !frame.off && !this.removed.has(wire.user);
+    if (wire.isViewer) this.say(wire, this.#head());
+  }
+  answer(user, frame) {
+    if (frame.chat === CHANNEL && this.removed.has(user)) return { type: 'error', name: 'not_found' };
+    if (frame.type !== 'heads') return super.answer(user, frame);
+    if (this.removed.has(user)) return { type: 'chats' };
+    const { entries, count } = this.channel;
+    const last = entries.findLast(({ kind }) => kind === 'text');
+    const summary = { chat: CHANNEL, kind: 'group', channel: true, name: 'News', role: 'member', unread: count };
+    return { type: 'chats', chats: [{ ...summary, last: last && this.now(this.channel, last) }] };
+  }
+}
