@@ -95,6 +95,8 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_ACCOUNT:
     case MESH__MSG__BODY_CARD:
     case MESH__MSG__BODY_CARDS:
+    case MESH__MSG__BODY_INVITE_LIST:
+    case MESH__MSG__BODY_BAN_LIST:
     case MESH__MSG__BODY_SENT_MANY:
     case MESH__MSG__BODY_ERASE_TOLD:
     case MESH__MSG__BODY_USER_CHAT_PAGE:
