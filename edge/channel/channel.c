@@ -113,6 +113,11 @@ void edge_channel_leave(edge_core *core, edge_viewer *viewer)
     }
 }
 
+uint64_t edge_channel_position(const edge_viewer *viewer)
+{
+    return viewer->channel != NULL && viewer->state >= EDGE_VIEWER_ACTIVE ? viewer->channel->seq : viewer->known;
+}
+
 /* ---- requests ---- */
 
 static void put_follow(const mesh_turn *turn, edge_core *core, edge_channel *channel, bool off)

@@ -24,6 +24,8 @@ void edge_channel_fini(edge_core *core); /* all viewers must have left */
  * which must be zeroed or used before. Has no effect if the client does not support channels. */
 void edge_channel_watch(edge_core *core, edge_viewer *viewer, edge_session *s, const char *chat);
 void edge_channel_leave(edge_core *core, edge_viewer *viewer); /* has no effect if the viewer is not watching */
+/* Returns the last seq that the viewer's client is known to have been told about, or 0. */
+uint64_t edge_channel_position(const edge_viewer *viewer);
 
 void edge_channel_heads(edge_core *core, const Mesh__Hints *hints); /* handles a router's head announcements */
 /* Handles msg and returns true if it is the response to a channel read. */

@@ -19,6 +19,7 @@ typedef struct edge_viewer {      /* one session that has one chat in focus */
     struct edge_channel *channel; /* NULL if the viewer is not watching */
     edge_session *session;
     edge_viewer_state state;
+    uint64_t known; /* before the first event: the seq that the client already has; otherwise 0 */
     bool in_channel; /* the chat was a channel at the last read */
     TAILQ_ENTRY(edge_viewer) link;
 } edge_viewer;

@@ -231,7 +231,11 @@ static void admit(const mesh_turn *turn, edge_core *core, edge_channel *channel)
     while ((viewer = TAILQ_FIRST(&channel->viewers[EDGE_VIEWER_CHECKING])) != NULL) {
         edge_viewer_move(viewer, EDGE_VIEWER_ACTIVE);
         edge_viewer_set_in_channel(core, viewer, true);
-        event_send(turn, core, &first, viewer->session);
+        bool is_current = viewer->known != 0 && viewer->known == channel->seq;
+        viewer->known = 0;
+        if (!is_current) {
+            event_send(turn, core, &first, viewer->session);
+        }
     }
     event_fini(&first);
 }

@@ -13,6 +13,7 @@
 #include "edge/core/key_wait.h"
 #include "edge/core/sse.h"
 #include "edge/handler/hello.h"
+#include "edge/presence/focus.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_session.h"
 #include "mesh/fault.h"
@@ -43,7 +44,9 @@ void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_s
     if (!web->sse) {
         edge_session_put(turn, core, s, &event);
     }
-    web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq };
+    const edge_focus *focus = TAILQ_FIRST(&s->focuses);
+    web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq,
+                                                             focus != NULL ? edge_channel_position(&focus->viewer) : 0 };
 }
 
 /* ---- finding the session of a poll ---- */
@@ -184,7 +187,8 @@ mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_
     }
     if (s != NULL) {
         if (resume(turn, core, s, first->hello, call)) {
-            take_frames(turn, core, s, reader.rest);
+            /* For server-sent events, the rest is the `focus` that the session already has. */
+            take_frames(turn, core, s, is_events(call) ? (mesh_slice){ reader.rest.data, 0 } : reader.rest);
         }
         return MESH_OK;
     }

@@ -13,6 +13,7 @@ typedef struct event_id {
     Client__Cursor cursor;
     Client__Polled last;
     char session[17];
+    uint64_t channel_seq; /* present only while a channel is watched */
 } event_id;
 
 static bool read_id(mesh_slice text, event_id *id)
@@ -25,14 +26,26 @@ static bool read_id(mesh_slice text, event_id *id)
     copy[text.size] = '\0';
     *id = (event_id){ .cursor = CLIENT__CURSOR__INIT, .last = CLIENT__POLLED__INIT };
     id->last.session = id->session;
-    return sscanf(copy, "%" SCNu64 ".%" SCNu64 ".%" SCNu64 ".%16[0-9a-f].%" SCNu64, &id->cursor.era,
-                  &id->cursor.inbox_seq, &id->cursor.state_seq, id->session, &id->last.answer) == 5 &&
+    return sscanf(copy, "%" SCNu64 ".%" SCNu64 ".%" SCNu64 ".%16[0-9a-f].%" SCNu64 ".%" SCNu64, &id->cursor.era,
+                  &id->cursor.inbox_seq, &id->cursor.state_seq, id->session, &id->last.answer, &id->channel_seq) >= 5 &&
+ id->channel_seq <= EDGE_JSON_INT_MAX &&
            id->cursor.inbox_seq <= EDGE_JSON_INT_MAX && id->cursor.state_seq <= EDGE_JSON_INT_MAX;
+}
+
+static void put_focus(char *chat, uint64_t known, mesh_buf *out)
+{
+    Client__Focus focus = CLIENT__FOCUS__INIT;
+    focus.chat = chat;
+    focus.known = known;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_FOCUS;
+    request.focus = &focus;
+    edge_codec_put_request(EDGE_JSON, &request, out);
 }
 
 void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out)
 {
-    static char *features[] = { (char *)"edits" };
+    static char *features[] = { (char *)"edits", (char *)"channels" };
     static const char name[] = "hello";
     char detail[96];
     edge_json_error error = { FAULT_NONE, detail, sizeof detail };
@@ -44,15 +57,19 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
         mesh_buf_puts(out, "{}"); /* an invalid frame, so that the client gets an error */
         return;
     }
-    if (read_id(call->last_event, &id)) {
+    bool resumes = read_id(call->last_event, &id);
+    if (resumes) {
         request->hello->cursor = id.cursor.era != 0 ? &id.cursor : NULL;
         request->hello->last = &id.last;
         request->hello->patient = true;
     }
-    request->hello->n_features = 1;
+    request->hello->n_features = request->hello->channel[0] != '\0' ? 2 : 1;
     request->hello->features = features;
     request->id = 0;
     edge_codec_put_request(EDGE_JSON, request, out);
+    if (request->hello->channel[0] != '\0') {
+        put_focus(request->hello->channel, resumes ? id.channel_seq : 0, out);
+    }
 }
 
 void edge_sse_wrap(const edge_session *s, edge_reply *reply)
@@ -73,8 +90,12 @@ void edge_sse_wrap(const edge_session *s, edge_reply *reply)
         rest = (mesh_slice){ rest.data + n, rest.size - n };
     }
     if (reply->status == 200) {
-        mesh_buf_printf(&out, "retry: %d\nid: %" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%016" PRIx64 ".%" PRIu64 "\n",
+        mesh_buf_printf(&out, "retry: %d\nid: %" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%016" PRIx64 ".%" PRIu64,
                         EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->n_responses);
+        if (had->channel_seq != 0) {
+            mesh_buf_printf(&out, ".%" PRIu64, had->channel_seq);
+        }
+        mesh_buf_puts(&out, "\n");
     }
     mesh_buf_puts(&out, "\n");
     mesh_buf_fini(&reply->body);

@@ -12,7 +12,7 @@
 #define EDGE_SSE_ID_MAX 120  /* maximum length of Last-Event-ID; a longer value is ignored */
 #define EDGE_SSE_RETRY_MS 10 /* reconnect delay sent to SSE clients, which otherwise wait several seconds */
 
-/* Appends the `hello` frame that is equivalent to this request. */
+/* Appends the `hello` frame that is equivalent to this request, and `focus` if the request names a channel. */
 void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out);
 /* Converts the frames in reply to an event stream. */
 void edge_sse_wrap(const edge_session *s, edge_reply *reply);

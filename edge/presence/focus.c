@@ -165,6 +165,7 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
             edge_hint_source_begin(ctx->core, ctx->turn->now);
         }
         f = add(ctx->core, ctx->session, chat);
+        f->viewer.known = focus->known;
         edge_channel_watch(ctx->core, &f->viewer, ctx->session, chat);
         if (!f->viewer.in_channel) {
             enqueue(ctx->core, f, SEND_FOCUS);

@@ -39,6 +39,7 @@ typedef struct edge_reply {
 typedef struct edge_poll_cursor { /* the sync position that the client has after receiving one poll response */
     bool has_cursor;
     uint64_t era, inbox_seq, state_seq;
+    uint64_t channel_seq; /* server-sent events: the position in the watched channel */
 } edge_poll_cursor;
 
 /* State of an HTTP session. Fields marked "poll" apply only to long polling. */

@@ -67,6 +67,7 @@ export const rows = [
     reveals: true,
   }),
   row('chats', 'chats', none, READ),
+  row('heads', 'chats', (f) => ({ chats: [f.chat] }), READ, { get: false, reveals: true }),
   row('members', 'members', inChat(), READ, MEMBERS),
   row('who', 'who', at('own'), READ, MEMBERS),
   row('blocks', 'blocks', none, READ),
@@ -149,6 +150,11 @@ export const rows = [
     IMPORT,
     MEMBERS,
   ),
+
+  // Channels
+  row('chat.convert', 'ack', (f) => ({ chat: f.emptyChat, channel: true }), MANAGE, MEMBERS),
+  // The user is on the staff, and only subscribers choose their notifications.
+  row('chat.notify', 'done', (f) => ({ chat: f.emptyChat, notify: 'all' }), OWN_STATE, MEMBERS, { stores: false }),
 
   // Deletions
   row('message.delete with for_me', 'ack', at('early', { for_me: true }), SEND, PAST_MEMBERS),

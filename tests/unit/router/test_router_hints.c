@@ -1,5 +1,6 @@
 /* Tests the router's hints (focus and typing indicators): membership checks, recipients and timing. */
 #include "mesh/link/hint_socket.h"
+#include "router/channel_follow.h"
 #include "router/focus.h"
 #include "router/hints.h"
 #include "tests/fixtures/router/router_steps.h"
@@ -422,4 +423,57 @@ TEST_WITH(invalid_hints_are_ignored, steps_setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_HINTS)->hints->n_typing, 0);
     assert_int_equal(metric_of(f, "parley_router_focuses"), 1);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
+}
+
+/* ---- channel heads ---- */
+
+static void send_follow(fixture *f, mesh_peer edge, bool off)
+{
+    Mesh__Follow follow = MESH__FOLLOW__INIT;
+    follow.chat = CHAT;
+    follow.off = off;
+    MESH_MSG(msg, FOLLOW, follow, &follow);
+    msg.key = CHAT;
+    router_feed(f, edge, &msg);
+}
+
+/* Passes a post through the router, which the store acknowledges with this seq. */
+static void post(fixture *f, uint64_t seq)
+{
+    Mesh__Send send = MESH__SEND__INIT;
+    send.user = "default/ann";
+    send.chat = CHAT;
+    MESH_MSG(request, SEND, send, &send);
+    request.key = CHAT;
+    router_feed(f, EDGE1, &request);
+    Mesh__Sent sent = MESH__SENT__INIT;
+    sent.chat = CHAT;
+    sent.seq = seq;
+    MESH_MSG(response, SENT, sent, &sent);
+    response.corr = router_only(f, STORE1, MESH__MSG__BODY_SEND)->corr;
+    router_feed(f, STORE1, &response);
+}
+
+static uint64_t announced(fixture *f, mesh_peer edge)
+{
+    return router_only(f, edge, MESH__MSG__BODY_HINTS)->hints->channel_heads[0]->seq;
+}
+
+TEST_WITH(channel_heads_are_announced_at_once_and_then_coalesced, steps_setup, router_teardown)
+{
+    fixture *f = *state;
+    send_follow(f, EDGE1, false);
+    send_follow(f, EDGE2, false);
+    post(f, 1);
+    assert_int_equal(hints(f, 0), 2);
+    assert_int_equal(announced(f, EDGE2), 1);
+    send_follow(f, EDGE2, true);
+    post(f, 2);
+    post(f, 3);
+    assert_int_equal(hints(f, ROUTER_FOLLOW_GAP_MS - 1), 0);
+    assert_int_equal(hints(f, 1), 1);
+    assert_int_equal(announced(f, EDGE1), 3);
+    assert_int_equal(hints(f, ROUTER_FOLLOW_VALID_MS), 0);
+    post(f, 4); /* the subscription has expired */
+    assert_int_equal(hints(f, 0), 0);
 }

@@ -1,0 +1,168 @@
+// Tests live delivery of channel posts on a cluster with two shards, two routers and two edges.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { Agent } from 'node:http';
+import { after, before, test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { Connection } from '../lib/connection.mjs';
+import { Poller, request } from '../lib/poller.mjs';
+
+let cluster, chat, bob, cat;
+const sockets = [];
+
+const authorization = (user) => ({ Authorization: `Bearer ${cluster.token(user)}` });
+const postsOf = ({ frames }) => frames.filter((frame) => frame.type === 'posts');
+const bodiesOf = (client) => postsOf(client).flatMap((event) => (event.messages ?? []).map(({ body }) => body));
+const receives = (client, body) => until(`the post "${body}"`, () => bodiesOf(client).includes(body));
+
+// Sends an HTTP request, and repeats it while the cluster is unavailable.
+async function call(user, type, fields) {
+  const body = JSON.stringify(type === 'heads' || type === 'chats' ? fields : { client_msg_id: randomUUID(), ...fields });
+  let response;
+  await until(type, async () => {
+    response = await request(cluster.port, `/v1/${type}`, { method: 'POST', headers: authorization(user), body });
+    return response.status !== 503;
+  });
+  return JSON.parse(response.text);
+}
+
+async function post(body, to = chat) {
+  const ack = await call('ann', 'send', { chat: to, body });
+  assert.equal(ack.type, 'ack', ack.message);
+  return ack;
+}
+
+// Opens a WebSocket. The edges share a port, so this retries until it reaches `edge`, if one is given.
+async function connect(user, { edge, features = ['channels'] } = {}) {
+  const frames = [];
+  const send = (frame) => connection.send(JSON.stringify(frame));
+  const connection = new Connection(cluster.address(), {
+    open: () => send({ type: 'hello', token: cluster.token(user), device: 'phone', features }),
+    text: (text) => frames.push(...text.trim().split('\n').map(JSON.parse)),
+    close() {},
+  });
+  sockets.push(connection);
+  await until(`${user} is connected`, () => frames.some((frame) => frame.type === 'live'));
+  if (edge === undefined || frames[0].node === edge) return { frames, send };
+  connection.close();
+  return connect(user, { edge, features });
+}
+
+async function watch(user, options, focused = chat) {
+  const client = await connect(user, options);
+  client.send({ type: 'focus', chat: focused });
+  await until(`${user} watches`, () => postsOf(client).length > 0);
+  return client;
+}
+
+before(async () => {
+  cluster = await Cluster.up({ edges: 2, routers: 2, shards: 2 });
+  ({ chat } = await call('ann', 'chat.create', { name: 'news', channel: true, members: ['bob', 'cat', 'dan', 'eve'] }));
+  bob = await watch('bob', { edge: 'edge1' });
+  cat = await watch('cat', { edge: 'edge2' });
+});
+
+after(async () => {
+  for (const socket of sockets) socket.drop();
+  await cluster?.stop();
+});
+
+test('viewers on both edges receive every post once and in order', async () => {
+  const bodies = Array.from({ length: 10 }, (_, n) => `post ${n}`);
+  for (const body of bodies) await post(body);
+  for (const client of [bob, cat]) {
+    await receives(client, bodies.at(-1));
+    assert.deepEqual(bodiesOf(client), bodies);
+  }
+  assert.match(cluster.metrics(), /^parley_router_follows\S* 2$/m);
+});
+
+test('an outsider can neither watch a channel nor read its summary', async () => {
+  assert.deepEqual(postsOf(await watch('zoe')), [{ type: 'posts', chat, ended: true }]);
+  assert.deepEqual(await call('zoe', 'heads', { chats: [chat] }), { type: 'chats' });
+  const { chats } = await call('bob', 'heads', { chats: [chat, chat, 'unknown'] });
+  assert.deepEqual(
+    chats.map(({ name, channel, unread }) => ({ name, channel, unread })),
+    [{ name: 'news', channel: true, unread: 10 }],
+  );
+});
+
+test('invalid channel requests name the field', async () => {
+  for (const [type, fields, field] of [
+    ['heads', { chats: [] }, 'chats'],
+    ['heads', { chats: ['no chat'] }, 'chats'],
+    ['heads', { chats: Array(101).fill(chat) }, 'chats'],
+    ['chat.convert', { chat: '' }, 'chat'],
+    ['chat.rules', { chat, slow_s: 86401 }, 'slow_s'],
+    ['chat.rules', { chat, slow_s: 1, no_slow: true }, 'slow_s, no_slow'],
+    ['chat.create', { kind: 'direct', members: ['bob'], channel: true }, 'channel'],
+  ]) {
+    const error = await call('ann', type, fields);
+    assert.equal(error.name, 'invalid', type);
+    assert.ok(error.message.startsWith(field), error.message);
+  }
+});
+
+test('long polling receives posts', async () => {
+  const poller = new Poller(cluster, 'dan');
+  const hello = poller.hello.bind(poller);
+  poller.hello = () => ({ ...hello(), features: ['channels'] });
+  // Each poll may start a new session on the other edge, so each one carries the focus.
+  const lastSeq = () => postsOf(poller).at(-1)?.last_seq ?? 0;
+  const poll = () => poller.poll({ type: 'focus', chat, known: lastSeq() });
+  while (lastSeq() === 0) await poll();
+  const waiting = poll();
+  const { seq } = await post('polled');
+  await waiting;
+  while (lastSeq() < seq) await poll();
+  assert.equal(lastSeq(), seq);
+});
+
+test('server-sent events receive posts', async (t) => {
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 }); // one connection stays with one edge
+  t.after(() => agent.destroy());
+  const stream = { frames: [] };
+  const headers = authorization('eve');
+  const read = async () => {
+    const { text } = await request(cluster.port, `/v1/events?device=log&channel=${chat}`, { headers, agent });
+    headers['Last-Event-ID'] = /^id: (.*)$/m.exec(text)[1];
+    stream.frames.push(...[...text.matchAll(/^data: (.*)$/gm)].map(([, data]) => JSON.parse(data)));
+  };
+  while (postsOf(stream).length === 0) await read();
+  const { seq } = await post('streamed');
+  while (postsOf(stream).at(-1).last_seq < seq) await read();
+  assert.equal(bodiesOf(stream).at(-1), 'streamed');
+  assert.ok(headers['Last-Event-ID'].endsWith(`.${seq}`));
+});
+
+test('a converted group continues for a new client and ends for an old one', async () => {
+  const { chat: group } = await call('ann', 'chat.create', { name: 'team', members: ['new', 'old'] });
+  const current = await connect('new');
+  const old = await connect('old', { features: ['edits'] });
+  current.send({ type: 'focus', chat: group, id: 1 });
+  await until('the focus', () => current.frames.some((frame) => frame.id === 1));
+  await call('ann', 'chat.convert', { chat: group, channel: true });
+  await until('the first posts event', () => postsOf(current).length > 0);
+  await post('converted', group);
+  await receives(current, 'converted');
+  await until('the removal', () => old.frames.some((frame) => frame.kind === 'removed' && frame.users[0] === 'old'));
+  await call('ann', 'chat.convert', { chat: group, channel: false });
+  await until('the end of the posts', () => postsOf(current).at(-1).ended);
+});
+
+test('after a router crash, posts continue and a removed viewer receives none', async () => {
+  const [, router] = /^parley_router_follows\{[^}]*node="(\w+)"[^}]*\} [2-9]$/m.exec(cluster.metrics());
+  await cluster.kill(router);
+  await call('ann', 'chat.remove', { chat, members: ['cat'] });
+  await post('after the removal');
+  await receives(bob, 'after the removal');
+  await until('the end of the posts', () => postsOf(cat).at(-1).ended);
+  assert.ok(!bodiesOf(cat).includes('after the removal'));
+  const seqs = postsOf(bob).flatMap((event) => (event.messages ?? []).map(({ seq }) => seq));
+  assert.equal(seqs.at(-1) - seqs[0] + 1, seqs.length);
+
+  await call('ann', 'chat.add', { chat, members: ['cat'] });
+  await until('the posts resume', () => !postsOf(cat).at(-1).ended);
+  await post('welcome back');
+  await receives(cat, 'welcome back');
+});
