@@ -189,6 +189,7 @@ EDGE_TEST(a_new_router_continues_at_the_same_position)
     edge_session_id id = watch(w);
     announce(w, 6);
     Mesh__Msg lost = *next_read(w);
+    edge_core_up(w->core, ROUTER2, 102, w->now, w->out);
     set_ring(w, false, true);
     const Mesh__Msg *read = next_read(w);
     assert_non_null(collected(w, MESH__MSG__BODY_FOLLOW));
