@@ -59,6 +59,8 @@ export class Fixture {
       create(creator, members),
       create(peer, relation === 'outsider' ? [member] : [user]),
     ]);
+    const subscribers = relation === 'outsider' ? [member] : [user];
+    ({ chat: this.channel } = await this.#as(peer, 'chat.create', { channel: true, members: subscribers }));
     this.own = await this.#as(creator, 'send', { chat: this.chat, body: earlyText });
     this.early = await this.#sendFile(earlyText);
     if (relation === 'removed') await this.#removeUser();
@@ -74,7 +76,7 @@ export class Fixture {
       [this.chat, this.emptyChat].map((chat) => this.#as(user, 'chat.role', { chat, user: peer, role: 'owner' })),
     );
     [this.removal] = await Promise.all(
-      [this.chat, this.emptyChat, this.invitation].map((chat) =>
+      [this.chat, this.emptyChat, this.invitation, this.channel].map((chat) =>
         this.#as(peer, 'chat.remove', { chat, members: [user] }),
       ),
     );

@@ -153,8 +153,8 @@ export const rows = [
 
   // Channels
   row('chat.convert', 'ack', (f) => ({ chat: f.emptyChat, channel: true }), MANAGE, MEMBERS),
-  // The user is on the staff, and only subscribers choose their notifications.
-  row('chat.notify', 'done', (f) => ({ chat: f.emptyChat, notify: 'all' }), OWN_STATE, MEMBERS, { stores: false }),
+  row('chat.notify', 'done', (f) => ({ chat: f.channel, notify: 'mentions' }), OWN_STATE, AFTER_REMOVAL, { stores: false }),
+  row('history of a channel', 'page', (f) => ({ chat: f.channel }), READ, AFTER_REMOVAL),
 
   // Deletions
   row('message.delete with for_me', 'ack', at('early', { for_me: true }), SEND, PAST_MEMBERS),
