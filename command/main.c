@@ -34,6 +34,7 @@
     ROW("cluster", cmd_cluster_run,                                                                                    \
         "show cluster status; drain, add and remove nodes; move slots; run a rolling restart")                         \
     ROW("wait", cmd_wait_run, "wait until the cluster delivers a test message")                                        \
+    ROW("probe", cmd_probe_run, "send echo messages through every edge and shard, and export the results")             \
     ROW("chat", cmd_chat_run, "run the terminal chat client")                                                          \
     ROW("replay", cmd_replay_run, "replay IRC logs through a cluster and verify every delivery")                       \
     ROW("version", main_version, "print the version")                                                                  \

@@ -157,6 +157,13 @@ void mesh_id_direct(const char *a, const char *b, mesh_qid *out)
     derive(a, t, 'd', swap ? b : a, swap ? a : b, out);
 }
 
+bool mesh_id_is_probe(const char *qid)
+{
+    const char *bare = mesh_qid_bare(qid);
+    size_t n = strlen(MESH_PROBE_USER);
+    return strncmp(bare, MESH_PROBE_USER, n) == 0 && (bare[n] == '\0' || bare[n] == ':');
+}
+
 bool mesh_id_is_direct(const char *qid)
 {
     const char *bare = mesh_qid_bare(qid);

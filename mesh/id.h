@@ -36,6 +36,8 @@ typedef uint16_t mesh_slot; /* 0..MESH_SLOTS-1 */
 bool mesh_id_valid(const char *id);             /* validates a bare ID other than a user ID */
 bool mesh_id_valid_n(const char *id, size_t n); /* like mesh_id_valid, for n bytes that may contain NUL */
 bool mesh_id_user_valid(const char *id);        /* validates a bare user ID */
+/* Returns true for MESH_PROBE_USER and for the users of `parley probe`, whose bare IDs add a colon and a suffix. */
+bool mesh_id_is_probe(const char *qid);
 bool mesh_tenant_valid(const char *tenant);
 bool mesh_qid_valid(const char *qid); /* accepts the qualified ID of a user or a chat */
 bool mesh_qid_chat_valid(const char *qid);

@@ -104,3 +104,32 @@ groups:
         annotations:
           summary: "{{ $labels.node }} rejected a connection from another node: {{ $labels.reason }}"
           next: "Check for a wrong key, an outdated config or an unauthorized peer; see docs/operations/troubleshooting.md"
+      - alert: ParleyInboxBacklog
+        expr: parley_router_inbox_backlog_age_ms > 30000
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "A connected device on {{ $labels.node }} has waited {{ $value }} ms for stored messages"
+          next: "Run parley cluster status, and look for an overloaded store"
+      - alert: ParleyRegistryStale
+        expr: parley_edge_registry_age_ms > 30000
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "No router has confirmed a session of {{ $labels.node }} for {{ $value }} ms"
+          next: "Run parley cluster status, and check the links from this edge to the routers"
+      # The following alerts need `parley probe`; see docs/operations/probe.md.
+      - alert: ParleyProbeFails
+        expr: parley_probe_up == 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "Echo messages through {{ $labels.edge }} and shard {{ $labels.shard }} are not delivered"
+          next: "Run parley probe --once --name manual to see which edges and shards fail, and why"
+      - alert: ParleyProbeSlow
+        expr: histogram_quantile(0.9, sum by (le, shard) (rate(parley_probe_latency_ms_bucket[10m]))) > 200
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The p90 delivery latency on shard {{ $labels.shard }} is {{ $value }} ms"
+          next: "Find the bottleneck on the Grafana dashboard"

@@ -1,5 +1,5 @@
 # Example Prometheus config for a parley cluster. Give each node an `admin` port and list the ports under `targets`.
-# See docs/operations/monitoring.md.
+# List the admin port of `parley probe` there too. See docs/operations/monitoring.md.
 global:
   scrape_interval: 10s
 rule_files:

@@ -85,6 +85,8 @@ static const mesh_stat_info stat_infos[ROUTER_STATS] = {
                               NULL },
     [ROUTER_STAT_LAST_SEEN] = { "parley_router_last_seen_total", "last-seen times written to stores", MESH_COUNTER,
                                 NULL },
+    [ROUTER_STAT_BACKLOG_AGE] = { "parley_router_inbox_backlog_age_ms",
+                                  "longest time that a session has waited for stored inbox entries", MESH_GAUGE, NULL },
 };
 
 struct shard_label {

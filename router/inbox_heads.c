@@ -57,6 +57,21 @@ static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer ed
     }
 }
 
+/* Returns how long the session has waited for entries that are in its inbox. A session that waits for its own client's
+ * acks has no backlog, so that one slow device does not look like a slow cluster. */
+static mesh_ms backlog_age(router_session *s, mesh_ms now)
+{
+    if (s->state != ROUTER_LIVE || s->next > s->head || s->next - 1 - s->acked >= ROUTER_CREDIT) {
+        s->backlog_head = 0;
+        return 0;
+    }
+    if (s->next > s->backlog_head) {
+        s->backlog_head = s->head;
+        s->backlog_since = now;
+    }
+    return now - s->backlog_since;
+}
+
 void router_inbox_heads_turn(const mesh_turn *turn, router_core *core)
 {
     if (turn->now.mono < core->next_heads) {
@@ -71,6 +86,12 @@ void router_inbox_heads_turn(const mesh_turn *turn, router_core *core)
         router_session *s = router_registry_at(core->registry, i);
         router_ack_next(turn, core, s);
         router_session_pull(turn, core, s);
+        mesh_ms age = backlog_age(s, turn->now.mono);
+        core->backlog_age = age > core->backlog_age ? age : core->backlog_age;
+    }
+    if (core->heads_at == 0) {
+        mesh_stats_set(core->stats, ROUTER_STAT_BACKLOG_AGE, (uint64_t)core->backlog_age);
+        core->backlog_age = 0;
     }
     for (size_t p = 0; to > from && p < mesh_conf_nodes(core->conf); p++) {
         if (core->up[p] && mesh_conf_node(core->conf, (mesh_peer)p)->role == MESH_EDGE) {

@@ -46,6 +46,7 @@ typedef enum router_stat {
     ROUTER_STAT_PRESENCE_TICK,
     ROUTER_STAT_PERMITS,
     ROUTER_STAT_LAST_SEEN,
+    ROUTER_STAT_BACKLOG_AGE,
     ROUTER_STATS /* followed by one leader_known gauge per shard */
 } router_stat;
 
@@ -83,6 +84,7 @@ struct router_core {
     size_t state_shards;
     mesh_ms next_heads;
     size_t heads_at; /* position at which the periodic scan of sessions continues (router/inbox_heads.c) */
+    mesh_ms backlog_age; /* the highest age of an inbox backlog so far in the current scan */
     struct router_target {
         mesh_peer edge;
         uint64_t session;

@@ -128,7 +128,8 @@ install_raft() {
 
 # Installs packages without starting their services, now or at boot, because another server may be using the same port.
 install_disabled() {
-    local policy=/usr/sbin/policy-rc.d created='' status=0
+    local policy=/usr/sbin/policy-rc.d created='' new_epmd='' status=0
+    installed erlang-base || new_epmd=yes # ejabberd depends on Erlang, which enables its port mapper, epmd
     if [ ! -e "$policy" ]; then
         created=yes
         printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
@@ -138,6 +139,7 @@ install_disabled() {
     [ -z "$created" ] || as_root rm -f "$policy"
     if [ "$status" -eq 0 ] && command -v systemctl >/dev/null; then
         as_root systemctl disable "$@" >/dev/null 2>&1 || true
+        [ -z "$new_epmd" ] || as_root systemctl disable epmd.socket epmd.service >/dev/null 2>&1 || true
     fi
     return "$status"
 }

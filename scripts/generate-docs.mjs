@@ -31,7 +31,7 @@ const COMMAND_PAGES = [
   {
     file: 'commands-cluster.md',
     title: 'Commands: nodes and clusters',
-    names: ['init', 'config', 'edge', 'router', 'store', 'push', 'status', 'cluster', 'console'],
+    names: ['init', 'config', 'edge', 'router', 'store', 'push', 'status', 'cluster', 'console', 'probe'],
   },
   {
     file: 'commands-data.md',

@@ -60,6 +60,7 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     C(EDGE_METRIC_GAPS, "gaps_total", "Re-attaches caused by a gap in the inbox entries."),
     C(EDGE_METRIC_STUCK, "stuck_total", "Re-attaches caused by an inbox entry that never arrived."),
     C(EDGE_METRIC_UNHEARD, "unheard_total", "Re-attaches because the router stopped reporting the session."),
+    G(EDGE_METRIC_REGISTRY_AGE, "registry_age_ms", "Longest time since a router confirmed one of the sessions."),
     C(EDGE_METRIC_STARVED, "starved_total", "Times that delivery paused because a send queue was full."),
     C(EDGE_METRIC_ATTACHES, "attaches_total", "Attach requests sent."),
     C(EDGE_METRIC_ATTACH_RETRIES, "attach_retries_total", "Attach requests that were rejected or timed out."),

@@ -11,6 +11,8 @@
 #include "mesh/fault.h"
 #include "mesh/num.h"
 
+#define REGISTRY_AGE_INTERVAL_MS 5000
+
 static void ask_to_reconnect(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     Client__Reconnect reconnect = CLIENT__RECONNECT__INIT;
@@ -88,8 +90,25 @@ static void check(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
 }
 
+/* Measures how stale the routers' session registry can be. A paused session is left out, because it waits for its own
+ * client. */
+static void measure_registry_age(edge_core *core, mesh_ms now)
+{
+    mesh_ms oldest = now;
+    for (const edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
+        if (s->attached_once && s->attach_state != EDGE_ATTACH_NONE && s->attach_state != EDGE_ATTACH_PAUSED) {
+            oldest = mesh_earlier(oldest, s->router_seen_at);
+        }
+    }
+    mesh_stats_set(core->stats, EDGE_METRIC_REGISTRY_AGE, (uint64_t)(now - oldest));
+    core->registry_age_due = now + REGISTRY_AGE_INTERVAL_MS;
+}
+
 void edge_session_timeout_turn(const mesh_turn *turn, edge_core *core)
 {
+    if (turn->now.mono >= core->registry_age_due) {
+        measure_registry_age(core, turn->now.mono);
+    }
     edge_session *s;
     while ((s = edge_timer_wheel_first(&core->wheel, turn->now.mono)) != NULL) {
         check(turn, core, s);

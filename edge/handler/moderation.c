@@ -365,7 +365,7 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
 static bool is_probe(const Mesh__Msg *msg)
 {
     return !is_change(msg) && !is_of_chat(msg) && strcmp(msg->send->peer, msg->send->user) == 0 &&
-           strcmp(mesh_qid_bare(msg->send->user), MESH_PROBE_USER) == 0;
+           mesh_id_is_probe(msg->send->user);
 }
 
 /* Whether msg publishes content that needs moderation. */

@@ -5,12 +5,12 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
-import { Cluster, freePort, run, until } from '../lib/cluster.mjs';
+import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const program = '/usr/bin/prometheus';
 const skip = existsSync(program) ? false : 'Prometheus is not installed: scripts/deps.sh test';
 const clients = [];
-let cluster, prometheus, url;
+let cluster, probe, prometheus, url;
 
 // Configures an admin port for each node and returns the addresses.
 async function addAdmins() {
@@ -61,6 +61,9 @@ before(async () => {
   const targets = await addAdmins();
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
+  const probePort = await freePort(0);
+  probe = run(parley, ['probe', '--data', cluster.data, '--admin', probePort, '--interval', 3], { stdio: 'ignore' });
+  targets.push(`127.0.0.1:${probePort}`);
   await startPrometheus(targets);
   await until(
     'Prometheus scrapes every node',
@@ -82,6 +85,7 @@ before(async () => {
 
 after(async () => {
   for (const client of clients) client.stop();
+  probe?.kill('SIGTERM');
   prometheus?.kill('SIGTERM');
   await prometheus?.ended;
   await cluster?.stop();

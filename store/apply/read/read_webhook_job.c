@@ -20,7 +20,7 @@ typedef struct builder {
     mesh_arena *arena;
     const store_webhook *hook;
     const store_chat *chat; /* NULL if the chat no longer exists */
-    bool probe;             /* the only member is MESH_PROBE_USER, so no events are sent */
+    bool probe;             /* the only member is a probe user, so no events are sent */
     Mesh__HookJob *job;
     Mesh__HookDone *done;
     size_t bytes, elements;
@@ -195,7 +195,7 @@ static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
     uint64_t head = err == MESH_OK ? chat->head_seq : UINT64_MAX;
     m->chat = err == MESH_OK ? chat : NULL;
     m->probe =
-        err == MESH_OK && chat->n_members == 1 && strcmp(mesh_qid_bare(chat->members[0]->user), MESH_PROBE_USER) == 0;
+        err == MESH_OK && chat->n_members == 1 && mesh_id_is_probe(chat->members[0]->user);
     err = err == MESH_NOT_FOUND ? MESH_OK : err;
     store_key_webhook(&prefix, slot, m->job->chat, m->hook->name);
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));

@@ -1,4 +1,5 @@
 /* Tests how router sessions handle stale inbox pages and ring changes, and which nodes receive the ring. */
+#include "router/state.h"
 #include "tests/fixtures/router/router.h"
 
 enum { EDGE1, ROUTER1, STORE1, STORE2 }; /* STORE1 is in shard 0 and STORE2 in shard 1 */
@@ -123,6 +124,27 @@ TEST_WITH(failed_page_of_an_earlier_attach_is_ignored, setup, router_teardown)
     }
     page(f, second, 6, 12);
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 7);
+}
+
+/* Runs one whole scan of the sessions. Returns the age that it measured. */
+static uint64_t backlog_age_after_scan(fixture *f)
+{
+    for (mesh_ms end = f->now.mono + ROUTER_HEADS_MS; f->now.mono < end;) {
+        router_advance(f, 50);
+    }
+    return mesh_stats_get(router_core_stats(f->core), ROUTER_STAT_BACKLOG_AGE);
+}
+
+TEST_WITH(backlog_age_grows_until_the_session_catches_up, setup, router_teardown)
+{
+    fixture *f = *state;
+    attach(f, 10, 12);
+    (void)backlog_age_after_scan(f);
+    assert_int_equal(backlog_age_after_scan(f), ROUTER_HEADS_MS);
+    assert_int_equal(backlog_age_after_scan(f), 2 * ROUTER_HEADS_MS);
+    attach(f, 10, 12);
+    page(f, reads_after(f, 10), 11, 12);
+    assert_int_equal(backlog_age_after_scan(f), 0);
 }
 
 TEST_WITH(moved_session_is_notified_after_the_new_ring, setup, router_teardown)

@@ -168,6 +168,19 @@ EDGE_TEST(session_missing_from_router_heads_reattaches)
     assert_int_equal(edge_metric(w, "parley_edge_unheard_total"), 1);
 }
 
+EDGE_TEST(registry_age_grows_until_a_router_confirms_the_session)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    advance_clock(w, 6000);
+    assert_in_range(edge_metric(w, "parley_edge_registry_age_ms"), 1000, 6000);
+    advance_clock(w, 6000);
+    assert_in_range(edge_metric(w, "parley_edge_registry_age_ms"), 7000, 12000);
+    heads(w, ROUTER1, id, 10);
+    advance_clock(w, 5000);
+    assert_in_range(edge_metric(w, "parley_edge_registry_age_ms"), 0, 5000);
+}
+
 /* ---- acks ---- */
 
 EDGE_TEST(acks_are_cumulative_and_coalesced)

@@ -284,6 +284,7 @@ TEST(probe_messages_cause_no_event)
 {
     harness *r = fixture_with_webhook("message");
     fixture_send_direct(r, MESH_PROBE_USER, MESH_PROBE_USER, "hi");
+    fixture_send_direct(r, MESH_PROBE_USER ":a:edge1:7", MESH_PROBE_USER ":a:edge1:7", "hi"); /* `parley probe` */
     fixture_sleep(r, 1000);
     assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
