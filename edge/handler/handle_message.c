@@ -10,6 +10,7 @@
 #include "edge/handler/moderation.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/presence/focus.h"
+#include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/session/token_cache.h"
@@ -180,18 +181,51 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_PAGE);
 }
 
+static void request_chats(const edge_ctx *ctx, uint64_t before, uint32_t limit);
+
+/* Skips a page that has only channels that the client does not support. The client would receive an empty page, from
+ * which it could not continue. */
+static bool on_chats(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT || !response->chat_list->has_more) {
+        return false;
+    }
+    uint64_t before = 0;
+    for (size_t i = 0; i < response->chat_list->n_chats; i++) {
+        if (edge_client_event_is_listed(ctx->session, response->chat_list->chats[i])) {
+            return false;
+        }
+        before = response->chat_list->chats[i]->inbox_seq;
+    }
+    if (before != 0) {
+        uint32_t limit;
+        memcpy(&limit, saved.data, sizeof limit);
+        request_chats(ctx, before, limit);
+    }
+    return before != 0;
+}
+
+static void request_chats(const edge_ctx *ctx, uint64_t before, uint32_t limit)
+{
+    Mesh__Chats to = MESH__CHATS__INIT;
+    to.user = ctx->session->user;
+    to.before = before;
+    to.limit = limit;
+    MESH_MSG(msg, CHATS, chats, &to);
+    edge_request *r = edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_CHAT_LIST);
+    if (r != NULL) {
+        r->on_response = on_chats;
+        mesh_buf_put(&r->saved, &limit, sizeof limit);
+    }
+}
+
 void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
 {
     if (chats->limit > EDGE_CHATS_MAX) {
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", chats->limit, EDGE_CHATS_MAX));
         return;
     }
-    Mesh__Chats to = MESH__CHATS__INIT;
-    to.user = ctx->session->user;
-    to.before = chats->before;
-    to.limit = chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit;
-    MESH_MSG(msg, CHATS, chats, &to);
-    edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_CHAT_LIST);
+    request_chats(ctx, chats->before, chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit);
 }
 
 void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)

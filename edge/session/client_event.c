@@ -209,8 +209,7 @@ void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, con
     edge_client_event_message(arena, &removal, EDGE_FORM_PLAIN, out);
 }
 
-/* A client without the feature sees a channel only if its user is on the staff, and then sees it as a group. */
-static bool is_listed(const edge_session *s, const Mesh__Summary *chat)
+bool edge_client_event_is_listed(const edge_session *s, const Mesh__Summary *chat)
 {
     return !chat->channel || (s->features & EDGE_FEATURE_CHANNELS) != 0 || chat->role == MESH__ROLE__ROLE_OWNER ||
            chat->role == MESH__ROLE__ROLE_ADMIN;
@@ -221,7 +220,7 @@ size_t edge_client_event_keep_listed(const edge_session *s, Mesh__Summary *const
 {
     size_t kept = 0;
     for (size_t i = 0; i < n; i++) {
-        if (is_listed(s, chats[i])) {
+        if (edge_client_event_is_listed(s, chats[i])) {
             summaries[kept++] = summaries[i];
         }
     }

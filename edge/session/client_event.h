@@ -25,6 +25,8 @@ bool edge_client_event_ends_chat(const edge_session *s, const Mesh__Entry *entry
 /* Converts the entry to the form that this session receives. */
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
                                    Client__Message *out);
+/* A client without the feature "channels" sees a channel only if its user is on the staff, and sees it as a group. */
+bool edge_client_event_is_listed(const edge_session *s, const Mesh__Summary *chat);
 /* Removes the channels that the client does not support from `summaries`, which were converted from `chats`. Returns
  * the number that remain. */
 size_t edge_client_event_keep_listed(const edge_session *s, Mesh__Summary *const *chats, Client__Summary **summaries,

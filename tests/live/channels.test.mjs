@@ -17,7 +17,7 @@ const receives = (client, body) => until(`the post "${body}"`, () => bodiesOf(cl
 
 // Sends an HTTP request, and repeats it while the cluster is unavailable.
 async function call(user, type, fields) {
-  const body = JSON.stringify(type === 'heads' || type === 'chats' ? fields : { client_msg_id: randomUUID(), ...fields });
+  const body = JSON.stringify(['heads', 'chats', 'chat.notify'].includes(type) ? fields : { client_msg_id: randomUUID(), ...fields });
   let response;
   await until(type, async () => {
     response = await request(cluster.port, `/v1/${type}`, { method: 'POST', headers: authorization(user), body });
@@ -93,6 +93,7 @@ test('invalid channel requests name the field', async () => {
     ['heads', { chats: ['no chat'] }, 'chats'],
     ['heads', { chats: Array(101).fill(chat) }, 'chats'],
     ['chat.convert', { chat: '' }, 'chat'],
+    ['chat.notify', { chat }, 'notify'],
     ['chat.rules', { chat, slow_s: 86401 }, 'slow_s'],
     ['chat.rules', { chat, slow_s: 1, no_slow: true }, 'slow_s, no_slow'],
     ['chat.create', { kind: 'direct', members: ['bob'], channel: true }, 'channel'],
@@ -148,6 +149,23 @@ test('a converted group continues for a new client and ends for an old one', asy
   await until('the removal', () => old.frames.some((frame) => frame.kind === 'removed' && frame.users[0] === 'old'));
   await call('ann', 'chat.convert', { chat: group, channel: false });
   await until('the end of the posts', () => postsOf(current).at(-1).ended);
+});
+
+test('an old client pages past the channels in its chat list', async () => {
+  const { chat: group } = await call('ann', 'chat.create', { name: 'group', members: ['fay'] });
+  const listed = async () => (await call('fay', 'chats', {})).chats?.length;
+  await until('the group is listed', async () => (await listed()) === 1);
+  await call('ann', 'chat.create', { name: 'newer', channel: true, members: ['fay'] });
+  await until('the channel is listed', async () => (await listed()) === 2);
+  const old = await connect('fay', { features: ['edits'] });
+  old.send({ type: 'chats', id: 1, limit: 1 });
+  const page = await until('the page', () => old.frames.find((frame) => frame.id === 1));
+  for (const { chats } of [page, old.frames.find((frame) => frame.type === 'resync')]) {
+    assert.deepEqual(
+      chats.map((summary) => summary.chat),
+      [group],
+    );
+  }
 });
 
 test('after a router crash, posts continue and a removed viewer receives none', async () => {
