@@ -83,7 +83,7 @@ struct router_core {
     mesh_ms *state_lost_at; /* by shard: when state updates may have been lost (router/state_feed.h) */
     size_t state_shards;
     mesh_ms next_heads;
-    size_t heads_at; /* position at which the periodic scan of sessions continues (router/inbox_heads.c) */
+    size_t heads_at;     /* position at which the periodic scan of sessions continues (router/inbox_heads.c) */
     mesh_ms backlog_age; /* the highest age of an inbox backlog so far in the current scan */
     struct router_target {
         mesh_peer edge;

@@ -19,7 +19,7 @@ typedef struct edge_viewer {      /* one session that has one chat in focus */
     struct edge_channel *channel; /* NULL if the viewer is not watching */
     edge_session *session;
     edge_viewer_state state;
-    uint64_t known; /* before the first event: the seq that the client already has; otherwise 0 */
+    uint64_t known;  /* before the first event: the seq that the client already has; otherwise 0 */
     bool in_channel; /* the chat was a channel at the last read */
     TAILQ_ENTRY(edge_viewer) link;
 } edge_viewer;
@@ -41,9 +41,9 @@ typedef struct edge_channel {
     edge_channel_phase phase;
     mesh_ms due; /* when the phase ends */
     TAILQ_ENTRY(edge_channel) link;
-    uint64_t corr;      /* correlation ID of the read in flight */
-    mesh_peer router;   /* the router of the last read */
-    mesh_peer followed; /* the router that last received Follow, or MESH_NO_PEER */
+    uint64_t corr;                /* correlation ID of the read in flight */
+    mesh_peer router;             /* the router of the last read */
+    mesh_peer followed;           /* the router that last received Follow, or MESH_NO_PEER */
     mesh_ms follow_at, counts_at; /* when to renew Follow, and when to read the counts again */
 
     bool known;           /* the store has confirmed that the chat is a channel; the fields below are then valid */
@@ -59,8 +59,8 @@ typedef struct edge_channel {
 } edge_channel;
 
 typedef struct edge_channels {
-    mesh_table *by_chat; /* owns the channels */
-    mesh_table *by_corr; /* the channels in phase READING */
+    mesh_table *by_chat;                                    /* owns the channels */
+    mesh_table *by_corr;                                    /* the channels in phase READING */
     TAILQ_HEAD(, edge_channel) phases[EDGE_CHANNEL_PHASES]; /* each list is ordered by `due` */
     size_t n_viewers;
     edge_viewer_changed *on_change;

@@ -45,8 +45,9 @@ void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_s
         edge_session_put(turn, core, s, &event);
     }
     const edge_focus *focus = TAILQ_FIRST(&s->focuses);
-    web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq,
-                                                             focus != NULL ? edge_channel_position(&focus->viewer) : 0 };
+    web->cursors[web->n_responses & 1] =
+        (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq,
+                            focus != NULL ? edge_channel_position(&focus->viewer) : 0 };
 }
 
 /* ---- finding the session of a poll ---- */

@@ -28,8 +28,8 @@ static bool read_id(mesh_slice text, event_id *id)
     id->last.session = id->session;
     return sscanf(copy, "%" SCNu64 ".%" SCNu64 ".%" SCNu64 ".%16[0-9a-f].%" SCNu64 ".%" SCNu64, &id->cursor.era,
                   &id->cursor.inbox_seq, &id->cursor.state_seq, id->session, &id->last.answer, &id->channel_seq) >= 5 &&
- id->channel_seq <= EDGE_JSON_INT_MAX &&
-           id->cursor.inbox_seq <= EDGE_JSON_INT_MAX && id->cursor.state_seq <= EDGE_JSON_INT_MAX;
+           id->channel_seq <= EDGE_JSON_INT_MAX && id->cursor.inbox_seq <= EDGE_JSON_INT_MAX &&
+           id->cursor.state_seq <= EDGE_JSON_INT_MAX;
 }
 
 static void put_focus(char *chat, uint64_t known, mesh_buf *out)

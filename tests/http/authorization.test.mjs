@@ -95,7 +95,12 @@ class Column {
         this.#fail(row.name, `expected ${errors.join(' or ')}, got ${brief(frame)}`);
     } else if (frame?.type !== row.response) {
       this.#fail(row.name, `expected ${row.response}, got ${brief(frame)}`);
-    } else if (row.reveals && this.fixture.relation === 'owner' && !this.effective.foreign && !JSON.stringify(frame).includes(SECRET)) {
+    } else if (
+      row.reveals &&
+      this.fixture.relation === 'owner' &&
+      !this.effective.foreign &&
+      !JSON.stringify(frame).includes(SECRET)
+    ) {
       this.#fail(row.name, `the messages are missing: ${brief(frame)}`);
     } else if (row.type === 'report') {
       acceptedReports.add(request.reason);

@@ -17,7 +17,9 @@ const receives = (client, body) => until(`the post "${body}"`, () => bodiesOf(cl
 
 // Sends an HTTP request, and repeats it while the cluster is unavailable.
 async function call(user, type, fields) {
-  const body = JSON.stringify(['heads', 'chats', 'chat.notify'].includes(type) ? fields : { client_msg_id: randomUUID(), ...fields });
+  const body = JSON.stringify(
+    ['heads', 'chats', 'chat.notify'].includes(type) ? fields : { client_msg_id: randomUUID(), ...fields },
+  );
   let response;
   await until(type, async () => {
     response = await request(cluster.port, `/v1/${type}`, { method: 'POST', headers: authorization(user), body });

@@ -153,7 +153,9 @@ export const rows = [
 
   // Channels
   row('chat.convert', 'ack', (f) => ({ chat: f.emptyChat, channel: true }), MANAGE, MEMBERS),
-  row('chat.notify', 'done', (f) => ({ chat: f.channel, notify: 'mentions' }), OWN_STATE, AFTER_REMOVAL, { stores: false }),
+  row('chat.notify', 'done', (f) => ({ chat: f.channel, notify: 'mentions' }), OWN_STATE, AFTER_REMOVAL, {
+    stores: false,
+  }),
   row('history of a channel', 'page', (f) => ({ chat: f.channel }), READ, AFTER_REMOVAL),
 
   // Deletions

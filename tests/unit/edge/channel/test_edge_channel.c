@@ -337,6 +337,6 @@ EDGE_TEST(an_old_client_sees_no_notice_and_a_conversion_as_its_removal)
     entry.chat = (char *)CHAT;
     entry.channel_notice = &notice;
     deliver(w, id, 13, &entry);
-    assert_string_equal(read_output(w, id),
-                        "{\"type\":\"message\",\"chat\":\"room\",\"era\":\"" ERA_TEXT "\",\"seq\":0,\"inbox_seq\":13}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"message\",\"chat\":\"room\",\"era\":\"" ERA_TEXT
+                                            "\",\"seq\":0,\"inbox_seq\":13}\n");
 }
