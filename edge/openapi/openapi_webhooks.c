@@ -46,12 +46,14 @@ static void put_events(edge_json_schemas *to, mesh_buf *out)
 {
     begin_call("events", "Delivers the events of a chat. Respond with 2xx to acknowledge them.",
                "\"name\":{\"type\":\"string\"},\"member_count\":{\"type\":\"integer\"},\"era\":{\"type\":\"string\"},"
+               "\"channel\":{\"type\":\"boolean\"},"
                "\"members\":{\"type\":\"array\",\"items\":",
                out);
     edge_json_schema_refer(to, &client__member__descriptor, out);
     mesh_buf_puts(out,
                   "},\"events\":{\"type\":\"array\",\"items\":{\"type\":\"object\",\"required\":[\"type\",\"seq\"],"
-                  "\"properties\":{\"type\":{\"enum\":[\"message\",\"read\",\"reported\",\"undelivered\"]},"
+                  "\"properties\":{\"type\":{\"enum\":[\"message\",\"read\",\"reported\",\"undelivered\","
+                  "\"joined\",\"left\"]},"
                   "\"kind\":{\"type\":\"string\"},\"user\":{\"type\":\"string\"},\"reason\":{\"type\":\"string\"},"
                   "\"reply_to\":{\"type\":\"integer\"},\"imported\":{\"type\":\"boolean\",\"description\":"
                   "\"The message is imported history and has its original timestamp.\"}");

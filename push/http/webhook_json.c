@@ -99,6 +99,12 @@ static void put_role(json_t *to, const char *name, Mesh__Role role)
     put_string(to, name, (size_t)role < sizeof names / sizeof *names ? names[role] : "");
 }
 
+/* Adds an enum whose values are 0 (unset), 1 and 2. */
+static void put_choice(json_t *to, const char *name, unsigned value, const char *first, const char *second)
+{
+    put_string(to, name, value == 1 ? first : value == 2 ? second : "");
+}
+
 static void put_rules(json_t *to, const Mesh__Rules *from)
 {
     json_t *rules = json_object();
@@ -107,6 +113,11 @@ static void put_rules(json_t *to, const Mesh__Rules *from)
     put_role(rules, "pin", from->pin);
     put_role(rules, "post", from->post);
     put_number(rules, "keep_days", from->keep_days);
+    put_choice(rules, "join", from->join, "members", "anyone");
+    put_choice(rules, "read", from->read, "members", "anyone");
+    put_choice(rules, "grow", from->grow, "on", "off");
+    put_choice(rules, "notify", from->notify, "all", "mentions");
+    put_number(rules, "slow_s", from->slow_s);
     json_object_set_new(to, "rules", rules);
 }
 
@@ -205,6 +216,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_true(event, "off", entry->off);
     put_number(event, "edited_ms", entry->edited_ms);
     put_true(event, "deleted", entry->deleted);
+    put_true(event, "channel", entry->channel);
     return event;
 }
 
@@ -213,13 +225,15 @@ static json_t *event_of_news(const Mesh__HookJob *job, const Mesh__HookNews *new
     json_t *event = json_object();
     put_string(event, "type",
                news->kind == MESH__HOOK_KIND__HOOK_READ       ? "read"
+               : news->kind == MESH__HOOK_KIND__HOOK_JOINED   ? "joined"
+               : news->kind == MESH__HOOK_KIND__HOOK_LEFT     ? "left"
                : news->kind == MESH__HOOK_KIND__HOOK_REPORTED ? "reported"
                                                               : "undelivered");
     put_string(event, "user", mesh_qid_bare(news->user));
     put_number(event, "seq", news->seq);
     put_number(event, "ts_ms", news->ts_ms);
     put_string(event, "reason", news->reason);
-    if (news->kind != MESH__HOOK_KIND__HOOK_READ) {
+    if (news->kind == MESH__HOOK_KIND__HOOK_REPORTED || news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED) {
         put_about(event, job, news->seq);
     }
     return event;
@@ -262,6 +276,7 @@ void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
     json_t *root = begin(job->hook, job->chat);
     json_t *events = json_array();
     put_string(root, "name", job->name);
+    put_true(root, "channel", job->channel);
     put_number(root, "member_count", job->member_count);
     put_members(root, job->members, job->n_members);
     put_id(root, "era", job->era);

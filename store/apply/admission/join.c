@@ -51,8 +51,8 @@ static void respond_preview(mesh_arena *arena, const store_chat *chat, Mesh__Rol
     answer->chat_list = list;
 }
 
-/* Responds with the chat as it appears in the member's chat list. */
-static void respond_summary(store_fsm *fsm, const store_chat *chat, const Mesh__ChatJoin *join, Mesh__Msg *answer)
+/* Responds with the chat as it appears in the chat list. The user must be allowed to read it. */
+static void respond_summary(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChatJoin *join, Mesh__Msg *answer)
 {
     Mesh__HeadAsk ask = MESH__HEAD_ASK__INIT;
     Mesh__HeadAsk *asks = &ask;
@@ -62,10 +62,10 @@ static void respond_summary(store_fsm *fsm, const store_chat *chat, const Mesh__
     heads.chats = &asks;
     heads.n_chats = 1;
     MESH_MSG(msg, HEADS, heads, &heads);
-    store_read_heads(fsm, fsm->arena, &msg, answer);
+    store_read_heads(fsm, arena, &msg, answer);
     if (answer->body_case == MESH__MSG__BODY_CHAT_LIST && answer->chat_list->n_chats == 0) {
         /* The chat list omits a chat whose last entry is missing. */
-        respond_preview(fsm->arena, chat, role_of(fsm, fsm->arena, chat, join->user), answer);
+        respond_preview(arena, chat, role_of(fsm, arena, chat, join->user), answer);
     }
 }
 
@@ -112,7 +112,7 @@ void store_join_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
             store_invites_use(fsm, chat, join->invite_hash);
         }
     }
-    respond_summary(fsm, chat, join, answer);
+    respond_summary(fsm, fsm->arena, chat, join, answer);
 }
 
 void store_join_peek(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -123,10 +123,14 @@ void store_join_peek(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Me
         return;
     }
     Mesh__Role role = role_of(fsm, arena, chat, peek->user);
-    bool open = chat->join_access == MESH__ACCESS__ACCESS_ANYONE ||
-                (chat->channel && chat->read_access == MESH__ACCESS__ACCESS_ANYONE);
+    bool readable = chat->channel && chat->read_access == MESH__ACCESS__ACCESS_ANYONE;
+    bool open = readable || chat->join_access == MESH__ACCESS__ACCESS_ANYONE;
     if (role != MESH__ROLE__ROLE_NONE || admits(fsm, arena, chat, peek, open, fsm->read_ms, answer)) {
-        respond_preview(arena, chat, role, answer);
+        if (readable || role != MESH__ROLE__ROLE_NONE) {
+            respond_summary(fsm, arena, chat, peek, answer);
+        } else {
+            respond_preview(arena, chat, role, answer);
+        }
     }
     if (fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);

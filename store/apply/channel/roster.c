@@ -6,6 +6,7 @@
 #include "mesh/num.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/common/webhook_queue.h"
 
 /* Stores a new subscriber. Every way of becoming a subscriber ends here. */
 static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row, bool own)
@@ -29,6 +30,7 @@ void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const 
     row.read_seq = chat->head_seq;
     row.read_count = chat->head_count;
     insert(fsm, chat, user, &row, own);
+    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_JOINED, user, chat->head_seq, "");
 }
 
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
@@ -36,6 +38,7 @@ void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
     store_notices_leaving(fsm, chat, user, false);
     delete_row(fsm, chat, user);
     store_roster_log_removal(fsm, chat, user);
+    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_LEFT, user, chat->head_seq, "");
 }
 
 void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)

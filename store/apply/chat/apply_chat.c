@@ -24,6 +24,7 @@ static char empty[] = "";
 /* The state of an edit, filled in by check_edit. Nothing is changed until the check has passed. */
 typedef struct edit {
     const Mesh__ChatEdit *request;
+    bool forced; /* see apply_edit */
     store_chat *chat;
     store_member *by; /* the requesting member */
     char **users;     /* users to add or remove, without duplicates */
@@ -126,7 +127,7 @@ static mesh_fault check_leave(store_fsm *fsm, edit *e)
         return FAULT_NONE;
     }
     e->users[e->n_users++] = e->request->user;
-    return e->chat->subscribers > 0 && e->chat->member_count == 1 ? FAULT_DENIED : FAULT_NONE;
+    return e->chat->subscribers > 0 && e->chat->member_count == 1 && !e->forced ? FAULT_DENIED : FAULT_NONE;
 }
 
 static bool may_edit(const edit *e)
@@ -361,8 +362,8 @@ static char *detail_of(const edit *e, mesh_fault fault)
     return fault == FAULT_DENIED && leaves(request) && e->n_users > 0 ? owner : empty;
 }
 
-/* `admitted` means that the request adds its own sender, whom the caller has allowed to join. */
-static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool admitted, Mesh__Msg *answer)
+/* `forced` means that the store itself has decided that the request's sender joins or leaves. */
+static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
     /* Removing a member can trigger receipts for other shards, and one log entry may send only a limited number of
@@ -380,7 +381,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool admitted, Mesh
         store_entry_dedupe_check(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;
     }
-    edit e = { .request = request };
+    edit e = { .request = request, .forced = forced };
     mesh_err err = store_chats_get(fsm->chats, request->chat, &e.chat);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
@@ -396,7 +397,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool admitted, Mesh
     if (may_add && !store_bans_allow_add(fsm, e.chat, request->members, request->n_members, answer)) {
         return;
     }
-    mesh_fault fault = admitted                      ? check_add(fsm, &e)
+    mesh_fault fault = forced && !leaves(request) ? check_add(fsm, &e)
                        : e.by == NULL                ? FAULT_NOT_FOUND
                        : !store_member_present(e.by) ? FAULT_DENIED
                                                      : check_edit(fsm, &e);
@@ -422,6 +423,11 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool admitted, Mesh
 void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     apply_edit(fsm, msg, false, answer);
+}
+
+void store_apply_chat_dismiss(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    apply_edit(fsm, msg, true, answer);
 }
 
 void store_apply_chat_admit(store_fsm *fsm, const Mesh__ChatJoin *join, Mesh__Msg *answer)

@@ -79,7 +79,7 @@ static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *mar
     msg.key = chat->id;
     fsm->slot = chat->slot;
     size_t queued = fsm->n_pending;
-    store_apply_chat_edit(fsm, &msg, &answer);
+    store_apply_chat_dismiss(fsm, &msg, &answer);
     flag_departure(fsm, chat, queued);
     return answer.body_case != MESH__MSG__BODY_FAULT || answer.fault->code != FAULT_BUSY;
 }
@@ -181,7 +181,7 @@ static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
     store_notice_enqueue(fsm, &done);
 }
 
-/* ---- the messages of a banned user ---- */
+/* ---- the messages of a banned user or an erased subscriber ---- */
 
 void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by)
 {
@@ -195,18 +195,22 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     queue_continuation(fsm, &marks, at);
 }
 
-/* Deletes the message that a dedupe row refers to, if it is one of the user's. */
+/* Deletes or erases the entry that a dedupe row refers to, if it is one of the user's. */
 static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, mesh_slice value, budget *left)
 {
     ProtobufCMessage *row;
     Mesh__Entry *entry;
-    left->rows--;
     if (mesh_wire_unpack(&store__dedupe_row__descriptor, value, fsm->arena, &row) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
     uint64_t seq = ((const Store__DedupeRow *)row)->seq;
     bool in_range = seq > chat->expired_seq && seq <= marks->erasing->upto;
+    if (in_range && marks->erasing->by[0] == '\0') {
+        erase_entry(fsm, chat, marks->user, seq, left);
+        return;
+    }
+    left->rows--;
     mesh_err err = in_range ? store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry) : MESH_NOT_FOUND;
     if (err != MESH_OK) {
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
@@ -220,11 +224,10 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
     }
 }
 
-/* Runs one step. Each of the user's requests to the chat has left a dedupe row, so these rows are an index of the
- * user's messages. */
-static void delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
+/* Runs one step from the position `at`. Returns true if the work is complete, and otherwise queues the next step. Each
+ * of the user's requests to the chat has left a dedupe row, so these rows are an index of the user's messages. */
+static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, Mesh__Erasing at, budget *left)
 {
-    Mesh__Erasing at = *marks->erasing;
     char after[MESH_ID_MAX + 1];
     store_key prefix, key;
     store_key_dedupe(&prefix, chat->slot, chat->id, marks->user, "");
@@ -240,11 +243,13 @@ static void delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
         }
         at.after = after;
     }
-    if (store_kv_iter_valid(it)) {
+    bool complete = !store_kv_iter_valid(it);
+    if (!complete) {
         queue_continuation(fsm, marks, at);
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
     store_kv_iter_destroy(&it);
+    return complete;
 }
 
 /* ---- steps ---- */
@@ -267,7 +272,15 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         return;
     }
     if (at.by[0] != '\0') {
-        delete_messages(fsm, chat, marks, left);
+        (void)delete_messages(fsm, chat, marks, at, left);
+        return;
+    }
+    /* A channel's log can be far too long to scan for each erased subscriber. */
+    bool indexed = chat->channel && store_chat_member(chat, marks->user) == NULL;
+    if (indexed && at.from > 0) {
+        if (delete_messages(fsm, chat, marks, at, left)) {
+            report_done(fsm, marks);
+        }
         return;
     }
     if (at.from == 0 && left->texts > 0 && leave(fsm, chat, marks)) {
@@ -277,6 +290,10 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     }
     if (at.from > 0 && store_group_avatar_is_retained(chat, chat->picture_seq)) {
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
+    }
+    if (indexed) { /* continue in a later log entry, whose iterators see the posts of this one */
+        queue_continuation(fsm, marks, at);
+        return;
     }
     at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0; /* earlier entries have already expired */
     while (at.from > 0 && at.from <= at.upto && may_continue(fsm, left)) {

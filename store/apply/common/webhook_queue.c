@@ -79,13 +79,20 @@ void store_apply_webhooks(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- queuing events ---- */
 
+bool store_webhook_queue_is_roster(const Mesh__HookNews *news)
+{
+    return news->kind == MESH__HOOK_KIND__HOOK_JOINED || news->kind == MESH__HOOK_KIND__HOOK_LEFT;
+}
+
 /* Builds the key of an event row. The key of an abuse report includes the message's seq, so each report has its own
- * row. For other kinds, a member's new event overwrites the previous one. */
+ * row. For other kinds, a member's new event overwrites the previous one. A subscriber's `joined` and `left` share
+ * one row, so that they cannot arrive in the wrong order. */
 static void event_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
                       const Mesh__HookNews *news)
 {
     uint64_t seq = news->kind == MESH__HOOK_KIND__HOOK_REPORTED ? news->seq : 0;
-    store_key_webhook_update(key, mesh_id_slot(fsm->hash_key, chat), chat, hook, (unsigned)news->kind, news->user, seq);
+    Mesh__HookKind kind = store_webhook_queue_is_roster(news) ? MESH__HOOK_KIND__HOOK_JOINED : news->kind;
+    store_key_webhook_update(key, mesh_id_slot(fsm->hash_key, chat), chat, hook, (unsigned)kind, news->user, seq);
 }
 
 mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p)
@@ -275,7 +282,11 @@ static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
         Mesh__HookNews *row;
         event_key(&key, fsm, done->chat, done->hook, done->news[i]);
         err = store_webhook_queue_row(fsm, &key, &row);
-        if (err == MESH_OK && row != NULL && row->seq <= done->news[i]->seq) {
+        const Mesh__HookNews *sent = done->news[i];
+        /* A subscriber can join and leave several times at the same seq. */
+        bool replaced = row != NULL && store_webhook_queue_is_roster(row) &&
+                        (row->kind != sent->kind || row->ts_ms != sent->ts_ms);
+        if (err == MESH_OK && row != NULL && row->seq <= sent->seq && !replaced) {
             store_webhook_queue_drop(fsm, &key);
         }
     }

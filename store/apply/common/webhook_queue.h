@@ -47,7 +47,7 @@ typedef struct store_webhook_pending {
 
 MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
 /* Queue an event for the webhooks that subscribe to it. store_webhook_queue_entry handles chat entries, and
- * store_webhook_queue_event handles reads, reports and undelivered messages. */
+ * store_webhook_queue_event handles reads, reports, undelivered messages and subscribers who join or leave. */
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                                uint64_t seq, const char *reason);
@@ -68,6 +68,9 @@ bool store_webhook_queue_wants(const store_webhook *hook, const Mesh__Entry *ent
 bool store_webhook_queue_covers_chat(const store_webhook *hook, const char *chat);
 /* Returns NULL if there is no webhook with this name. */
 const store_webhook *store_webhook_queue_find(const store_fsm *fsm, const char *name);
+
+/* Returns true if the event reports that a subscriber has joined or left a channel. */
+bool store_webhook_queue_is_roster(const Mesh__HookNews *news);
 
 /* Returns true for a live message that is not deleted. Imported messages have a count of 0 and are excluded. */
 bool store_webhook_queue_is_new_message(const Mesh__Entry *entry);

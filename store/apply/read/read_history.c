@@ -327,14 +327,20 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    if (member == NULL) {
+    /* A former subscriber has no span that covers their posts. An export is filtered before the user gets it. */
+    bool exports_all = err == MESH_OK && history->limit == UINT32_MAX && chat->removals > 0;
+    if (member == NULL && !exports_all) {
         store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
         return;
     }
     view v = { .fsm = fsm, .arena = arena, .chat = chat, .user = history->user, .thread = history->thread };
     v.names = history->limit == UINT32_MAX;
-    v.left = store_member_present(member) ? 0 : store_member_end(member, chat->head_seq);
-    view_open(&v, member);
+    if (exports_all) {
+        add_range(&v, 1, chat->head_seq);
+    } else {
+        v.left = store_member_present(member) ? 0 : store_member_end(member, chat->head_seq);
+        view_open(&v, member);
+    }
     Mesh__Page *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__page__init(page);
     page->chat = mesh_arena_strdup(arena, chat->id);

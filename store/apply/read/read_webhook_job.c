@@ -149,19 +149,21 @@ static mesh_err add_event(builder *m, mesh_slice value)
         m->done->news[m->done->n_news++] = news;
         m->bytes += value.size;
         m->elements++;
-        return news->kind == MESH__HOOK_KIND__HOOK_READ ? MESH_OK : add_about(m, news->seq, &of);
+        bool quotes = news->kind != MESH__HOOK_KIND__HOOK_READ && !store_webhook_queue_is_roster(news);
+        return quotes ? add_about(m, news->seq, &of) : MESH_OK;
     }
     return MESH_OK;
 }
 
-/* Adds the chat's current name and members. */
+/* Adds the chat's current name and members. For a channel, only the staff is listed. */
 static void add_chat(builder *m)
 {
     const store_chat *chat = m->chat;
     bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     m->job->name = chat->name;
-    m->job->member_count = direct ? (uint32_t)chat->n_members : chat->member_count;
-    if (m->job->member_count > STORE_WEBHOOK_QUEUE_MEMBERS) {
+    m->job->member_count = direct ? (uint32_t)chat->n_members : store_chat_size(chat);
+    m->job->channel = chat->channel;
+    if (m->job->member_count - chat->subscribers > STORE_WEBHOOK_QUEUE_MEMBERS) {
         return;
     }
     m->job->members = mesh_arena_alloc(m->arena, STORE_WEBHOOK_QUEUE_MEMBERS * sizeof *m->job->members);

@@ -366,6 +366,7 @@ TEST(open_room_is_watched_without_a_row_and_joined_by_posting)
     ASSERT_FAULT(post(r, "dan"), FAULT_NOT_FOUND);
     set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
     ASSERT_KIND(history(r, "dan"), PAGE);
+    assert_non_null(join_as(r, "dan", 0, NULL)->chat_list->chats[0]->last);
     assert_int_equal(fixture_rows(r, "S"), 2);
     ASSERT_KIND(post(r, "dan"), SENT);
     assert_int_equal(fixture_rows(r, "S"), 3);

@@ -1,0 +1,104 @@
+// Tests invite links, bans and slow mode from the HTTP API to the store, including the errors for invalid input.
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, test } from 'node:test';
+import { until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
+
+let server;
+const keys = {};
+const tokens = {};
+
+before(async () => {
+  server = await startServer({ settings: { CLUSTER_TENANTS: 'default other' } });
+  for (const tenant of ['default', 'other'])
+    keys[tenant] = server.command('key', 'make', tenant, '--rights', 'read,send,manage,as', '--tenant', tenant);
+  await server.reload('event=api_keys_read');
+  for (const user of ['ann', 'bob', 'cat', 'eve']) tokens[user] = server.command('token', user);
+});
+
+after(() => server.stop());
+
+const HAS_ID = ['send', 'chat.create', 'chat.add', 'chat.rules', 'chat.join', 'chat.ban'];
+
+async function call(user, type, fields) {
+  const response = await fetch(`${server.url}/v1/${type}`, {
+    method: 'POST',
+    headers: { Authorization: `Bearer ${tokens[user] ?? keys[user]}` },
+    body: JSON.stringify({ ...(HAS_ID.includes(type) && { client_msg_id: randomUUID() }), ...fields }),
+  });
+  return response.json();
+}
+
+async function ok(...args) {
+  const frame = await call(...args);
+  assert.notEqual(frame.type, 'error', JSON.stringify(frame));
+  return frame;
+}
+
+async function fails(name, message, ...args) {
+  const frame = await call(...args);
+  assert.equal(frame.name, name, JSON.stringify(frame));
+  assert.match(frame.message, message);
+  return frame;
+}
+
+for (const channel of [false, true]) {
+  test(`a user joins a ${channel ? 'channel' : 'group'} by link, is slowed down and is banned`, async () => {
+    const { chat } = await ok('ann', 'chat.create', { name: 'Lunch', channel });
+    await ok('ann', 'chat.rules', { chat, post: 'member', slow_s: 60 });
+    const { invite, invite_id } = await ok('ann', 'chat.invite', { chat, uses: 5 });
+    const seen = await ok('bob', 'chat.peek', { invite });
+    assert.deepEqual([seen.chat, seen.name, seen.member_count], [chat, 'Lunch', 1]);
+    assert.equal((await ok('bob', 'chat.join', { invite })).role, 'member');
+    assert.deepEqual((await ok('ann', 'chat.invites', { chat })).invites, [
+      { chat, invite_id, creator: 'ann', uses: 5, used: 1 },
+    ]);
+    await until('bob has the chat', async () => (await ok('bob', 'chats', {})).chats?.some((c) => c.chat === chat));
+
+    const { seq } = await ok('bob', 'send', { chat, body: 'spam' });
+    assert.ok((await fails('rate_limited', /./, 'bob', 'send', { chat, body: 'more' })).after_ms > 30000);
+
+    await ok('ann', 'chat.ban', { chat, user: 'bob', delete_messages: true });
+    assert.deepEqual((await ok('ann', 'chat.bans', { chat })).bans, [{ user: 'bob', by: 'ann' }]);
+    await fails('denied', /You are banned/, 'bob', 'chat.join', { invite });
+    await fails('denied', /User bob is banned/, 'ann', 'chat.add', { chat, members: ['bob'] });
+    await until('the message is deleted', async () =>
+      (await ok('ann', 'history', { chat })).messages.some((m) => m.seq === seq && m.deleted),
+    );
+
+    await fails('not_found', /./, 'other', 'chat.join', { as: 'cat', invite });
+    await ok('default', 'chat.join', { as: 'cat', invite });
+    await ok('ann', 'chat.uninvite', { chat, invite_id });
+    await fails('not_found', /./, 'eve', 'chat.peek', { invite });
+    assert.ok(!server.log.includes(invite.slice(-32)), 'the secret is not logged');
+  });
+}
+
+test('invalid fields are named in the error', async () => {
+  const chat = 'g:none';
+  const cases = [
+    ['chat.join', {}, /^chat, invite:/],
+    ['chat.peek', { chat, invite: 'x' }, /^chat, invite:/],
+    ['chat.join', { invite: 'g:none.abc' }, /^invite:/],
+    ['chat.join', { invite: `.${'0'.repeat(32)}` }, /^invite:/],
+    ['chat.join', { invite: `${'g'.repeat(65)}.${'0'.repeat(32)}` }, /^invite:/],
+    ['chat.join', { chat, client_msg_id: '' }, /^client_msg_id:/],
+    ['chat.invite', { chat, until_ms: 1000 }, /^until_ms:/],
+    ['chat.uninvite', { chat, invite_id: 'z'.repeat(16) }, /^invite_id:/],
+    ['chat.invites', { chat: 'a b' }, /^chat:/],
+    ['chat.ban', { chat, user: 'a b' }, /^user:/],
+    ['chat.ban', { chat, user: 'bob', off: true, delete_messages: true }, /^off:/],
+    ['chat.bans', { chat, limit: 201 }, /^limit:/],
+  ];
+  for (const [type, fields, message] of cases) await fails('invalid', message, 'ann', type, fields);
+});
+
+test('guessing links exhausts the rate limit quickly', async () => {
+  const guess = () => call('eve', 'chat.peek', { invite: `g:none.${randomUUID().replaceAll('-', '')}` });
+  let limited = false;
+  // The default burst is 500 ordinary requests.
+  for (let round = 0; round < 10 && !limited; round++)
+    limited = (await Promise.all(Array.from({ length: 10 }, guess))).some(({ name }) => name === 'rate_limited');
+  assert.ok(limited);
+});
