@@ -57,7 +57,7 @@ for (const channel of [false, true]) {
     await until('bob has the chat', async () => (await ok('bob', 'chats', {})).chats?.some((c) => c.chat === chat));
 
     const { seq } = await ok('bob', 'send', { chat, body: 'spam' });
-    assert.ok((await fails('rate_limited', /./, 'bob', 'send', { chat, body: 'more' })).after_ms > 30000);
+    assert.ok((await fails('rate_limited', /slow mode/, 'bob', 'send', { chat, body: 'more' })).after_ms > 30000);
 
     await ok('ann', 'chat.ban', { chat, user: 'bob', delete_messages: true });
     assert.deepEqual((await ok('ann', 'chat.bans', { chat })).bans, [{ user: 'bob', by: 'ann' }]);

@@ -61,6 +61,7 @@ static void respond_summary(store_fsm *fsm, mesh_arena *arena, const store_chat 
     heads.user = join->user;
     heads.chats = &asks;
     heads.n_chats = 1;
+    heads.readable_only = true;
     MESH_MSG(msg, HEADS, heads, &heads);
     store_read_heads(fsm, arena, &msg, answer);
     if (answer->body_case == MESH__MSG__BODY_CHAT_LIST && answer->chat_list->n_chats == 0) {

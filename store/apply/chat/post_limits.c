@@ -24,6 +24,7 @@ static uint64_t posted_ms(store_fsm *fsm, const store_chat *chat, const char *us
 
 bool store_post_limits_allow(store_fsm *fsm, const store_chat *chat, const char *user, Mesh__Msg *answer)
 {
+    static char slow[] = FAULT_DETAIL_SLOW;
     if (chat->slow_s == 0 || is_exempt(chat, user)) {
         return true;
     }
@@ -33,6 +34,7 @@ bool store_post_limits_allow(store_fsm *fsm, const store_chat *chat, const char 
         return true;
     }
     store_entry_respond_fault(fsm->arena, answer, FAULT_RATE_LIMITED);
+    answer->fault->detail = slow;
     answer->fault->after_ms = (uint32_t)mesh_min(last_ms + interval_ms - fsm->stamp, interval_ms);
     return false;
 }

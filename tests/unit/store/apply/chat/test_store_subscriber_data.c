@@ -73,16 +73,10 @@ TEST(read_webhook_covers_only_the_staff)
     harness *r = fixture_with_webhook("read");
     fixture_raise_cluster_level(r);
     create_channel(r, "g", "bob cat");
-    Mesh__Read read = MESH__READ__INIT;
-    MESH_MSG(msg, READ, read, &read);
-    read.seq = fixture_post_text(r, "cat", "g", "text")->sent->seq;
-    read.chat = msg.key = fixture_qualify(r, "g");
-    read.marks = true;
-    read.user = fixture_qualify(r, "bob");
-    ASSERT_KIND(fixture_call(r, &msg), DONE);
+    uint64_t seq = fixture_post_text(r, "cat", "g", "text")->sent->seq;
+    ASSERT_KIND(fixture_read(r, "bob", "default/g", seq), DONE);
     assert_int_equal(fixture_rows(r, "H"), 0);
-    read.user = fixture_qualify(r, "ann");
-    ASSERT_KIND(fixture_call(r, &msg), DONE);
+    ASSERT_KIND(fixture_read(r, "ann", "default/g", seq), DONE);
     assert_only_event(fixture_wait_webhook_job(r, 2000), MESH__HOOK_KIND__HOOK_READ, "default/ann");
     fixture_destroy(r);
 }
