@@ -122,7 +122,7 @@ test('live reaction counts replace those of the post', async () => {
   }
 });
 
-test('slow mode delays a post but not the messages to other chats', async () => {
+test('slow mode delays a post and the posts after it, but no other request', async () => {
   const { world, server, device, show } = await subscribe();
   await show([]);
   server.slowUntil = world.time + 30000;
@@ -130,8 +130,10 @@ test('slow mode delays a post but not the messages to other chats', async () => 
   await world.run(1000);
   assert.equal(device.engine.snapshot().pending[0].delay.name, 'rate_limited');
   await world.during(device.engine.write('send', { to: 'ann', body: 'hi' }, 'b'));
+  const next = device.engine.write('send', { chat: CHANNEL, body: 'next' }, 'c');
+  await world.during(device.engine.write('message.edit', { chat: CHANNEL, seq: 1, body: 'edited' }, 'd'));
   assert.ok(world.time < server.slowUntil);
-  await world.during(early);
+  assert.ok((await world.during(early)).seq < (await world.during(next)).seq);
   await world.run(1000);
   assert.deepEqual(device.engine.snapshot().pending, [], 'the post leaves the outbox although the channel is closed');
 });

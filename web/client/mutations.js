@@ -259,6 +259,10 @@ export class Mutations {
     if (!id || (last && last.name === name && (last.afterMs ?? 0) >= afterMs)) return;
     this.#delays.set(id, { name, message, code, afterMs });
     this.#notify();
+    const item = this.#outbox.find(id);
+    if (name !== 'rate_limited' || item?.type !== 'send' || !this.#options.cache.hasRateLimit(item.fields.chat)) return;
+    this.#outbox.slow(item);
+    this.#scheduleSend();
   }
 
   /**

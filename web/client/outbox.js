@@ -36,6 +36,8 @@ export class Outbox {
   items = [];
   /** @type {Set<OutboxItem>} Items returned by next() that have no result yet. */
   #inFlight = new Set();
+  /** @type {WeakSet<OutboxItem>} Messages that wait for their chat's rate limit, such as slow mode. */
+  #slowed = new WeakSet();
   #directOf;
 
   /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
@@ -74,14 +76,22 @@ export class Outbox {
     if (old.fields.seq > item.fields.seq) Object.assign(item, { fields: old.fields, count: old.count });
   }
 
+  /**
+   * Lets everything except later messages overtake a message, so that slow mode does not delay an edit or a leave.
+   * @param {OutboxItem} item
+   */
+  slow(item) {
+    this.#slowed.add(item);
+  }
+
   /** Returns the items that are ready to be sent. Each item is returned once. */
   next() {
     /** @type {Set<string>} */
-    const taken = new Set([...this.#inFlight].map((item) => this.#lane(item)));
+    const taken = new Set([...this.#inFlight].map((item) => `${this.#slowed.has(item) ? 'send ' : ''}${this.#lane(item)}`));
     const out = [];
     for (const item of this.items) {
       const lane = this.#lane(item);
-      if (item.sent || item.error || taken.has(lane)) continue;
+      if (item.sent || item.error || taken.has(lane) || taken.has(`${item.type} ${lane}`)) continue;
       taken.add(lane);
       this.#inFlight.add(item);
       out.push(item);
