@@ -140,6 +140,26 @@ test('an open chat has no gap when it becomes a channel and a group again', asyn
   );
 });
 
+test('a group is joined by invite, and a subscriber is promoted and demoted', async () => {
+  const group = await ann.createGroup('Club', []);
+  const { invite } = await ann.createInvite(group.chat);
+  assert.deepEqual([(await bob.peek({ invite })).memberCount, bob.chat(group.chat)], [1, undefined]);
+  const { title, role } = await bob.join({ invite });
+  assert.deepEqual([title, role], ['Club', 'member']);
+  await assertAgrees(bob, group.chat);
+
+  const { chat } = await ann.createChannel('Staff', ['bob']);
+  await until('bob is subscribed', () => bob.chat(chat));
+  bob.open(chat);
+  await bob.history(chat);
+  for (const to of ['admin', 'member']) {
+    await ann.setRole(chat, 'bob', to);
+    await ann.send({ chat, body: to });
+    await until(`the post arrives for the ${to}`, () => bob.told.includes(to));
+    assert.equal((await assertAgrees(bob, chat)).role, to);
+  }
+});
+
 test('the channel methods reject invalid arguments', async () => {
   for (const call of [ann.join({}), ann.convert('g:1', true), ann.setNotify('g:1', 'never'), ann.heads('g:1')])
     await assert.rejects(call, { name: 'invalid' });

@@ -125,7 +125,10 @@ test('no UI string is hard-coded outside the tables', () => {
     'Save',
     'It is gone.',
   ]);
-  const files = [...readdirSync(app), ...readdirSync(new URL('channels/', app)).map((file) => `channels/${file}`)].filter((file) => file.endsWith('.js') && !['worker.js', 'boot.js'].includes(file));
+  const files = [
+    ...readdirSync(app),
+    ...readdirSync(new URL('channels/', app)).map((file) => `channels/${file}`),
+  ].filter((file) => file.endsWith('.js') && !['worker.js', 'boot.js'].includes(file));
   const outside = files.flatMap((file) =>
     literals(readFileSync(new URL(file, app), 'utf8'))
       .flatMap(readable)

@@ -287,7 +287,10 @@ export function composerBar(chat) {
   const { words, actions } = postingRestriction(chat) ?? {};
   if (!words) return;
   const buttons = Object.entries(actions ?? {}).map(
-    ([label, run]) => html`<button class=${[t.accept, t.unblock, t.joinChannel].includes(label) ? '' : 'plain'} type="button"
+    ([
+      label,
+      run,
+    ]) => html`<button class=${[t.accept, t.unblock, t.joinChannel].includes(label) ? '' : 'plain'} type="button"
     @click=${() => run().catch(showError)}>${label}</button>`,
   );
   return html`<div id="answer" class="answer"><p>${words}</p><div class="actions">${buttons}</div></div>`;

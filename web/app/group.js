@@ -212,7 +212,8 @@ function scrolled(e, id) {
 
 /** @param {Chat} chat */
 export function groupInfo(chat) {
-  if (chat.role === 'none') return html`<div class="inside">${head(chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
+  if (chat.role === 'none')
+    return html`<div class="inside">${head(chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
   const settings = html`${rules(chat)}${settingsSection(chat)}${invitesSection(chat)}${bansSection(chat)}${retentionSection(chat)}
     <button id="leave" class="plain wide danger" type="button" @click=${(/** @type {Event} */ e) => confirmLeave(chat, at(e))}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>`;
   // A channel's member list grows as the user scrolls, so nothing can follow it.

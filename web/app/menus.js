@@ -79,7 +79,9 @@ function forward({ chat, seq }, at) {
   };
   openMenu(
     { at, title: t.forwardTo },
-    client.chats.filter((to) => to.last && (!to.channel || isPermitted(to, 'post'))).map((to) => ({ label: model.fullTitleOf(to), run: () => send(to) })),
+    client.chats
+      .filter((to) => to.last && (!to.channel || isPermitted(to, 'post')))
+      .map((to) => ({ label: model.fullTitleOf(to), run: () => send(to) })),
   );
 }
 

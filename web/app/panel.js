@@ -22,6 +22,7 @@ const frame = (title, inside) => html`<aside id="panel" class="panel" aria-label
 export function panel() {
   const { chat, panel: name } = model;
   if (name === 'search') return frame(t.search, searchPanel());
-  if (name === 'group' && chat?.kind === 'group') return frame(chat.channel ? t.aboutChannel : t.aboutGroup, groupInfo(chat));
+  if (name === 'group' && chat?.kind === 'group')
+    return frame(chat.channel ? t.aboutChannel : t.aboutGroup, groupInfo(chat));
   return nothing;
 }

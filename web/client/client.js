@@ -120,7 +120,9 @@ export class BaseClient extends ChannelMethods {
     return this.#options.user;
   }
   get chats() {
-    this.#sorted ??= [...this.#chats.values()].filter(({ channel, role }) => !channel || role !== 'none').sort(newestFirst);
+    this.#sorted ??= [...this.#chats.values()]
+      .filter(({ channel, role }) => !channel || role !== 'none')
+      .sort(newestFirst);
     return this.#sorted;
   }
   get unread() {

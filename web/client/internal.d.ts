@@ -1,5 +1,17 @@
 // Types shared by the modules of the client. They are not part of the public API.
-import type { Attachment, ChatRules, ChatState, Message, MessageAt, Notify, Page, Picture, Reaction, Quote, Summary } from './protocol.js';
+import type {
+  Attachment,
+  ChatRules,
+  ChatState,
+  Message,
+  MessageAt,
+  Notify,
+  Page,
+  Picture,
+  Reaction,
+  Quote,
+  Summary,
+} from './protocol.js';
 import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Options, Pending } from './index.js';
 import type { ChatCache } from './chat_cache.js';
 import type { Engine } from './engine.js';
@@ -301,7 +313,8 @@ export interface MutationsOptions {
   /** Called with the server's response to an item that succeeded. */
   confirmed: (item: OutboxItem, answer: Record<string, Json>) => void;
 }
-export interface ChannelsOptions extends Pick<MutationsOptions, 'clock' | 'emit' | 'cache' | 'messages' | 'keep' | 'show' | 'emitChanged'> {
+export interface ChannelsOptions
+  extends Pick<MutationsOptions, 'clock' | 'emit' | 'cache' | 'messages' | 'keep' | 'show' | 'emitChanged'> {
   user: string;
   ask: Ask;
   fetchPage: (fields: Record<string, Json>) => Promise<Page>;

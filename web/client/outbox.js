@@ -87,7 +87,9 @@ export class Outbox {
   /** Returns the items that are ready to be sent. Each item is returned once. */
   next() {
     /** @type {Set<string>} */
-    const taken = new Set([...this.#inFlight].map((item) => `${this.#slowed.has(item) ? 'send ' : ''}${this.#lane(item)}`));
+    const taken = new Set(
+      [...this.#inFlight].map((item) => `${this.#slowed.has(item) ? 'send ' : ''}${this.#lane(item)}`),
+    );
     const out = [];
     for (const item of this.items) {
       const lane = this.#lane(item);

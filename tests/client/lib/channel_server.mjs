@@ -35,7 +35,12 @@ export class ChannelServer extends Server {
 
   notify(user, reason) {
     const { entries } = this.inbox(user);
-    const notice = { reason, name: 'News', count: this.channel.count, role: this.removed.has(user) ? 'none' : 'member' };
+    const notice = {
+      reason,
+      name: 'News',
+      count: this.channel.count,
+      role: this.removed.has(user) ? 'none' : 'member',
+    };
     entries.push({ chat: CHANNEL, seq: 0, notice, inbox_seq: entries.length + 1, era: this.era });
     for (const wire of this.wires) if (wire.user === user) this.push(wire);
   }

@@ -26,7 +26,7 @@ function refresh() {
 
 export function startUnread() {
   const schedule = () => {
-    timer ||= window.setTimeout(refresh, SETTLE_MS);
+    if (!timer) timer = window.setTimeout(refresh, SETTLE_MS);
   };
   model.onChange(schedule); // presence.js reports a change at least every 30 s
   document.addEventListener('scroll', schedule, true);

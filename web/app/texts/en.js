@@ -308,7 +308,10 @@ export default {
   notifyChoices: { all: 'All posts', mentions: 'Mentions only' },
   accessTitle: 'Access and moderation',
   access: { join: 'Who can join', read: 'Who can read' },
-  accessChoices: { join: { members: 'By invitation', anyone: 'Anyone' }, read: { members: 'Subscribers', anyone: 'Anyone' } },
+  accessChoices: {
+    join: { members: 'By invitation', anyone: 'Anyone' },
+    read: { members: 'Subscribers', anyone: 'Anyone' },
+  },
   anyoneJoins: 'anyone can join',
   anyoneReads: 'anyone can read',
   toChannel: 'Convert to channel…',
@@ -327,7 +330,8 @@ export default {
   linkExpires: 'The link expires after',
   linkUses: 'The link can be used by',
   usesLimit: (/** @type {number} */ n) => (n > 0 ? count(n, 'person', 'people') : 'Any number of people'),
-  usedOf: (/** @type {number} */ used, /** @type {number} */ uses) => (uses > 0 ? `${used} of ${uses} joined` : `${used} joined`),
+  usedOf: (/** @type {number} */ used, /** @type {number} */ uses) =>
+    uses > 0 ? `${used} of ${uses} joined` : `${used} joined`,
   linkBy: (/** @type {string} */ name) => `Created by ${name}`,
   until: (/** @type {string} */ time) => `until ${time}`,
   noExpiry: 'no expiry',
