@@ -208,8 +208,8 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
 {
     return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && m->sweep == NULL &&
            (m->erasing->by[0] == '\0' || mesh_qid_valid(m->erasing->by)) &&
-           short_string(m->erasing->after, MESH_ID_MAX) &&
-           (m->user[0] == '\0' || mesh_qid_valid(m->user)) && (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
+           short_string(m->erasing->after, MESH_ID_MAX) && (m->user[0] == '\0' || mesh_qid_valid(m->user)) &&
+           (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
 }
 
 /* Validates a notice addressed to `to`. A notice to a chat must name the user who sent it. A notice to a user must name

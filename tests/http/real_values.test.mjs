@@ -104,6 +104,19 @@ test('a group of 1,000 users with the longest IDs receives the longest message',
   assert.deepEqual(messages[0].users, members.slice(1).toSorted());
 });
 
+test('a channel with the longest name takes 1,000 subscribers with the longest IDs in one request', async () => {
+  const members = Array.from({ length: 1000 }, (_, i) => `s${i}`.padEnd(255, 'x'));
+  const { chat } = await must(key, 'chat.create', { name: '😀'.repeat(128), channel: true });
+  await must(key, 'chat.add', { chat, members });
+  const summary = async () => (await as(members[999], 'chats', {})).chats?.[0];
+  await server.until('the last subscriber has the channel', async () => (await summary())?.member_count === 1001);
+  await must(key, 'chat.remove', { chat, members: members.slice(0, 1) });
+  await must(key, 'chat.convert', { chat, channel: false });
+  await must(key, 'chat.convert', { chat, channel: true });
+  const { seq } = await must(key, 'send', { chat, body: 'news' });
+  assert.equal((await as(members[999], 'history', { chat, limit: 1 })).messages[0].seq, seq);
+});
+
 test('office documents, types with parameters and long file names are uploaded and served', async () => {
   for (const [type, served] of [
     [DOCX, 'application/octet-stream'],

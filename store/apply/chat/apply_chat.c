@@ -1,5 +1,5 @@
-/* Handles chat_edit, which changes a chat's members, name, avatar and rules. Each change becomes a chat entry, which the
- * outbox delivers to the members. Adding and removing a channel's subscribers creates no entry. */
+/* Handles chat_edit, which changes a chat's members, name, avatar and rules. Each change becomes a chat entry, which
+ * the outbox delivers to the members. Adding and removing a channel's subscribers creates no entry. */
 #include "store/apply/chat/apply_chat.h"
 
 #include <string.h>
@@ -329,7 +329,8 @@ static void change_subscribers(store_fsm *fsm, const edit *e)
     const Mesh__ChatEdit *request = e->request;
     if (e->grows) {
         store_convert_to_channel(
-            fsm, e->chat, store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RULES, request->user, request->user_name, empty));
+            fsm, e->chat,
+            store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RULES, request->user, request->user_name, empty));
     }
     for (size_t i = 0; i < e->n_subscribers; i++) {
         if (request->op == MESH__EDIT_OP__EDIT_ADD) {

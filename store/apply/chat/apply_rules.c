@@ -12,7 +12,8 @@
 
 #define SLOW_S_MAX 86400
 
-static mesh_fault find_member(store_fsm *fsm, const store_chat *chat, const Mesh__ChatEdit *edit, store_member **member_p)
+static mesh_fault find_member(store_fsm *fsm, const store_chat *chat, const Mesh__ChatEdit *edit,
+                              store_member **member_p)
 {
     *member_p = edit->n_members == 1 ? store_subscriber_lookup(fsm, fsm->arena, chat, edit->members[0]) : NULL;
     return *member_p != NULL && store_member_present(*member_p) ? FAULT_NONE : FAULT_NOT_FOUND;
@@ -25,7 +26,8 @@ static bool has_room_in_staff(const store_chat *chat, const Mesh__ChatEdit *edit
 
 /* Only the owner assigns roles, but an admin may step down to member. The owner can transfer ownership, but cannot
  * simply give it up. */
-static mesh_fault check_role(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
+static mesh_fault check_role(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
+                             bool *changes)
 {
     store_member *member;
     mesh_fault fault = find_member(fsm, chat, edit, &member);
@@ -146,8 +148,8 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
     return FAULT_NONE;
 }
 
-mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
-                                   bool *changes)
+mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by,
+                                   const Mesh__ChatEdit *edit, bool *changes)
 {
     *changes = false;
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {

@@ -6,8 +6,8 @@
 
 /* Checks whether `by` may make this change. *changes is false if it would have no effect. Returns FAULT_NOT_FOUND if
  * the target user is not a member. */
-mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
-                                   bool *changes);
+mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by,
+                                   const Mesh__ChatEdit *edit, bool *changes);
 /* Applies a change that passed store_apply_rules_check, and describes it in the entry for the members. */
 void store_apply_rules_change(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit,
                               Mesh__Entry *entry);

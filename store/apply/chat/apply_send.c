@@ -6,8 +6,8 @@
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
-#include "store/apply/channel/roster.h"
 #include "store/apply/channel/notices.h"
+#include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/post_limits.h"

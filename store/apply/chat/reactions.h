@@ -9,8 +9,8 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_REACTIONS_OWN 3  /* maximum reactions per member and message; more fail with FAULT_INVALID */
-#define STORE_REACTIONS_MAX 20 /* maximum distinct reactions per message; more fail with FAULT_INVALID */
+#define STORE_REACTIONS_OWN 3        /* maximum reactions per member and message; more fail with FAULT_INVALID */
+#define STORE_REACTIONS_MAX 20       /* maximum distinct reactions per message; more fail with FAULT_INVALID */
 #define STORE_REACTIONS_CLEARED 2000 /* maximum reaction rows deleted with a post of a channel */
 
 typedef struct store_message_ref { /* a message and its chat */

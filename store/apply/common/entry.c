@@ -275,9 +275,9 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     } else {
         chat->preview_seq = entry->seq;
     }
-    entry->channel =
-        chat->channel && (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
-                          entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
+    entry->channel = chat->channel &&
+                     (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
+                      entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
     store_retention_rules_copy_to_entry(fsm, chat, entry);
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;
     store_entry_save(fsm, chat, entry);
