@@ -13,6 +13,11 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
 
+/* Once a log entry has queued this many bytes of notices, further ones omit the channel's name. With the longest IDs and
+ * name, the notices of one request would otherwise exceed MESH_MSG_MAX. Danger: this value affects how log entries are
+ * applied. To change it, follow rule 6 in proto/README.md. */
+#define NAMED_BYTES (384u * 1024)
+
 typedef struct channel {
     store_fsm *fsm;
     const store_chat *chat;
@@ -35,7 +40,7 @@ static Mesh__ChannelNotice describe(const channel *c, Mesh__NoticeReason reason)
 {
     Mesh__ChannelNotice notice = MESH__CHANNEL_NOTICE__INIT;
     notice.reason = reason;
-    notice.name = c->chat->name;
+    notice.name = c->fsm->notice_bytes < NAMED_BYTES ? c->chat->name : notice.name;
     notice.last_seq = c->chat->head_seq;
     notice.count = c->chat->head_count;
     notice.role = MESH__ROLE__ROLE_MEMBER;

@@ -324,14 +324,18 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     return entry;
 }
 
+/* Converts a full group. Returns false if that used up the notice budget. The request's retry then adds the users. */
+static bool grow(store_fsm *fsm, const edit *e)
+{
+    Mesh__Entry *entry =
+        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RULES, e->request->user, e->request->user_name, empty);
+    store_convert_to_channel(fsm, e->chat, entry);
+    return !store_notice_budget_spent(fsm);
+}
+
 static void change_subscribers(store_fsm *fsm, const edit *e)
 {
     const Mesh__ChatEdit *request = e->request;
-    if (e->grows) {
-        store_convert_to_channel(
-            fsm, e->chat,
-            store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RULES, request->user, request->user_name, empty));
-    }
     for (size_t i = 0; i < e->n_subscribers; i++) {
         if (request->op == MESH__EDIT_OP__EDIT_ADD) {
             bool own = strcmp(e->subscribers[i], request->user) == 0;
@@ -402,6 +406,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
                        : e.by == NULL                ? FAULT_NOT_FOUND
                        : !store_member_present(e.by) ? FAULT_DENIED
                                                      : check_edit(fsm, &e);
+    fault = fault == FAULT_NONE && e.grows && !grow(fsm, &e) ? FAULT_BUSY : fault;
     if (fault != FAULT_NONE) {
         store_entry_respond_fault(fsm->arena, answer, fault);
         answer->fault->detail = detail_of(&e, fault);

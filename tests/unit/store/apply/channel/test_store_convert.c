@@ -190,6 +190,25 @@ TEST(a_full_group_becomes_a_channel_only_with_the_rule_grow)
     fixture_destroy(r);
 }
 
+TEST(a_growth_with_large_notices_adds_the_users_on_the_retry)
+{
+    harness *r = fixture_ready();
+    char name[4 * 100 + 1] = "";
+    for (size_t i = 0; i < 100; i++) {
+        memcpy(name + 4 * i, "😀", 5);
+    }
+    const char *members = subscribers_numbered(r, 0, MESH_GROUP_MAX - 1);
+    ASSERT_KIND(fixture_create(r, "ann", "g", "1", members, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(fixture_edit(r, "ann", "g", "2", MESH__EDIT_OP__EDIT_RENAME, name), SENT);
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.grow = MESH__SWITCH__SWITCH_ON;
+    ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
+    ASSERT_FAULT(fixture_edit(r, "ann", "g", "3", MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_BUSY);
+    ASSERT_KIND(fixture_edit(r, "ann", "g", "3", MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
+    assert_int_equal(subscribers_read(r, "g", 0, 0, "")->member_count, MESH_GROUP_MAX + 1);
+    fixture_destroy(r);
+}
+
 /* A scan does not see the rows of the current log entry, so it would miss cat. */
 TEST(converting_back_is_retried_if_the_same_log_entry_added_a_subscriber)
 {
