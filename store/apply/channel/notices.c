@@ -13,9 +13,9 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
 
-/* Once a log entry has queued this many bytes of notices, further ones omit the channel's name. With the longest IDs and
- * name, the notices of one request would otherwise exceed MESH_MSG_MAX. Danger: this value affects how log entries are
- * applied. To change it, follow rule 6 in proto/README.md. */
+/* Once a log entry has queued this many bytes of notices, further ones omit the channel's name. With the longest IDs
+ * and name, the notices of one request would otherwise exceed MESH_MSG_MAX. Danger: this value affects how log entries
+ * are applied. To change it, follow rule 6 in proto/README.md. */
 #define NAMED_BYTES (384u * 1024)
 
 typedef struct channel {
