@@ -9,6 +9,12 @@
 #define CLIENT_FRAME_MAX (4u * 1024 * 1024) /* maximum size of an event; a larger one is malformed */
 #define CLIENT_FRAME_HEAD_MAX 5u            /* maximum size of the length prefix */
 
+/* A pointer to a temporary request whose member `field` is `body`. It is valid until the end of the enclosing block. */
+#define CLIENT_FRAME_REQUEST(KIND, field, body)                                                                        \
+    (&(Client__Request){ .base = { .descriptor = &client__request__descriptor },                                       \
+                         .body_case = CLIENT__REQUEST__BODY_##KIND,                                                    \
+                         .field = (body) })
+
 /* Appends one request as a frame. */
 void client_frame_put(mesh_buf *out, const Client__Request *request);
 

@@ -19,7 +19,7 @@ static void put(client_session *s, Client__Request *request)
     }
 }
 
-static void put_focus(client_session *s, const char *chat, bool off)
+void client_session_put_focus(client_session *s, const char *chat, bool off)
 {
     Client__Focus focus = CLIENT__FOCUS__INIT;
     focus.chat = (char *)chat;
@@ -30,36 +30,48 @@ static void put_focus(client_session *s, const char *chat, bool off)
     put(s, &request);
 }
 
-static void forget(client_session *s, unsigned i)
+/* Removes an open chat from the list. The caller owns the result's `chat`. */
+static client_view take_out(client_session *s, unsigned i)
 {
-    free(s->open[i]);
+    client_view view = s->open[i];
     s->n_open--;
     memmove(&s->open[i], &s->open[i + 1], (s->n_open - i) * sizeof *s->open);
+    return view;
 }
 
 /* Returns the index of the chat in s->open, or n_open if it is not open. */
 static unsigned find(const client_session *s, const char *chat)
 {
     unsigned i = 0;
-    while (i < s->n_open && strcmp(s->open[i], chat) != 0) {
+    while (i < s->n_open && strcmp(s->open[i].chat, chat) != 0) {
         i++;
     }
     return i;
 }
 
+client_view *client_session_view(client_session *s, const char *chat)
+{
+    unsigned i = find(s, chat);
+    return i < s->n_open ? &s->open[i] : NULL;
+}
+
 void client_session_focus(client_session *s, const char *chat, bool off)
 {
     unsigned i = find(s, chat);
-    char *kept = off ? NULL : mesh_strdup(chat); /* copy first: `chat` may be the string freed below */
-    put_focus(s, chat, off);
-    if (i < s->n_open) {
-        forget(s, i);
-    } else if (!off && s->n_open == CLIENT_FOCUS_MAX) {
-        forget(s, 0);
+    client_view closed = { 0 };
+    client_session_put_focus(s, chat, off);
+    if (off) {
+        closed = i < s->n_open ? take_out(s, i) : closed;
+    } else {
+        client_view view = i < s->n_open ? take_out(s, i) : (client_view){ .chat = mesh_strdup(chat) };
+        closed = s->n_open == CLIENT_FOCUS_MAX ? take_out(s, 0) : closed;
+        s->open[s->n_open++] = view;
     }
-    if (!off) {
-        s->open[s->n_open++] = kept;
+    client_channel_cancel(s, &closed);
+    if (!off && closed.tracking) {
+        client_channel_end(s, closed.chat, closed.after);
     }
+    free(closed.chat);
 }
 
 void client_session_typing(client_session *s, const char *chat, bool off)
@@ -162,7 +174,7 @@ void client_session_resubscribe(client_session *s)
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {
-        put_focus(s, s->open[i], false);
+        client_session_put_focus(s, s->open[i].chat, false);
     }
     if (s->n_watched > 0) {
         put_watch(s);
@@ -172,7 +184,7 @@ void client_session_resubscribe(client_session *s)
 void client_session_close_hints(client_session *s)
 {
     while (s->n_open > 0) {
-        forget(s, s->n_open - 1);
+        free(s->open[--s->n_open].chat);
     }
     forget_watched(s);
 }

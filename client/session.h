@@ -12,6 +12,10 @@
  * newest inbox_seq. If two pongs in a row are ahead of the cursor and the cursor has not moved, the session treats that
  * as a gap too.
  *
+ * Channels. A subscriber's inbox has only notices. The posts of an open channel arrive as `posts` events. The session
+ * passes their entries to the `message` callback, once and in order, and fetches missing ones with `history`. Without
+ * the feature "channels", a notice is an empty entry with seq 0, which only advances the cursor.
+ *
  * Sending. A request is kept until it gets a final response. It is retried unchanged (with the same client_msg_id)
  * after a reconnect. It is also retried if it fails with an error whose `retry` field is `same` or `later`, once the
  * error's after_ms has passed. At most CLIENT_WINDOW requests are in flight. If after_ms exceeds CLIENT_WAIT_MAX_MS, as
@@ -76,7 +80,8 @@ typedef struct client_cursor {
 typedef struct client_handler {
     void (*state)(void *arg, client_state state); /* called after every state change */
     void (*welcome)(void *arg, const Client__Welcome *welcome);
-    /* Called once per message, in inbox order. The cursor already includes the message. */
+    /* Called once per message, in inbox order. The cursor already includes the message. Also called for the live posts
+     * of open channels, whose inbox_seq is 0. */
     void (*message)(void *arg, const Client__Message *message);
     /* Called when the server cannot resume from the session's cursor. The cursor already holds the new position. */
     void (*resync)(void *arg, const Client__Resync *resync);
@@ -95,6 +100,16 @@ typedef struct client_handler {
     /* Presence updates for watched users. Users that are not listed are unchanged; the state of a user that was never
      * listed is unknown. */
     void (*presence)(void *arg, const Client__Presence *presence);
+    /* Called for an inbox entry whose `notice` is set. The cursor already includes it. */
+    void (*notice)(void *arg, const Client__Message *message);
+    /* Called with the rest of a `posts` event: the channel's last seq, member count and reactions, or `ended`.
+     * `messages` is always empty. `ended` is also reported if opening another chat closes the channel. */
+    void (*posts)(void *arg, const Client__Posts *posts);
+    /* Called once for each seq in ChatState.hidden, before `changes`. If that message arrives later, the session
+     * delivers it as deleted. */
+    void (*hidden)(void *arg, const char *chat, uint64_t seq);
+    /* Called when slow mode delays request `id`. The session retries it after error->after_ms. */
+    void (*slowed)(void *arg, uint64_t id, const Client__Error *error);
 } client_handler;
 
 typedef struct client_session_conf {
@@ -115,7 +130,7 @@ typedef struct client_session_conf {
 } client_session_conf;
 
 typedef struct client_counts { /* totals since the session was created */
-    uint64_t connects, messages, duplicates, gaps, resyncs, repeats, malformed, acks;
+    uint64_t connects, messages, duplicates, gaps, resyncs, repeats, malformed, acks, repairs;
 } client_counts;
 
 typedef struct client_session client_session;
@@ -146,6 +161,9 @@ MESH_MUST mesh_err client_session_reply(client_session *s, const char *chat, uin
                                         uint64_t *id_p);
 /* Marks a chat as open, or as closed if `off` is set. Open chats are restored after each reconnect. */
 void client_session_focus(client_session *s, const char *chat, bool off);
+/* Opens a channel and delivers its entries after seq `after`. If `after` is 0, delivery starts with the next post, as
+ * it does after client_session_focus. Close the channel with client_session_focus. */
+void client_session_follow(client_session *s, const char *chat, uint64_t after);
 /* Sends a typing indicator for an open chat. It expires after 5 s, so renew it every 3 s while the user types. It is
  * discarded if the session is not connected. */
 void client_session_typing(client_session *s, const char *chat, bool off);

@@ -1,10 +1,6 @@
 /* Handles events from the server and passes them to the application's callbacks (client/session.h). */
-#include <string.h>
-
 #include "client/session_priv.h"
-#include "mesh/alloc.h"
 #include "mesh/fault.h"
-#include "mesh/table.h"
 
 static mesh_ms retry_delay(client_session *s, uint32_t after_ms)
 {
@@ -43,6 +39,11 @@ static bool session_error(client_session *s, uint64_t id, const Client__Error *e
     }
 }
 
+static bool is_slow_mode(const Client__Error *e)
+{
+    return e->code == FAULT_RATE_LIMITED && e->retry == CLIENT__RETRY__RETRY_LATER;
+}
+
 static void on_answer(client_session *s, const Client__Event *event, mesh_ms now)
 {
     s->failures = 0;
@@ -54,13 +55,20 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
         /* If the server asks for a very long delay, report the error instead of retrying. */
         again = again && e->after_ms <= CLIENT_WAIT_MAX_MS;
-        if (again && client_requests_delay(&s->requests, event->id, now + retry_delay(s, e->after_ms), e->code)) {
+        /* Slow mode affects one chat, like an unavailable shard. Other rate limits hold back all chats. */
+        bool slow = is_slow_mode(e);
+        if (again && client_requests_delay(&s->requests, event->id, now + retry_delay(s, e->after_ms),
+                                           slow ? FAULT_UNAVAILABLE : e->code)) {
             s->counts.repeats++;
+            if (slow && s->handler->slowed) {
+                s->handler->slowed(s->arg, event->id, e);
+            }
             return;
         }
     }
     /* A retried request may get two responses. The second matches no request and is ignored. */
-    if (client_requests_remove(&s->requests, event->id) && !client_session_take_watch(s, event) && s->handler->answer) {
+    if (client_requests_remove(&s->requests, event->id) && !client_session_take_watch(s, event) &&
+        !client_channel_take_page(s, event) && s->handler->answer) {
         s->handler->answer(s->arg, event->id, event);
     }
 }
@@ -82,26 +90,6 @@ static void on_welcome(client_session *s, const Client__Welcome *welcome)
     }
 }
 
-/* Records (chat, seq) as delivered. Returns false if the application has already received that message. */
-static bool mark_seen(client_session *s, const char *chat, uint64_t seq)
-{
-    if (!s->marks) {
-        s->marks = mesh_table_new_seeded(s->rand.state);
-    }
-    client_mark *mark = mesh_table_get(s->marks, mesh_table_str(chat));
-    if (!mark) {
-        size_t size = strlen(chat) + 1;
-        mark = mesh_alloc(sizeof *mark + size);
-        memcpy(mark->chat, chat, size);
-        mesh_table_put(s->marks, mesh_table_str(mark->chat), mark);
-    }
-    bool fresh = seq > mark->seq;
-    if (fresh) {
-        mark->seq = seq;
-    }
-    return fresh;
-}
-
 static void on_message(client_session *s, const Client__Message *m, mesh_ms now)
 {
     if (s->cursor.known && m->era == s->cursor.era && m->inbox_seq <= s->cursor.inbox_seq) {
@@ -115,11 +103,13 @@ static void on_message(client_session *s, const Client__Message *m, mesh_ms now)
     }
     s->cursor.inbox_seq = m->inbox_seq;
     s->failures = 0;
-    if (mark_seen(s, m->chat, m->seq)) {
-        s->counts.messages++;
-        if (s->handler->message) {
-            s->handler->message(s->arg, m);
+    client_channel_on_inbox(s, m);
+    if (m->notice) {
+        if (s->handler->notice) {
+            s->handler->notice(s->arg, m);
         }
+    } else if (client_marks_take_inbox(s, m->chat, m->seq)) {
+        client_marks_deliver(s, m);
     } else {
         s->counts.duplicates++;
     }
@@ -136,7 +126,10 @@ static void on_resync(client_session *s, const Client__Resync *resync)
     if (!s->cursor.known || s->cursor.era != resync->era) {
         /* The era (the generation of the server's data) has changed. Sequence numbers may be reused, so forget which
          * messages were delivered. */
-        client_session_forget(s);
+        client_marks_clear(s);
+    }
+    if (s->cursor.era != 0 && s->cursor.era != resync->era) {
+        client_channel_reset(s);
     }
     s->cursor = (client_cursor){ .known = true, .era = resync->era, .inbox_seq = resync->inbox_seq };
     s->acked = resync->inbox_seq;
@@ -154,6 +147,9 @@ static void on_state(client_session *s, const Client__StateChanges *changes)
         return;
     }
     s->cursor.state_seq = changes->state_seq;
+    for (size_t i = 0; i < changes->n_chats; i++) {
+        client_marks_hide(s, changes->chats[i]);
+    }
     if (s->handler->changes) {
         s->handler->changes(s->arg, changes);
     }
@@ -205,6 +201,9 @@ static void on_event(client_session *s, const Client__Event *event, mesh_ms now)
         break;
     case CLIENT__EVENT__BODY_STATE:
         on_state(s, event->state);
+        break;
+    case CLIENT__EVENT__BODY_POSTS:
+        client_channel_on_posts(s, event->posts);
         break;
     case CLIENT__EVENT__BODY_TYPING:
         if (s->handler->typing) {

@@ -1,4 +1,4 @@
-/* Session internals, private to client/session.c, client/session_in.c, client/session_out.c and client/hints.c. */
+/* Session internals, private to client/session*.c, client/hints.c, client/channel.c and client/marks.c. */
 #ifndef CLIENT_SESSION_PRIV_H
 #define CLIENT_SESSION_PRIV_H
 
@@ -11,11 +11,15 @@
 #define CLIENT_HEARTBEAT_MS 30000 /* ping interval until the server's welcome specifies one */
 #define CLIENT_WHY_MAX 160
 
-/* The highest seq of one chat that was delivered to the application. Used to drop duplicates. */
-typedef struct client_mark {
-    uint64_t seq;
-    char chat[];
-} client_mark;
+typedef struct client_view { /* an open chat */
+    char *chat;
+    uint64_t after;     /* seq of the last entry that needs no delivery as a live post; 0 if unknown */
+    uint64_t head;      /* highest seq that is known to exist */
+    uint64_t repair_id; /* ID of the pending `history` request for the entries after `after`; 0 if none */
+    bool tracking;      /* the application expects every entry after `after`, so the inbox must not skip it ahead */
+    bool streaming;     /* the server sends `posts` events for this chat */
+    bool ending;        /* the server has ended the live posts, and the application has not been told yet */
+} client_view;
 
 struct client_session {
     const client_handler *handler;
@@ -35,14 +39,14 @@ struct client_session {
     mesh_rand rand;
     uint64_t next_id;
     client_cursor cursor;
-    char *open[CLIENT_FOCUS_MAX]; /* open chats, oldest first */
+    client_view open[CLIENT_FOCUS_MAX]; /* open chats, oldest first */
     unsigned n_open;
     char **watched; /* IDs of the watched users */
     size_t n_watched;
     uint64_t watch_id; /* ID of the pending watch request; 0 if none */
     Client__Activity activity;
     bool has_activity; /* the application has called client_session_activity */
-    /* Maps each chat ID to the highest seq delivered in that chat. Created when the first message arrives. */
+    /* Maps each chat ID to its delivered and hidden entries (client/marks.c). Created on first use. */
     mesh_table *marks;
     client_requests requests;
     mesh_buf out; /* frames ready to send */
@@ -79,7 +83,6 @@ struct client_session {
 void client_session_move(client_session *s, client_state to);
 /* Requests that the transport close the connection, and schedules a reconnect at connect_at. */
 void client_session_give_up(client_session *s, const char *why, mesh_ms connect_at);
-void client_session_forget(client_session *s);                              /* clears `marks` */
 void client_session_end(client_session *s, uint32_t code, const char *why); /* stops without reconnecting */
 mesh_ms client_session_draw(client_session *s, mesh_ms limit);              /* random value in 0..limit */
 /* Counts a failed connection and returns the delay before the next attempt. */
@@ -98,6 +101,29 @@ void client_session_resubscribe(client_session *s);
  * data in the event to the application. */
 bool client_session_take_watch(client_session *s, const Client__Event *event);
 void client_session_close_hints(client_session *s);
+void client_session_put_focus(client_session *s, const char *chat, bool off);
+/* Returns NULL if the chat is not open. The result is valid until a chat is opened or closed. */
+client_view *client_session_view(client_session *s, const char *chat);
+
+/* channel.c */
+void client_channel_on_posts(client_session *s, const Client__Posts *posts);
+void client_channel_on_inbox(client_session *s, const Client__Message *m); /* call for each entry and notice */
+/* Returns true if the event is the response to a request for missing posts, and delivers those posts. */
+bool client_channel_take_page(client_session *s, const Client__Event *event);
+void client_channel_cancel(client_session *s, client_view *view); /* drops the view's pending request */
+void client_channel_reset(client_session *s);                     /* forgets the positions in all open chats */
+/* Tells the application that the chat's live posts have ended. */
+void client_channel_end(client_session *s, const char *chat, uint64_t last_seq);
+
+/* marks.c */
+/* These two record an entry from the inbox or a live post. They return false if the application already has it. */
+bool client_marks_take_inbox(client_session *s, const char *chat, uint64_t seq);
+bool client_marks_take_live(client_session *s, const char *chat, uint64_t seq);
+/* Stores the chat's `hidden` list, and reports the seqs that are new in it. */
+void client_marks_hide(client_session *s, const Client__ChatState *state);
+/* Passes an entry to the application, without its content if the user has hidden it. */
+void client_marks_deliver(client_session *s, const Client__Message *m);
+void client_marks_clear(client_session *s);
 
 static inline bool client_session_connected(const client_session *s)
 {

@@ -46,6 +46,20 @@ static bool is_to(const Client__Message *m, const char *me)
     return to;
 }
 
+static void fill_notice(parley_event *e, const Client__Message *m)
+{
+    e->type = PARLEY_NOTICE;
+    e->chat = m->chat;
+    e->time_ms = m->ts_ms;
+    e->text = m->notice->name;
+    e->seq = m->notice->last_seq;
+    e->ref = m->notice->mention_seq;
+    e->to_me = m->notice->reason == CLIENT__NOTICE_REASON__NOTICE_REASON_MENTION;
+    e->off = m->notice->role == CLIENT__ROLE__ROLE_NONE;
+    e->members = m->notice->member_count;
+    e->channel = true;
+}
+
 static void fill_message(parley_event *e, const Client__Message *m, const char *me, mesh_arena *arena)
 {
     e->type = type_of(m->kind);
@@ -56,6 +70,7 @@ static void fill_message(parley_event *e, const Client__Message *m, const char *
     e->user_name = m->sender_name;
     e->mine = strcmp(m->sender, me) == 0;
     e->off = m->off;
+    e->channel = m->channel;
     e->people = join(m->users, m->n_users, arena);
     e->ref = m->ref_seq;
     e->text = m->body;
@@ -87,12 +102,19 @@ static void fill_chat(parley_event *e, const Client__Summary *chat)
     e->time_ms = chat->last ? chat->last->ts_ms : 0;
     e->unread = chat->unread;
     e->place = chat->inbox_seq;
+    e->channel = chat->channel;
+    e->members = chat->member_count;
 }
 
 static void fill_done(parley_event *e, const Client__Event *frame)
 {
-    e->type = PARLEY_DONE;
-    if (frame->body_case == CLIENT__EVENT__BODY_ACK) {
+    if (frame->body_case == CLIENT__EVENT__BODY_CHAT) {
+        fill_chat(e, frame->chat);
+    } else if (frame->body_case == CLIENT__EVENT__BODY_INVITE) {
+        e->chat = frame->invite->chat;
+        e->text = frame->invite->invite;
+        e->invite_id = frame->invite->invite_id;
+    } else if (frame->body_case == CLIENT__EVENT__BODY_ACK) {
         e->chat = frame->ack->chat;
         e->seq = frame->ack->seq;
         e->time_ms = frame->ack->ts_ms;
@@ -102,6 +124,7 @@ static void fill_done(parley_event *e, const Client__Event *frame)
     } else if (frame->body_case == CLIENT__EVENT__BODY_CHATS) {
         e->more = frame->chats->has_more;
     }
+    e->type = PARLEY_DONE;
 }
 
 size_t libparley_event_count(const Client__Event *frame)
@@ -127,12 +150,22 @@ static void fill_frame(parley_event *e, const Client__Event *frame, size_t i, co
         e->user_name = frame->welcome->name;
         return;
     case CLIENT__EVENT__BODY_MESSAGE:
-        fill_message(e, frame->message, me, arena);
+        if (frame->message->notice) {
+            fill_notice(e, frame->message);
+        } else {
+            fill_message(e, frame->message, me, arena);
+        }
+        return;
+    case CLIENT__EVENT__BODY_POSTS:
+        e->type = frame->posts->ended ? PARLEY_UNFOLLOWED : PARLEY_OTHER;
+        e->chat = frame->posts->chat;
+        e->seq = frame->posts->last_seq;
         return;
     case CLIENT__EVENT__BODY_ERROR:
         e->type = PARLEY_REFUSED;
         e->text = frame->error->message;
         e->code = (int)frame->error->code;
+        e->after_ms = frame->error->after_ms;
         return;
     case CLIENT__EVENT__BODY_RESYNC:
         if (i > 0) {
@@ -170,7 +203,7 @@ static void fill_frame(parley_event *e, const Client__Event *frame, size_t i, co
 void libparley_event_fill(parley_event *e, const Client__Event *frame, size_t i, parley_type type, const char *me,
                           mesh_arena *arena)
 {
-    *e = (parley_event){ .type = PARLEY_OTHER, .chat = "", .user = "", .user_name = "", .text = "", .people = "" };
+    *e = (parley_event){ .type = PARLEY_OTHER, .chat = "", .user = "", .user_name = "", .text = "", .people = "", .invite_id = "" };
     fill_frame(e, frame, i, me, arena);
     e->type = type ? type : e->type;
     e->request = frame->body_case == CLIENT__EVENT__BODY_WELCOME ? 0 : frame->id;

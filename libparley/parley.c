@@ -160,6 +160,26 @@ static void on_presence(void *arg, const Client__Presence *presence)
     PUT(arg, PRESENCE, presence, presence);
 }
 
+static void on_posts(void *arg, const Client__Posts *posts)
+{
+    PUT(arg, POSTS, posts, posts);
+}
+
+/* No entry reports a hidden message, so queue the entry that a current member would have received. */
+static void on_hidden(void *arg, const char *chat, uint64_t seq)
+{
+    parley *p = arg;
+    char *users[] = { p->user };
+    Client__Message entry = CLIENT__MESSAGE__INIT;
+    entry.chat = (char *)chat;
+    entry.kind = CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED;
+    entry.ref_seq = seq;
+    entry.sender = p->user;
+    entry.users = users;
+    entry.n_users = 1;
+    PUT(p, MESSAGE, message, &entry);
+}
+
 static const client_handler handler = {
     .state = on_state,
     .welcome = on_welcome,
@@ -170,6 +190,9 @@ static const client_handler handler = {
     .read_by = on_read_by,
     .answer = on_answer,
     .presence = on_presence,
+    .notice = on_message,
+    .posts = on_posts,
+    .hidden = on_hidden,
 };
 
 /* ---- open and close ---- */
@@ -210,7 +233,7 @@ static bool read_options(parley *p, const parley_options *o, client_url *url)
 
 static void connect_to(parley *p, const parley_options *o, const client_url *url)
 {
-    static const char *const features[] = { "edits", "state", "requests", NULL };
+    static const char *const features[] = { "edits", "state", "requests", "channels", NULL };
     if (client_socket_new(&p->loop, 0, &p->socket) != MESH_OK) {
         put_own(p, PARLEY_ENDED, 0, "cannot initialize libwebsockets; check that its libuv plugin is installed");
         return;
@@ -369,10 +392,7 @@ static const parley_event *next_of_queue(parley *p)
     assert(err == MESH_OK); /* cannot fail: we packed the frame from an event that was already validated */
     p->unpacked = (Client__Event *)event;
     if (p->session && p->unpacked->body_case == CLIENT__EVENT__BODY_MESSAGE) {
-        char about[128];
-        snprintf(about, sizeof about, "%s %llu", p->unpacked->message->chat,
-                 (unsigned long long)p->unpacked->message->seq);
-        client_session_derive_ids(p->session, about);
+        libparley_requests_derive_ids(p, p->unpacked->message);
     }
     return next_of_current(p);
 }

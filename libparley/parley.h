@@ -53,7 +53,7 @@ typedef enum parley_type {
     /* Chat events, each delivered once and in order. They set chat, seq, user and time_ms. */
     PARLEY_MESSAGE = 10, /* a message; `text` is "" if deleted or attachment-only; `ref` is its reply target */
     PARLEY_EDITED = 11,  /* message `ref` was edited; `text` is its new text */
-    PARLEY_DELETED = 12, /* message `ref` was deleted */
+    PARLEY_DELETED = 12, /* message `ref` was deleted; seq is 0 if you deleted it after leaving the chat */
     PARLEY_REACTED = 13, /* the reaction in `text` was added to message `ref`, or removed if `off` is set */
     PARLEY_PINNED = 14,  /* message `ref` was pinned, or unpinned if `off` is set */
     PARLEY_CREATED = 15, /* a group was created; text is its name, `people` its members */
@@ -75,6 +75,13 @@ typedef enum parley_type {
      * current chats follow as PARLEY_CHAT events with request 0. Use parley_history to fetch missed messages. */
     PARLEY_RESYNC = 50,
     PARLEY_TYPING = 51, /* `people` lists who is typing in `chat`, or is ""; requires a call to parley_typing */
+    /* A channel has changed. `text` is its name, `seq` its last entry, and `ref` the post that mentions you, if
+     * any. `off` means that you are no longer a subscriber. No further notice of new posts follows until you call
+     * parley_read. */
+    PARLEY_NOTICE = 52,
+    /* The posts of the followed channel `chat` have stopped after `seq`. You lost access, the channel became a group,
+     * or you opened too many other chats. */
+    PARLEY_UNFOLLOWED = 53,
     PARLEY_OTHER = 60   /* any other protocol event; see `frame` */
 } parley_type;          /* later versions may add types; ignore unknown ones */
 
@@ -101,6 +108,10 @@ typedef struct parley_event {
     const void *frame;
     size_t frame_size;
     bool to_me; /* True for another user's message that is in a direct chat, mentions you or replies to you. */
+    bool channel; /* the chat is a channel; set for PARLEY_CHAT, _NOTICE, _CREATED, _ADDED and _RULED */
+    uint32_t members;      /* PARLEY_CHAT, PARLEY_NOTICE: number of members, including subscribers */
+    uint32_t after_ms;     /* PARLEY_REFUSED: time to wait before a retry, for example in slow mode */
+    const char *invite_id; /* the response to parley_invite: identifies the link for parley_uninvite */
 } parley_event;
 
 /* ---- open and close ---- */
@@ -175,6 +186,38 @@ uint64_t parley_messages(parley *p, const char *chat, uint64_t before, unsigned 
  * client_msg_id. */
 uint64_t parley_request(parley *p, const void *frame, size_t size);
 size_t parley_waiting(const parley *p); /* number of pending requests */
+
+/* ---- channels, invite links and moderation ----
+ *
+ * These are requests like those above. Post with parley_send. Leaving, invite links, bans and slow mode also work in
+ * groups. Times are in milliseconds since the Unix epoch. */
+
+uint64_t parley_create_channel(parley *p, const char *name); /* the response has the new ID in `chat` */
+/* Joins a chat that is open to anyone, or the chat of an invite link. Pass NULL for the other argument. The response
+ * has the fields of PARLEY_CHAT. */
+uint64_t parley_join(parley *p, const char *chat, const char *invite);
+uint64_t parley_leave(parley *p, const char *chat);
+/* Delivers the channel's entries after seq `after` as chat events, once and in order, also across reconnects. Pass 0 to
+ * start with the next post. parley_cursor does not cover these events, so save the last `seq` to resume after a
+ * restart. At most 8 chats can be open through this function and parley_typing; another one replaces the oldest. */
+uint64_t parley_follow(parley *p, const char *chat, uint64_t after);
+uint64_t parley_unfollow(parley *p, const char *chat);
+uint64_t parley_unread(parley *p, const char *chat); /* yields a PARLEY_CHAT with the exact unread count */
+uint64_t parley_convert(parley *p, const char *chat, bool channel); /* to a channel, or back to a group */
+uint64_t parley_notify(parley *p, const char *chat, bool all);      /* notices for all posts, or only for mentions */
+/* Creates an invite link for `uses` users that expires at until_ms; 0 means no limit. The response has the secret for
+ * parley_join in `text`. */
+uint64_t parley_invite(parley *p, const char *chat, uint64_t until_ms, unsigned uses);
+uint64_t parley_uninvite(parley *p, const char *chat, const char *invite_id);
+
+#define PARLEY_BAN_MUTE 1u   /* the user stays in the chat, but cannot post, edit or react */
+#define PARLEY_BAN_DELETE 2u /* also delete the user's messages in the chat */
+/* Removes a user and keeps the user out until until_ms, or permanently if that is 0. `flags` combines PARLEY_BAN_*. */
+uint64_t parley_ban(parley *p, const char *chat, const char *user, uint64_t until_ms, unsigned flags);
+uint64_t parley_unban(parley *p, const char *chat, const char *user);
+/* Sets the minimum time between two messages of a member; 0 turns slow mode off. The library retries a message that
+ * must wait for at most a minute. After a longer wait is requested, it reports PARLEY_REFUSED with `after_ms`. */
+uint64_t parley_slow_mode(parley *p, const char *chat, unsigned seconds);
 
 /* Shows a typing indicator in the chat for 5 s, and subscribes to the typing indicators of its other members. It has no
  * response and is discarded while offline. */

@@ -62,6 +62,8 @@ struct parley {
 };
 
 void libparley_put(parley *p, libparley_item *item); /* queues the item and takes ownership */
+/* Derives the client_msg_ids of the following requests from the entry that the program is about to handle. */
+void libparley_requests_derive_ids(parley *p, const Client__Message *m);
 void libparley_error(parley *p, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

@@ -1,5 +1,6 @@
 /* The request functions of parley.h. Each one validates its arguments and queues the request in the session. It
  * rejects arguments that would make the server close the connection. */
+#include <stdio.h>
 #include <string.h>
 
 #include "libparley/parley_priv.h"
@@ -63,6 +64,18 @@ static uint64_t request_id(parley *p, mesh_err err, uint64_t id)
         libparley_error(p, "the connection has ended");
     }
     return err == MESH_OK ? id : 0;
+}
+
+void libparley_requests_derive_ids(parley *p, const Client__Message *m)
+{
+    char about[160];
+    if (m->seq > 0) {
+        snprintf(about, sizeof about, "%s %llu", m->chat, (unsigned long long)m->seq);
+    } else { /* a notice or a hidden message, which has no seq of its own */
+        snprintf(about, sizeof about, "%s 0 %llx %llu %llu", m->chat, (unsigned long long)m->era,
+                 (unsigned long long)m->inbox_seq, (unsigned long long)m->ref_seq);
+    }
+    client_session_derive_ids(p->session, about);
 }
 
 /* ---- messages ---- */
@@ -188,6 +201,183 @@ uint64_t parley_messages(parley *p, const char *chat, uint64_t before, unsigned 
 {
     return request_page(p, chat, before, limit, true);
 }
+
+/* ---- channels, invite links and moderation ---- */
+
+static bool is_chat(parley *p, const char *chat)
+{
+    return is_open(p) && is_id(p, "chat", chat);
+}
+
+static char *new_msg_id(parley *p, char out[33])
+{
+    client_session_msg_id(p->session, out);
+    return out;
+}
+
+uint64_t parley_create_channel(parley *p, const char *name)
+{
+    if (!is_open(p) || !is_text(p, name)) {
+        return 0;
+    }
+    char msg_id[33];
+    Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
+    create.client_msg_id = new_msg_id(p, msg_id);
+    create.name = (char *)name;
+    create.channel = true;
+    return submit(p, CLIENT_FRAME_REQUEST(CHAT_CREATE, chat_create, &create));
+}
+
+uint64_t parley_join(parley *p, const char *chat, const char *invite)
+{
+    if (!chat == !invite) {
+        libparley_error(p, "pass exactly one of chat and invite");
+        return 0;
+    }
+    if (!is_open(p) || !(chat ? is_id(p, "chat", chat) : is_text(p, invite))) {
+        return 0;
+    }
+    char msg_id[33];
+    Client__ChatJoin join = CLIENT__CHAT_JOIN__INIT;
+    join.chat = (char *)(chat ? chat : "");
+    join.invite = (char *)(invite ? invite : "");
+    join.client_msg_id = new_msg_id(p, msg_id);
+    return submit(p, CLIENT_FRAME_REQUEST(CHAT_JOIN, chat_join, &join));
+}
+
+uint64_t parley_leave(parley *p, const char *chat)
+{
+    if (!is_chat(p, chat)) {
+        return 0;
+    }
+    char msg_id[33];
+    Client__ChatLeave leave = CLIENT__CHAT_LEAVE__INIT;
+    leave.chat = (char *)chat;
+    leave.client_msg_id = new_msg_id(p, msg_id);
+    return submit(p, CLIENT_FRAME_REQUEST(CHAT_LEAVE, chat_leave, &leave));
+}
+
+/* The session sends `focus` without an ID, so the server would not respond. This repeats it as a tracked request. */
+static uint64_t confirm_focus(parley *p, const char *chat, bool off)
+{
+    Client__Focus focus = CLIENT__FOCUS__INIT;
+    focus.chat = (char *)chat;
+    focus.off = off;
+    return submit(p, CLIENT_FRAME_REQUEST(FOCUS, focus, &focus));
+}
+
+uint64_t parley_follow(parley *p, const char *chat, uint64_t after)
+{
+    uint64_t id = is_chat(p, chat) ? confirm_focus(p, chat, false) : 0;
+    if (id > 0) {
+        client_session_follow(p->session, chat, after);
+    }
+    return id;
+}
+
+uint64_t parley_unfollow(parley *p, const char *chat)
+{
+    uint64_t id = is_chat(p, chat) ? confirm_focus(p, chat, true) : 0;
+    if (id > 0) {
+        client_session_focus(p->session, chat, true);
+    }
+    return id;
+}
+
+uint64_t parley_unread(parley *p, const char *chat)
+{
+    char *chats[] = { (char *)chat };
+    Client__Heads heads = CLIENT__HEADS__INIT;
+    heads.chats = chats;
+    heads.n_chats = 1;
+    return is_chat(p, chat) ? submit(p, CLIENT_FRAME_REQUEST(HEADS, heads, &heads)) : 0;
+}
+
+uint64_t parley_convert(parley *p, const char *chat, bool channel)
+{
+    if (!is_chat(p, chat)) {
+        return 0;
+    }
+    char msg_id[33];
+    Client__ChatConvert convert = CLIENT__CHAT_CONVERT__INIT;
+    convert.chat = (char *)chat;
+    convert.client_msg_id = new_msg_id(p, msg_id);
+    convert.channel = channel;
+    return submit(p, CLIENT_FRAME_REQUEST(CHAT_CONVERT, chat_convert, &convert));
+}
+
+uint64_t parley_notify(parley *p, const char *chat, bool all)
+{
+    Client__ChatNotify notify = CLIENT__CHAT_NOTIFY__INIT;
+    notify.chat = (char *)chat;
+    notify.notify = all ? CLIENT__NOTIFY__NOTIFY_ALL : CLIENT__NOTIFY__NOTIFY_MENTIONS;
+    return is_chat(p, chat) ? submit(p, CLIENT_FRAME_REQUEST(CHAT_NOTIFY, chat_notify, &notify)) : 0;
+}
+
+uint64_t parley_invite(parley *p, const char *chat, uint64_t until_ms, unsigned uses)
+{
+    Client__ChatInvite invite = CLIENT__CHAT_INVITE__INIT;
+    invite.chat = (char *)chat;
+    invite.until_ms = until_ms;
+    invite.uses = uses;
+    return is_chat(p, chat) ? submit(p, CLIENT_FRAME_REQUEST(CHAT_INVITE, chat_invite, &invite)) : 0;
+}
+
+uint64_t parley_uninvite(parley *p, const char *chat, const char *invite_id)
+{
+    Client__ChatUninvite uninvite = CLIENT__CHAT_UNINVITE__INIT;
+    uninvite.chat = (char *)chat;
+    uninvite.invite_id = (char *)invite_id;
+    return is_chat(p, chat) && is_id(p, "invite_id", invite_id) ? submit(p, CLIENT_FRAME_REQUEST(CHAT_UNINVITE, chat_uninvite, &uninvite)) : 0;
+}
+
+static uint64_t submit_ban(parley *p, const char *chat, const char *user, Client__ChatBan ban)
+{
+    if (!is_chat(p, chat) || !is_user(p, user)) {
+        return 0;
+    }
+    char msg_id[33];
+    ban.chat = (char *)chat;
+    ban.user = (char *)user;
+    ban.client_msg_id = new_msg_id(p, msg_id);
+    return submit(p, CLIENT_FRAME_REQUEST(CHAT_BAN, chat_ban, &ban));
+}
+
+uint64_t parley_ban(parley *p, const char *chat, const char *user, uint64_t until_ms, unsigned flags)
+{
+    if (flags & ~(PARLEY_BAN_MUTE | PARLEY_BAN_DELETE)) {
+        libparley_error(p, "flags is %u; use only PARLEY_BAN_MUTE and PARLEY_BAN_DELETE", flags);
+        return 0;
+    }
+    Client__ChatBan ban = CLIENT__CHAT_BAN__INIT;
+    ban.until_ms = until_ms;
+    ban.mute = (flags & PARLEY_BAN_MUTE) != 0;
+    ban.delete_messages = (flags & PARLEY_BAN_DELETE) != 0;
+    return submit_ban(p, chat, user, ban);
+}
+
+uint64_t parley_unban(parley *p, const char *chat, const char *user)
+{
+    Client__ChatBan ban = CLIENT__CHAT_BAN__INIT;
+    ban.off = true;
+    return submit_ban(p, chat, user, ban);
+}
+
+uint64_t parley_slow_mode(parley *p, const char *chat, unsigned seconds)
+{
+    if (!is_chat(p, chat)) {
+        return 0;
+    }
+    char msg_id[33];
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    rules.chat = (char *)chat;
+    rules.client_msg_id = new_msg_id(p, msg_id);
+    rules.slow_s = seconds;
+    rules.no_slow = seconds == 0;
+    return submit(p, CLIENT_FRAME_REQUEST(CHAT_RULES, chat_rules, &rules));
+}
+
+/* ---- raw requests and hints ---- */
 
 /* Returns true if parley_request must reject this request type: an empty request, or one that only the session itself
  * may send (hello, ack, ping). */

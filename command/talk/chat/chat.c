@@ -234,6 +234,13 @@ static void on_message(void *arg, const Client__Message *m)
     if (strcmp(chat->open, m->chat) == 0 && strcmp(m->sender, chat->user) != 0) {
         room->to_read = m->seq;
     }
+    if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES || m->channel) {
+        bool converted = m->channel && !room->channel;
+        room->channel = m->channel;
+        if (converted) {
+            talk_channel_follow(chat, room, m->seq);
+        }
+    }
     if (chat->conf.stored) {
         chat->conf.stored(chat->conf.arg, client_session_cursor(chat->session));
     }
@@ -289,6 +296,8 @@ static void on_changes(void *arg, const Client__StateChanges *changes)
         bool asks = changes->chats[i]->request && !room->own.request;
         room->own = *changes->chats[i];
         room->own.chat = room->own.draft = NULL;
+        room->own.hidden = NULL;
+        room->own.n_hidden = 0;
         room->seen = mesh_max(room->seen, room->own.read_count);
         if (asks) {
             talk_chat_print(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,
@@ -388,7 +397,7 @@ static void on_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent
 /* Returns true if the response to this request opens a chat. */
 static bool opens(const talk_pending *ask)
 {
-    return ask->kind == TALK_PENDING_NEW || (ask->kind == TALK_PENDING_OPEN && ask->text[0]);
+    return ask->kind == TALK_PENDING_NEW || ask->kind == TALK_PENDING_JOIN || (ask->kind == TALK_PENDING_OPEN && ask->text[0]);
 }
 
 static void on_answer(void *arg, uint64_t id, const Client__Event *event)
@@ -405,7 +414,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
             break;
         }
         disown(chat, ask->msg_id);
-        if (ask->kind == TALK_PENDING_OPEN) {
+        if (ask->kind == TALK_PENDING_OPEN || ask->kind == TALK_PENDING_JOIN) {
             talk_chat_open_failed(chat);
         }
         /* Append the user's input line to the error message. A TALK_PENDING_CONFIRM request has no input line,
@@ -455,7 +464,11 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
     case CLIENT__EVENT__BODY_PUSHES:
         talk_chat_show_pushes(chat, event->pushes);
         break;
+    case CLIENT__EVENT__BODY_CHAT:
+        talk_channel_show_summary(chat, ask, event->chat);
+        break;
     default:
+        talk_moderation_show(chat, event);
         break;
     }
     free(ask->text);
@@ -473,6 +486,10 @@ const client_handler *talk_chat_handler(void)
         .typing = on_typing,
         .presence = on_presence,
         .answer = on_answer,
+        .notice = talk_channel_on_notice,
+        .posts = talk_channel_on_posts,
+        .hidden = talk_channel_on_hidden,
+        .slowed = talk_channel_on_slowed,
     };
     return &handler;
 }

@@ -21,7 +21,8 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
     talk_room *room = talk_chat_room(chat, page->chat);
     bool news = only_new && chat->conf.tty &&
                 talk_unread_count(room) > 0; /* print a separator before the first unread message */
-    if (only_new && strcmp(chat->open, room->id) != 0) {
+    bool unlisted = only_new && strcmp(chat->open, room->id) != 0; /* may be a channel that anyone can read */
+    if (unlisted) {
         talk_chat_open(chat, room);
     }
     if (only_new && page->has_more && chat->conf.tty) {
@@ -45,6 +46,9 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
     }
     if (only_new) {
         talk_unread_opened(chat, room, page);
+        if (room->channel || unlisted) {
+            talk_channel_follow(chat, room, page->last_seq);
+        }
     } else {
         talk_chat_print(chat, page->has_more ? "| (/more shows older messages)" : "| (start of the chat)");
     }
@@ -110,11 +114,12 @@ void talk_chat_set_open(talk_chat *chat, const char *id)
 {
     /* Tell the server which chat is in focus, so that it sends that chat's typing indicators. Only interactive mode
      * shows them. */
-    if (chat->conf.tty && strcmp(chat->open, id) != 0) {
-        if (chat->open[0]) {
+    if (strcmp(chat->open, id) != 0) {
+        if (chat->focused) {
             client_session_focus(chat->session, chat->open, true);
         }
-        if (id[0]) {
+        chat->focused = chat->conf.tty && id[0];
+        if (chat->focused) {
             client_session_focus(chat->session, id, false);
         }
     }
@@ -128,6 +133,13 @@ void talk_chat_open(talk_chat *chat, talk_room *room)
 {
     talk_chat_set_open(chat, room->id);
     talk_chat_print(chat, "-- %s --", room->name);
+}
+
+void talk_chat_load(talk_chat *chat, talk_room *room)
+{
+    uint64_t limit = mesh_min(mesh_max(OPEN_PAGE, talk_unread_count(room) + OPEN_PAGE / 2), HISTORY_MAX);
+    talk_chat_open(chat, room);
+    ask_page(chat, room->id, 0, (uint32_t)limit, TALK_PENDING_OPEN, "");
 }
 
 void talk_chat_open_failed(talk_chat *chat)
@@ -219,10 +231,7 @@ static bool do_open(talk_chat *chat, char *rest)
     talk_room *room = next ? talk_unread_newest(chat, UINT64_MAX) : talk_chat_find_room(chat, rest);
     room = room || !chat->conf.tty ? room : find_by_prefix(chat, rest);
     if (room) {
-        uint64_t all_unread = talk_unread_count(room) + OPEN_PAGE / 2;
-        talk_chat_open(chat, room);
-        ask_page(chat, room->id, 0, (uint32_t)mesh_min(mesh_max(OPEN_PAGE, all_unread), HISTORY_MAX), TALK_PENDING_OPEN,
-                 "");
+        talk_chat_load(chat, room);
     } else if (next) {
         talk_chat_print(chat, "(no unread messages)");
     } else if (rest[0] == '@' && mesh_id_user_valid(rest + 1)) {
@@ -323,7 +332,20 @@ static const struct {
     { "rename", talk_chat_do_rename, "/rename NAME           rename the open group", true },
     { "role", talk_chat_do_role, "/role @u owner|admin|member  set a user's role in the open group", true },
     { "rules", talk_chat_do_rules,
-      "/rules write|add|rename|pin owner|admin|member  set the role required for an action in the open group", true },
+      "/rules write|add|rename|pin owner|admin|member  set the role required for an action in the open group; "
+      "also /rules join|read anyone|members and /rules grow on|off", true },
+    { "channel", talk_chat_do_channel, "/channel NAME [@a @b]  create a channel", true },
+    { "join", talk_chat_do_join, "/join ID|INVITE        join a group or channel", true },
+    { "peek", talk_chat_do_peek, "/peek ID|INVITE        show a chat's name and size without joining", true },
+    { "convert", talk_chat_do_convert, "/convert channel|group convert the open chat", true },
+    { "notify", talk_chat_do_notify, "/notify all|mentions   select which posts of the open channel notify you", true },
+    { "invite", talk_chat_do_invite, "/invite [30m|2h|3d] [USES]  create an invite link for the open chat", true },
+    { "invites", talk_chat_do_invites, "/invites               list the invite links of the open chat", true },
+    { "uninvite", talk_chat_do_uninvite, "/uninvite ID           revoke an invite link", true },
+    { "ban", talk_chat_do_ban, "/ban @u [30m|2h|3d] [mute] [delete]  ban or mute a user in the open chat", true },
+    { "unban", talk_chat_do_unban, "/unban @u              lift a ban or mute", true },
+    { "bans", talk_chat_do_bans, "/bans [@u]             list bans and mutes, starting after @u", true },
+    { "slow", talk_chat_do_slow, "/slow SECONDS|off      set slow mode in the open chat", true },
     { "delete", talk_chat_do_delete, "/delete [#N] [me]      delete a message for everyone, or only for you", true },
     { "seen", talk_chat_do_seen, "/seen [#N]             show receipts for message N (default: your last one)", true },
     { "pin", talk_chat_do_pin, "/pin [#N] [off]        pin or unpin a message for all members", true },

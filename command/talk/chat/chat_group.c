@@ -36,18 +36,19 @@ bool talk_chat_users_valid(talk_chat *chat, char **users, size_t n)
     return true;
 }
 
-bool talk_chat_do_new(talk_chat *chat, char *rest)
+static bool create_chat(talk_chat *chat, char *rest, bool channel)
 {
     char *users[USERS_MAX];
     size_t n = talk_chat_parse_users(rest, users, USERS_MAX);
     if (!rest[0]) {
-        talk_chat_fail(chat, "usage: /new NAME @user @user ...");
+        talk_chat_fail(chat, "usage: /%s NAME @user @user ...", channel ? "channel" : "new");
     } else if (talk_chat_users_valid(chat, users, n)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
         Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
         create.client_msg_id = msg_id;
         create.name = rest;
+        create.channel = channel;
         create.members = users;
         create.n_members = n;
         Client__Request r = CLIENT__REQUEST__INIT;
@@ -56,6 +57,16 @@ bool talk_chat_do_new(talk_chat *chat, char *rest)
         talk_chat_request(chat, &r, TALK_PENDING_NEW, rest, msg_id);
     }
     return true;
+}
+
+bool talk_chat_do_new(talk_chat *chat, char *rest)
+{
+    return create_chat(chat, rest, false);
+}
+
+bool talk_chat_do_channel(talk_chat *chat, char *rest)
+{
+    return create_chat(chat, rest, true);
 }
 
 /* Parses the @user arguments of a command for the open chat. Returns their count, or 0 after printing an error. */
@@ -162,13 +173,13 @@ static Client__Role find_role(const char *name)
     return CLIENT__ROLE__ROLE_NONE;
 }
 
-bool talk_chat_do_rules(talk_chat *chat, char *rest)
+/* Parses a rule such as "write admin" into `rules`. Returns false if the text is not such a rule. */
+static bool parse_role_rule(const char *rest, Client__ChatRules *rules)
 {
-    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     const struct {
         const char *word;
         Client__Role *role;
-    } all[] = { { "write", &rules.post }, { "add", &rules.add }, { "rename", &rules.rename }, { "pin", &rules.pin } };
+    } all[] = { { "write", &rules->post }, { "add", &rules->add }, { "rename", &rules->rename }, { "pin", &rules->pin } };
     size_t size = strcspn(rest, " ");
     Client__Role role = rest[size] ? find_role(rest + size + 1) : CLIENT__ROLE__ROLE_NONE;
     size_t i = 0;
@@ -176,11 +187,35 @@ bool talk_chat_do_rules(talk_chat *chat, char *rest)
         i++;
     }
     if (i == sizeof all / sizeof *all || role == CLIENT__ROLE__ROLE_NONE) {
-        talk_chat_fail(chat, "usage: /rules write|add|rename|pin owner|admin|member");
+        return false;
+    }
+    *all[i].role = role;
+    return true;
+}
+
+/* Like parse_role_rule, for the rules `join`, `read` and `grow`. */
+static bool parse_access_rule(const char *rest, Client__ChatRules *rules)
+{
+    if (strcmp(rest, "join anyone") == 0 || strcmp(rest, "join members") == 0) {
+        rules->join = strstr(rest, "anyone") ? CLIENT__ACCESS__ACCESS_ANYONE : CLIENT__ACCESS__ACCESS_MEMBERS;
+    } else if (strcmp(rest, "read anyone") == 0 || strcmp(rest, "read members") == 0) {
+        rules->read = strstr(rest, "anyone") ? CLIENT__ACCESS__ACCESS_ANYONE : CLIENT__ACCESS__ACCESS_MEMBERS;
+    } else if (strcmp(rest, "grow on") == 0 || strcmp(rest, "grow off") == 0) {
+        rules->grow = strstr(rest, "off") ? CLIENT__SWITCH__SWITCH_OFF : CLIENT__SWITCH__SWITCH_ON;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+bool talk_chat_do_rules(talk_chat *chat, char *rest)
+{
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    if (!parse_role_rule(rest, &rules) && !parse_access_rule(rest, &rules)) {
+        talk_chat_fail(chat, "usage: /rules write|add|rename|pin owner|admin|member, join|read anyone|members, or grow on|off");
     } else if (talk_chat_need_open(chat)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
-        *all[i].role = role;
         rules.chat = chat->open;
         rules.client_msg_id = msg_id;
         Client__Request r = CLIENT__REQUEST__INIT;

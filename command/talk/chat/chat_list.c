@@ -44,8 +44,7 @@ static uint64_t page_cursor(Client__Summary *const *list, size_t n)
     return least;
 }
 
-/* Updates the local state of a chat from its summary. Returns true if the chat has just become available again. */
-static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
+bool talk_chat_apply_summary(talk_chat *chat, const Client__Summary *summary)
 {
     talk_room *room = talk_chat_room(chat, summary->chat);
     bool news = room->unavailable && !summary->unavailable;
@@ -56,6 +55,8 @@ static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
         return false;
     }
     room->own.request = summary->request;
+    room->channel = summary->channel;
+    room->joined = summary->role != CLIENT__ROLE__ROLE_NONE;
     talk_unread_summary(chat, room, summary);
     room->last_inbox_seq = mesh_max(room->last_inbox_seq, summary->inbox_seq);
     room->direct = summary->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
@@ -127,6 +128,7 @@ static void put_chat(const talk_chat *chat, mesh_buf *line, const talk_room *roo
         mesh_buf_printf(line, " (%.*s)", (int)how.size, (const char *)how.data);
     }
     mesh_buf_fini(&how);
+    mesh_buf_puts(line, room->channel ? " (channel)" : "");
     if (summary->unread) {
         mesh_buf_printf(line, " (%llu new%s)", (unsigned long long)summary->unread,
                         summary->mentions ? ", you are mentioned" : "");
@@ -173,7 +175,7 @@ void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool
         talk_chat_print(chat, n ? "chats:" : "(no chats yet: /open @user or /new NAME @user @user)");
     }
     for (size_t i = 0; i < n; i++) {
-        (void)apply_summary(chat, list[i]);
+        (void)talk_chat_apply_summary(chat, list[i]);
         show_chat(chat, list[i]);
     }
     talk_presence_watch(chat);
@@ -200,7 +202,7 @@ void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, boo
     chat->n_unavailable = first ? 0 : chat->n_unavailable;
     size_t n = 0;
     for (size_t i = 0; i < list->n_chats; i++) {
-        if (apply_summary(chat, list->chats[i]) && (n++ < SHOWN_MAX || !chat->conf.tty)) {
+        if (talk_chat_apply_summary(chat, list->chats[i]) && (n++ < SHOWN_MAX || !chat->conf.tty)) {
             mesh_buf *line = talk_chat_begin(chat);
             mesh_buf_puts(line, "(available again: ");
             put_chat(chat, line, talk_chat_room(chat, list->chats[i]->chat), list->chats[i]);

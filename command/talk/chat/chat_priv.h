@@ -21,6 +21,8 @@ typedef struct talk_room { /* local state of one chat */
     char peer[MESH_USER_ID_MAX + 1]; /* the other user of a direct chat */
     char *name;                      /* display name; the chat ID until the name is known */
     bool direct;
+    bool channel;
+    bool joined; /* the user is known to be a member or subscriber */
     bool unavailable;           /* the last chat list reported this chat as unavailable */
     uint64_t low, high;         /* lowest and highest message seq displayed so far; high is 0 if none */
     uint64_t gap_low, gap_high; /* seqs between low and high that were not displayed; gap_high is 0 if none */
@@ -67,6 +69,10 @@ typedef enum talk_pending_kind {
     TALK_PENDING_BLOCKS,
     TALK_PENDING_CONTACTS,
     TALK_PENDING_PUSHES,
+    TALK_PENDING_JOIN,
+    TALK_PENDING_PEEK,
+    TALK_PENDING_INVITES,
+    TALK_PENDING_BANS,
     TALK_PENDING_CONFIRM /* on success, print the request's text as a confirmation */
 } talk_pending_kind;
 
@@ -118,6 +124,7 @@ struct talk_chat {
     mesh_ms rows_at;
     char open[MESH_ID_MAX + 1];           /* ID of the open chat; empty if none is open or it does not exist yet */
     char open_peer[MESH_USER_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
+    bool focused; /* the open chat is in focus in the session */
     mesh_table *rooms;                    /* chat ID -> talk_room */
     mesh_table *own;                      /* client_msg_ids of sent messages whose inbox entry has not arrived */
     talk_pending *pending;
@@ -230,6 +237,33 @@ bool talk_chat_do_rename(talk_chat *chat, char *rest);
 bool talk_chat_do_role(talk_chat *chat, char *rest);
 bool talk_chat_do_rules(talk_chat *chat, char *rest);
 
+bool talk_chat_do_channel(talk_chat *chat, char *rest);
+
+/* chat_channel.c. The first four functions are session callbacks. */
+void talk_channel_on_notice(void *arg, const Client__Message *m);
+void talk_channel_on_posts(void *arg, const Client__Posts *posts);
+void talk_channel_on_slowed(void *arg, uint64_t id, const Client__Error *error);
+void talk_channel_on_hidden(void *arg, const char *id, uint64_t seq);
+/* Displays the posts after seq `after` as they arrive, if the chat is open. */
+void talk_channel_follow(talk_chat *chat, const talk_room *room, uint64_t after);
+/* Handles the response to /join or /peek. */
+void talk_channel_show_summary(talk_chat *chat, const talk_pending *ask, const Client__Summary *summary);
+bool talk_chat_do_join(talk_chat *chat, char *rest);
+bool talk_chat_do_peek(talk_chat *chat, char *rest);
+bool talk_chat_do_convert(talk_chat *chat, char *rest);
+bool talk_chat_do_notify(talk_chat *chat, char *rest);
+
+/* chat_moderation.c */
+bool talk_chat_do_invite(talk_chat *chat, char *rest);
+bool talk_chat_do_invites(talk_chat *chat, char *rest);
+bool talk_chat_do_uninvite(talk_chat *chat, char *rest);
+bool talk_chat_do_ban(talk_chat *chat, char *rest);
+bool talk_chat_do_unban(talk_chat *chat, char *rest);
+bool talk_chat_do_bans(talk_chat *chat, char *rest);
+bool talk_chat_do_slow(talk_chat *chat, char *rest);
+/* Prints the response to /invite, /invites or /bans. Ignores other events. */
+void talk_moderation_show(talk_chat *chat, const Client__Event *event);
+
 /* chat_settings.c */
 bool talk_chat_do_mute(talk_chat *chat, char *rest);
 bool talk_chat_do_top(talk_chat *chat, char *rest);
@@ -251,6 +285,7 @@ bool talk_chat_need_open(talk_chat *chat);
 talk_room *talk_chat_find_room(talk_chat *chat, const char *what);
 void talk_chat_set_open(talk_chat *chat, const char *id); /* an empty ID closes the open chat */
 void talk_chat_open(talk_chat *chat, talk_room *room);    /* also prints the chat's heading */
+void talk_chat_load(talk_chat *chat, talk_room *room); /* opens the chat and requests its newest messages */
 /* Handles a failure to open a chat. In a pipe, closes the previously open chat, so that lines meant for the new chat
  * are not sent to the wrong one. In interactive mode the previous chat stays open, because the prompt shows where lines
  * will go. */
@@ -261,6 +296,8 @@ void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list);
 const char *talk_chat_command(size_t i); /* returns the name of command i, or NULL past the end */
 
 /* chat_list.c */
+/* Updates the local state of a chat from its summary. Returns true if the chat has just become available again. */
+bool talk_chat_apply_summary(talk_chat *chat, const Client__Summary *summary);
 void talk_chat_request_list(talk_chat *chat, uint64_t before);
 void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool has_more, bool first);
 /* Handles the response to a background refresh of the chat list. `list` is NULL if the request failed. */

@@ -81,6 +81,12 @@ static void put_rules(mesh_buf *line, const Client__ChatRules *rules)
         const char *may = all[i].role < sizeof who / sizeof *who && who[all[i].role] ? who[all[i].role] : "?";
         mesh_buf_printf(line, "%s %s: %s", i ? "," : ":", all[i].what, may);
     }
+    mesh_buf_puts(line, rules->join == CLIENT__ACCESS__ACCESS_ANYONE ? ", join: anyone" : "");
+    mesh_buf_puts(line, rules->read == CLIENT__ACCESS__ACCESS_ANYONE ? ", read: anyone" : "");
+    mesh_buf_puts(line, rules->grow == CLIENT__SWITCH__SWITCH_ON ? ", grow: on" : "");
+    if (rules->slow_s > 0) {
+        mesh_buf_printf(line, ", slow mode: %u s", rules->slow_s);
+    }
     if (rules->keep_days > 0) {
         mesh_buf_puts(line, ",");
         put_keep(line, rules->keep_days);
@@ -92,7 +98,8 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
     talk_term_sanitize(author(m), NULL, line);
     switch ((int)m->kind) {
     case CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED:
-        mesh_buf_puts(line, m->name[0] ? " created this chat: " : " created this chat");
+        mesh_buf_puts(line, m->channel ? " created this channel" : " created this chat");
+        mesh_buf_puts(line, m->name[0] ? ": " : "");
         talk_term_sanitize(m->name, NULL, line);
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED:
@@ -115,6 +122,7 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_RULES:
         put_rules(line, m->rules);
+        mesh_buf_puts(line, m->channel ? " (this chat is a channel)" : "");
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED:
     case CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED:

@@ -443,7 +443,7 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
  * number than the previous one, so the config also gets the last number from the state file or the lock file. */
 static client_session_conf session_conf(const shell *sh, const char *token, const char *device)
 {
-    static const char *const features[] = { "edits", "state", "requests", NULL };
+    static const char *const features[] = { "edits", "state", "requests", "channels", NULL };
     uint64_t wall = (uint64_t)mesh_clock_now().wall;
     return (client_session_conf){ .token = token,
                                   .device = device,

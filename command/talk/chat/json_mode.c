@@ -171,6 +171,11 @@ static void on_presence(void *arg, const Client__Presence *presence)
     PRINT(arg, PRESENCE, presence, presence);
 }
 
+static void on_posts(void *arg, const Client__Posts *posts)
+{
+    PRINT(arg, POSTS, posts, posts);
+}
+
 static void on_answer(void *arg, uint64_t id, const Client__Event *event)
 {
     talk_json_mode *bot = arg;
@@ -201,6 +206,8 @@ const client_handler *talk_json_mode_handler(void)
         .read_by = on_read_by,
         .presence = on_presence,
         .answer = on_answer,
+        .notice = on_message,
+        .posts = on_posts,
     };
     return &handler;
 }
@@ -235,6 +242,12 @@ static char **msg_id_of(const Client__Request *r)
         return &r->message_react->client_msg_id;
     case CLIENT__REQUEST__BODY_MESSAGE_PIN:
         return &r->message_pin->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_JOIN:
+        return &r->chat_join->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_BAN:
+        return &r->chat_ban->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_CONVERT:
+        return &r->chat_convert->client_msg_id;
     default:
         return NULL;
     }
