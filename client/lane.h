@@ -21,7 +21,7 @@ typedef enum client_lane_kind {
 
 typedef struct client_lane {
     client_lane_kind kind;
-    /* True if the request failed with `unavailable` and awaits a retry. It then blocks only the later requests in
+    /* True if the request awaits a retry after `unavailable` or in slow mode. It then blocks only the later requests in
      * its own lane. Messages addressed to a user ID and messages addressed to the direct chat with that user are in
      * different lanes, so one kind can overtake the other in this case. */
     bool stuck;

@@ -39,11 +39,6 @@ static bool session_error(client_session *s, uint64_t id, const Client__Error *e
     }
 }
 
-static bool is_slow_mode(const Client__Error *e)
-{
-    return e->code == FAULT_RATE_LIMITED && e->retry == CLIENT__RETRY__RETRY_LATER;
-}
-
 static void on_answer(client_session *s, const Client__Event *event, mesh_ms now)
 {
     s->failures = 0;
@@ -55,8 +50,9 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
         /* If the server asks for a very long delay, report the error instead of retrying. */
         again = again && e->after_ms <= CLIENT_WAIT_MAX_MS;
-        /* Slow mode affects one chat, like an unavailable shard. Other rate limits hold back all chats. */
-        bool slow = is_slow_mode(e);
+        /* A long wait is typical of slow mode, which affects only one chat. Like an unavailable shard, it must not hold
+         * back the other chats. */
+        bool slow = e->code == FAULT_RATE_LIMITED && e->after_ms > CLIENT_HOLD_MAX_MS;
         if (again && client_requests_delay(&s->requests, event->id, now + retry_delay(s, e->after_ms),
                                            slow ? FAULT_UNAVAILABLE : e->code)) {
             s->counts.repeats++;
