@@ -47,7 +47,7 @@
 #define CLIENT_GAP_RECHECK_MS 5000
 /* If an error asks for a longer retry delay than this, the request fails instead of being retried. */
 #define CLIENT_WAIT_MAX_MS 60000
-/* A rate limit with a longer retry delay than this, such as slow mode, holds back only the requests for its chat. */
+/* In a group or channel, a rate limit with a longer retry delay than this (slow mode) holds back only that chat. */
 #define CLIENT_HOLD_MAX_MS 2000
 #define CLIENT_WINDOW 100        /* maximum requests in flight */
 #define CLIENT_REQUESTS_MAX 8192 /* maximum pending requests */

@@ -50,11 +50,9 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
         /* If the server asks for a very long delay, report the error instead of retrying. */
         again = again && e->after_ms <= CLIENT_WAIT_MAX_MS;
-        /* A long wait is typical of slow mode, which affects only one chat. Like an unavailable shard, it must not hold
-         * back the other chats. */
         bool slow = e->code == FAULT_RATE_LIMITED && e->after_ms > CLIENT_HOLD_MAX_MS;
-        if (again && client_requests_delay(&s->requests, event->id, now + retry_delay(s, e->after_ms),
-                                           slow ? FAULT_UNAVAILABLE : e->code)) {
+        mesh_ms due = again ? now + retry_delay(s, e->after_ms) : now;
+        if (again && client_requests_delay(&s->requests, event->id, due, e->code, slow)) {
             s->counts.repeats++;
             if (slow && s->handler->slowed) {
                 s->handler->slowed(s->arg, event->id, e);

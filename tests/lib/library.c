@@ -74,6 +74,67 @@ static int talk(char **words)
     return 0;
 }
 
+/* Waits for an event of this type and skips all other events. */
+static const parley_event *await_type(parley *p, parley_type type)
+{
+    const parley_event *e;
+    while ((e = parley_next(p, 20000)) && e->type != type) {
+    }
+    assert(e);
+    return e;
+}
+
+static void expect_done(parley *p, uint64_t id)
+{
+    assert(await_response(p, id).type == PARLEY_DONE);
+}
+
+/* Uses every channel function. words[2] is the token of the subscriber "sue". */
+static int channel(char **words)
+{
+    parley *owner = open_as(words, "channel"), *sue = open_as((char *[]){ words[0], words[2] }, "channel");
+    char chat[65], invite[128];
+    await_type(sue, PARLEY_RESYNC);
+    snprintf(chat, sizeof chat, "%s", await_response(owner, parley_create_channel(owner, "news")).chat);
+    expect_done(owner, parley_send(owner, chat, "early"));
+    parley_event e = await_response(owner, parley_invite(owner, chat, 0, 0));
+    snprintf(invite, sizeof invite, "%s", e.text);
+    expect_done(owner, parley_uninvite(owner, chat, e.invite_id));
+    assert(await_response(sue, parley_join(sue, NULL, invite)).type == PARLEY_REFUSED);
+    assert(parley_join(sue, NULL, NULL) == 0 && parley_ban(owner, chat, "sue", 0, 4) == 0);
+    snprintf(invite, sizeof invite, "%s", await_response(owner, parley_invite(owner, chat, 0, 0)).text);
+    e = await_response(sue, parley_join(sue, NULL, invite));
+    assert(e.type == PARLEY_DONE && e.channel && e.members == 2 && strcmp(e.text, "news") == 0);
+
+    expect_done(owner, parley_send(owner, chat, "unread"));
+    e = await_response(sue, parley_unread(sue, chat));
+    assert(e.type == PARLEY_CHAT && e.channel && e.unread == 1);
+    expect_done(sue, parley_notify(sue, chat, false));
+    assert(parley_follow(sue, chat, 1) > 0);
+    printf("%s ", await_type(sue, PARLEY_MESSAGE)->text);
+    printf("%s ", await_type(sue, PARLEY_MESSAGE)->text);
+    expect_done(owner, parley_send(owner, chat, "live"));
+    printf("%s ", await_type(sue, PARLEY_MESSAGE)->text);
+    expect_done(owner, parley_ban(owner, chat, "sue", 0, 0));
+    for (bool ended = false, removed = false; !ended || !removed;) {
+        const parley_event *next = parley_next(sue, 20000);
+        assert(next);
+        ended = ended || next->type == PARLEY_UNFOLLOWED;
+        removed = removed || (next->type == PARLEY_NOTICE && next->off);
+    }
+    expect_done(sue, parley_unfollow(sue, chat));
+
+    expect_done(owner, parley_unban(owner, chat, "sue"));
+    expect_done(sue, parley_join(sue, NULL, invite));
+    expect_done(owner, parley_convert(owner, chat, false));
+    expect_done(sue, parley_leave(sue, chat));
+    expect_done(owner, parley_slow_mode(owner, chat, 3600));
+    parley_close(sue);
+    parley_close(owner);
+    puts("done");
+    return 0;
+}
+
 /* Checks that the library rejects invalid requests locally and that later requests still work. */
 static int refuse(char **words)
 {
@@ -388,7 +449,7 @@ int main(int argc, char **argv)
                 { "count", count },     { "follow", follow },
                 { "threads", threads }, { "relay", relay },
                 { "flood", flood },     { "tell", tell },
-                { "cycles", cycles },   { "bad_state", bad_state } };
+                { "cycles", cycles },   { "bad_state", bad_state }, { "channel", channel } };
     for (size_t i = 0; i < sizeof all / sizeof *all && argc > 3; i++) {
         if (strcmp(all[i].name, argv[1]) == 0) {
             return all[i].run(argv + 2);

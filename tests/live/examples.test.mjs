@@ -99,6 +99,7 @@ test('the example in the editing guide matches the server', () =>
 async function playTogether(page, heading, ...users) {
   const { WebSocket } = await import('../../examples/websocket.mjs');
   const text = section(`guides/${page}`, heading);
+  const features = page === 'channels.md' ? ['channels'] : [];
   const people = {};
   for (const user of users) {
     const token = (await example('make_token.mjs', key, user, user)).trim();
@@ -107,16 +108,18 @@ async function playTogether(page, heading, ...users) {
     people[user] = { socket, received };
     socket.onmessage = ({ data }) => received.push(...data.split('\n').filter(Boolean));
     await new Promise((done) => (socket.onopen = done));
-    socket.send(JSON.stringify({ type: 'hello', id: 1, token, device: heading.split(/\W+/)[1] }));
+    socket.send(JSON.stringify({ type: 'hello', id: 1, token, device: heading.split(/\W+/)[1], features }));
     await until(`${user} is live`, () => received.some((frame) => frame.includes('"type":"live"')));
     received.splice(0);
   }
   let direct; // ID of the direct chat in the example
+  let group = lunch; // replaced if the example creates a group or channel
+  let invite;
   const lines = [...text.matchAll(/^ {4}(\w+) (→|←) (.+)$/gm)];
   assert.ok(lines.length >= 10);
   for (const [, user, way, frame] of lines) {
     const { socket, received } = people[user];
-    if (way === '→') socket.send(frame.replace('g:…', lunch).replace('d:…', direct));
+    if (way === '→') socket.send(frame.replace('g:….…', invite).replace('g:…', group).replace('d:…', direct));
     else {
       const find = () => received.findIndex((one) => pattern(frame).test(one)); // an ack and its entry arrive in either order
       await until(
@@ -125,11 +128,15 @@ async function playTogether(page, heading, ...users) {
         60000,
         () => received.join('\n'),
       );
-      direct = received.splice(find(), 1)[0].match(/"chat":"(d:[^"]+)"/)?.[1] ?? direct;
+      const [found] = received.splice(find(), 1);
+      direct = found.match(/"chat":"(d:[^"]+)"/)?.[1] ?? direct;
+      group = found.match(/"chat":"(g:[^"]+)".*"kind":"created"/)?.[1] ?? group;
+      invite = JSON.parse(found).invite ?? invite;
     }
   }
   for (const { socket, received } of Object.values(people)) {
-    assert.deepEqual(received, []);
+    // The edge repeats a channel's member count on a timer, so the example cannot show those frames.
+    assert.deepEqual(received.filter((frame) => !/^{"type":"posts"(?!.*"messages")/.test(frame)), []);
     socket.close();
   }
 }
@@ -138,6 +145,9 @@ test('the typing example matches the server', () => playTogether('presence.md', 
 
 test('the example in the blocking guide matches the server', () =>
   playTogether('blocking.md', 'Example: report, decline and block', 'kim', 'lou'));
+
+test('the example in the channels guide matches the server', () =>
+  playTogether('channels.md', 'Example: a channel', 'oda', 'sue'));
 
 test('the presence example matches the server', () =>
   playTogether('presence.md', 'Example: watching a user', 'ivy', 'joe'));

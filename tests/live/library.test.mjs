@@ -124,6 +124,10 @@ test('the example bot replies, also to messages sent while it was stopped', asyn
   await bot.ended;
 });
 
+test('a subscriber joins a channel, follows it and is banned', async () => {
+  assert.equal(await use('channel', url, token('oda'), token('sue')), 'early unread live done');
+});
+
 test('users with the longest IDs exchange messages', async (t) => {
   const [ann, bob] = [longId('ann'), longId('bob')].map((user, i, both) => {
     const child = run(join(dir, 'library'), ['relay', url, token(user), both[1 - i]], { env, stdio: 'pipe' });

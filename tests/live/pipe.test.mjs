@@ -65,6 +65,38 @@ test('input that cannot be sent causes a nonzero exit status', async () => {
   bob.stop();
 });
 
+test('a pipeline joins a channel, follows its posts and is banned', async () => {
+  const [owner, reader, bot] = [start(as('oda')), start(as('rex')), start([...as('jay'), '--json'])];
+  const shows = async (chat, pattern) => {
+    const output = () => chat.out + chat.err;
+    await until(`the output matches ${pattern}`, () => pattern.test(chat.out), 60000, output);
+    return pattern.exec(chat.out)[1];
+  };
+  owner.stdin.write('/channel news\nearly\n/invite 2h 3\n');
+  const invite = await shows(owner, /\/join (\S+)\)/);
+  reader.stdin.write(`/peek ${invite}\n/join ${invite}\n`);
+  await shows(reader, /news is a channel with 1 member\b[^]*oda: early/);
+  bot.stdin.write(`${JSON.stringify({ type: 'chat.join', id: 1, invite })}\n`);
+  const chat = await shows(bot, /"type":"chat","id":1,"chat":"([^"]+)"/);
+  bot.stdin.write(`${JSON.stringify({ type: 'focus', chat })}\n`);
+  await shows(bot, /"type":"posts".*"last_seq":2/);
+  owner.stdin.write('/rules write member\n/slow 3600\nlive\n/invites\n');
+  await shows(owner, /by @oda, used 2 of 3/);
+  await shows(bot, /"type":"message".*"body":"live"/);
+  await shows(bot, /"type":"message".*"notice":/);
+  reader.stdin.write('/notify mentions\nfirst\nsecond\n');
+  await shows(reader, /oda: live/);
+  await shows(reader, /rate_limited\): second/);
+  owner.stdin.write('/ban @rex 2h\nsecret\n/bans\n/convert group\n');
+  await shows(owner, /rex: first[^]*@rex {2}banned, ends in 12\d min[^]*converted to a group/);
+  await shows(reader, /you are no longer in news/);
+  await shows(bot, /"seq":8,.*"kind":"rules"/);
+  for (const one of [owner, reader, bot]) one.stdin.end();
+  assert.deepEqual((await Promise.all([owner.ended, reader.ended, bot.ended])).map(({ code }) => code), [0, 1, 0]);
+  assert.deepEqual(reader.out.match(/(early|live|first|secret)( ✓)?$/gm).sort(), ['early', 'first ✓', 'live']);
+  assert.deepEqual(bot.out.match(/(?<=^{"type":"message","chat":"[^"]+","seq":)[1-9]/gm), ['3', '4', '5', '6', '7', '8']);
+});
+
 test('with --json, each input and output line is a frame', async () => {
   const dan = new Client(cluster, 'dan');
   await dan.start();

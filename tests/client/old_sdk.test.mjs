@@ -1,0 +1,58 @@
+// Runs the last SDK without channels against the current server. It must keep working in direct chats and groups when
+// notices arrive and when a group is converted.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { tempDir, until } from '../lib/cluster.mjs';
+import { Real } from './lib/real.mjs';
+
+const COMMIT = 'd5a4e5972dbb3bf99f07df5ab0efa6835faf1ac1';
+const skip = spawnSync('git', ['cat-file', '-e', COMMIT]).status !== 0 && `this clone lacks the commit ${COMMIT}`;
+
+async function oldSdk() {
+  const dir = tempDir('old-sdk');
+  execFileSync('tar', ['-x', '-C', dir], { input: execFileSync('git', ['archive', COMMIT, 'web/client']) });
+  return (await import(pathToFileURL(`${dir}/web/client/node.js`).href)).Client;
+}
+
+test('an SDK without channels survives notices and conversions', { skip }, async (t) => {
+  const real = await Real.up();
+  const bob = real.client('bob', {}, await oldSdk());
+  const ann = await real.enter('ann');
+  t.after(async () => {
+    await Promise.all([ann.close(), bob.close()]);
+    await real.stop();
+  });
+  await bob.connect();
+  await bob.live();
+  const problems = [];
+  bob.on('error', (error) => problems.push(error));
+  const hears = (text) => until(`bob receives "${text}"`, () => bob.told.includes(text), 20000, () => bob.told.join());
+  const names = () => bob.chats.map(({ name, peer }) => name || peer).sort();
+
+  const { chat: kept } = await ann.createGroup('kept', ['bob']);
+  const { chat: converted } = await ann.createGroup('converted', ['bob']);
+  await ann.send({ chat: converted, body: 'before' });
+  const { chat: news } = await ann.createChannel('news', ['bob']);
+  await ann.send({ chat: news, body: 'unseen', mentions: ['bob'] });
+  await ann.convert(converted, 'channel');
+  await ann.send({ chat: converted, body: 'unseen', mentions: ['bob'] });
+  await ann.send({ chat: kept, body: 'in the group' });
+  await ann.send({ to: 'bob', body: 'direct' });
+  await hears('in the group');
+  await hears('direct');
+  await hears('removed');
+  await bob.send({ chat: kept, body: 'reply' });
+  await hears('reply');
+
+  assert.deepEqual([...bob.told].sort(), ['before', 'created', 'created', 'created', 'direct', 'in the group', 'removed', 'reply']);
+  assert.deepEqual(names(), ['ann', 'converted', 'kept']);
+  assert.equal(bob.chats.find(({ name }) => name === 'converted').role, 'none');
+  assert.deepEqual(problems, []);
+
+  await ann.convert(converted, 'group');
+  await ann.send({ chat: converted, body: 'a group again' });
+  await hears('a group again');
+  assert.equal(bob.chats.find(({ name }) => name === 'converted').role, 'member');
+});
