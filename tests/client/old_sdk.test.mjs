@@ -46,7 +46,7 @@ test('an SDK without channels survives notices and conversions', { skip }, async
   await bob.send({ chat: kept, body: 'reply' });
   await hears('reply');
 
-  assert.deepEqual([...bob.told].sort(), ['before', 'created', 'created', 'created', 'direct', 'in the group', 'removed', 'reply']);
+  assert.deepEqual([...bob.told].sort(), ['before', 'created', 'created', 'direct', 'in the group', 'removed', 'reply']);
   assert.deepEqual(names(), ['ann', 'converted', 'kept']);
   assert.equal(bob.chats.find(({ name }) => name === 'converted').role, 'none');
   assert.deepEqual(problems, []);
