@@ -14,4 +14,8 @@ build-bench: $(B)/tests/bench/bench $(B)/tests/bench/bare
 bench: $(B)/parley $(B)/tests/bench/bench $(B)/tests/bench/bare
 	$(B)/tests/bench/bench --build $(B) $(BENCH_ARGS)
 
-.PHONY: bench build-bench
+# Compares parley with ejabberd (docs/operations/comparison.md). PEERS_ARGS passes options to the script.
+bench-peers: $(B)/parley
+	PARLEY=$(B)/parley node scripts/peers/bench.mjs $(PEERS_ARGS)
+
+.PHONY: bench bench-peers build-bench

@@ -1,0 +1,206 @@
+// The workloads of `make bench-peers`. This file knows neither protocol, so both servers get the same load.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../tests/lib/cluster.mjs';
+import { cpuSeconds, memoryBytes } from './process.mjs';
+
+/**
+ * @typedef {import('./connection.mjs').Connection & {
+ *   address: string,
+ *   login(token: string): Promise<void>,
+ *   createGroup(members: any[]): Promise<string>,
+ *   send(address: string, id: number): void,
+ * }} Client
+ * @typedef {object} Server
+ * @property {number[]} pids
+ * @property {(user: string) => string} token
+ * @property {(user: string, fail: (error: Error) => void) => Client} connect
+ * @property {() => number} [archived] Counts the stored messages, if the server can deliver without storing.
+ * @property {() => Promise<void>} stop
+ * @typedef {Record<string, number>} Options
+ * @typedef {{ version(): string, start(dir: string, options: Options): Promise<Server> }} Product
+ * @typedef {{ server: Server, options: Options, clients: Client[], fail: (error: Error) => void }} Turn
+ * @typedef {{ sender: Client, address: string, recipients: number }} Flow A sender and its destination.
+ * @typedef {Record<string, number>} Result
+ */
+
+const LOGINS_IN_FLIGHT = 500;
+const GROUP_SENDERS = 20;
+const RETRY_MS = 100;
+
+/**
+ * Starts to measure CPU use. The returned function gives the elapsed time and the average number of busy cores.
+ * @param {Server} server
+ */
+function meter({ pids }) {
+  const [server, generator, start] = [cpuSeconds(pids), process.cpuUsage(), performance.now()];
+  return () => {
+    const seconds = (performance.now() - start) / 1000;
+    const { user, system } = process.cpuUsage(generator);
+    return {
+      seconds,
+      server_cores: (cpuSeconds(pids) - server) / seconds,
+      generator_cores: (user + system) / 1e6 / seconds,
+    };
+  };
+}
+
+/**
+ * Logs in `count` new users. The tokens are signed before the measurement starts.
+ * @param {Turn} turn
+ * @param {number} count
+ */
+async function login({ server, clients, fail }, count) {
+  const first = clients.length;
+  const tokens = Array.from({ length: count }, (_, i) => server.token(`u${first + i}`));
+  const stop = meter(server);
+  const worker = async () => {
+    while (clients.length < first + count) {
+      const client = server.connect(`u${clients.length}`, fail);
+      await client.login(tokens[clients.push(client) - 1 - first]);
+    }
+  };
+  await Promise.all(Array.from({ length: LOGINS_IN_FLIGHT }, worker));
+  return stop();
+}
+
+// Sends messages and tracks each one until all of its recipients have it.
+class Traffic {
+  /** @type {Map<number, { flow: Flow, sentAt: number, seen: Set<Client> }>} */
+  #inFlight = new Map();
+  #nextId = 10; // lower IDs belong to the clients' own requests
+  completed = 0;
+  deliveries = 0;
+  retries = 0;
+  /** @type {(flow: Flow, ms: number) => void} */
+  onComplete = () => {};
+
+  /** @param {Turn} turn */
+  constructor(turn) {
+    this.server = turn.server;
+    for (const client of turn.clients) {
+      client.onMessage = (id) => this.#delivered(client, id);
+      client.onRetry = (id) => {
+        const { address } = this.#inFlight.get(id)?.flow ?? {};
+        this.retries++;
+        if (address) setTimeout(() => client.send(address, id), RETRY_MS);
+      };
+    }
+  }
+
+  /** @param {Flow} flow */
+  send(flow) {
+    this.#inFlight.set(this.#nextId, { flow, sentAt: performance.now(), seen: new Set() });
+    flow.sender.send(flow.address, this.#nextId++);
+  }
+
+  /** @type {(client: Client, id: number) => void} A sender's copy of its own message does not count. */
+  #delivered(client, id) {
+    const message = this.#inFlight.get(id);
+    if (!message || message.flow.sender === client || message.seen.has(client)) return;
+    this.deliveries++;
+    if (message.seen.add(client).size < message.flow.recipients) return;
+    this.#inFlight.delete(id);
+    this.completed++;
+    this.onComplete(message.flow, performance.now() - message.sentAt);
+  }
+
+  // Fails unless every message arrives and is stored.
+  async drain() {
+    const missing = () => `${this.#inFlight.size} messages are missing`;
+    await until('every message is delivered', () => this.#inFlight.size === 0, undefined, missing);
+    const archived = this.server.archived?.() ?? this.completed;
+    if (archived < this.completed) throw new Error(`only ${archived} of ${this.completed} messages were archived`);
+  }
+}
+
+/** @type {(turn: Turn) => Promise<Flow[]>} */
+async function pairs(turn) {
+  const { clients, options } = turn;
+  await login(turn, 2 * options.pairs);
+  const senders = clients.slice(0, options.pairs);
+  return senders.map((sender, i) => ({ sender, address: clients[options.pairs + i].address, recipients: 1 }));
+}
+
+/** @type {(turn: Turn, flows: Flow[]) => Promise<Result>} Keeps `window` messages in flight for each sender. */
+async function saturate(turn, flows) {
+  const { seconds, warmup, window } = turn.options;
+  const traffic = new Traffic(turn);
+  traffic.onComplete = (flow) => traffic.send(flow);
+  for (const flow of flows) for (let i = 0; i < window; i++) traffic.send(flow);
+  await sleep(warmup * 1000);
+  const [stop, before] = [meter(turn.server), traffic.deliveries];
+  await sleep(seconds * 1000);
+  const usage = stop();
+  const rate = (traffic.deliveries - before) / usage.seconds;
+  traffic.onComplete = () => {};
+  await traffic.drain();
+  return { rate, server_us: (1e6 * usage.server_cores) / rate, retries: traffic.retries, ...usage };
+}
+
+/** @type {(turn: Turn) => Promise<Result>} Sends at a fixed rate, whether or not earlier messages have arrived. */
+async function latency(turn) {
+  const { seconds, warmup, rate } = turn.options;
+  const flows = await pairs(turn);
+  const traffic = new Traffic(turn);
+  const sendFor = async (/** @type {number} */ duration) => {
+    const start = performance.now();
+    for (let sent = 0; sent < duration * rate; await sleep(1)) {
+      const due = Math.min((performance.now() - start) / 1000, duration) * rate;
+      while (sent < due) traffic.send(flows[sent++ % flows.length]);
+    }
+  };
+  await sendFor(warmup);
+  await traffic.drain();
+  const samples = [];
+  traffic.onComplete = (_, ms) => samples.push(ms);
+  const stop = meter(turn.server);
+  await sendFor(seconds);
+  await sleep(100); // the last messages must arrive before reading /proc blocks the event loop
+  const usage = stop();
+  await traffic.drain();
+  samples.sort((a, b) => a - b);
+  const percentile = (/** @type {number} */ share) => samples[Math.ceil(share * samples.length) - 1];
+  return { p50_ms: percentile(0.5), p99_ms: percentile(0.99), retries: traffic.retries, ...usage };
+}
+
+/** @type {(turn: Turn) => Promise<Result>} */
+async function group(turn) {
+  const { clients, options } = turn;
+  await login(turn, options.members);
+  const address = await clients[0].createGroup(clients);
+  const recipients = clients.length - 1;
+  const flows = clients.slice(0, GROUP_SENDERS).map((sender) => ({ sender, address, recipients }));
+  return saturate(turn, flows);
+}
+
+/** @type {(turn: Turn) => Promise<Result>} */
+async function logins(turn) {
+  await login(turn, 10); // loads the code that a login needs
+  const usage = await login(turn, turn.options.logins);
+  return { rate: turn.options.logins / usage.seconds, ...usage };
+}
+
+/** @type {(turn: Turn) => Promise<Result>} Uses the lowest memory while the clients are idle. */
+async function memory(turn) {
+  const { server, options } = turn;
+  await login(turn, 10);
+  await sleep(options.warmup * 1000);
+  const base = memoryBytes(server.pids);
+  await login(turn, options.connections);
+  const stop = meter(server);
+  let lowest = Number.POSITIVE_INFINITY;
+  for (let second = 0; second < options.idle; second++) {
+    await sleep(1000);
+    lowest = Math.min(lowest, memoryBytes(server.pids));
+  }
+  return { kib: (lowest - base) / options.connections / 1024, base_mib: base / 2 ** 20, ...stop() };
+}
+
+/** @type {Record<string, (turn: Turn) => Promise<Result>>} */
+export const WORKLOADS = {
+  throughput: async (turn) => saturate(turn, await pairs(turn)),
+  latency,
+  group,
+  logins,
+  memory,
+};
