@@ -29,17 +29,17 @@ typedef struct router_session {
     uint64_t attempt;      /* the device's sequence number for its hello; 0 if none */
     uint64_t generation;
     uint64_t era;
-    uint64_t next;      /* next inbox_seq to send */
-    uint64_t acked;     /* highest inbox_seq acknowledged by the device */
-    uint64_t head;      /* highest inbox_seq known to exist */
-    uint64_t ack_sent;  /* highest ack sent to the store */
-    uint64_t pull_corr; /* correlation ID of the pending inbox read; 0 if none */
+    uint64_t next;         /* next inbox_seq to send */
+    uint64_t acked;        /* highest inbox_seq acknowledged by the device */
+    uint64_t head;         /* highest inbox_seq known to exist */
+    uint64_t ack_sent;     /* highest ack sent to the store */
+    uint64_t pull_corr;    /* correlation ID of the pending inbox read; 0 if none */
     uint64_t backlog_head; /* `head` when a scan first found the session behind; 0 if it is not behind */
     mesh_ms backlog_since; /* time of that scan */
-    bool ack_in_flight; /* an ack is in flight to the store */
-    bool receipts;      /* the user shares delivery receipts, as of the last ack or attach */
-    bool active;        /* the client reports that it is in active use */
-    bool became_active; /* the session just became active, so an ack must tell the store */
+    bool ack_in_flight;    /* an ack is in flight to the store */
+    bool receipts;         /* the user shares delivery receipts, as of the last ack or attach */
+    bool active;           /* the client reports that it is in active use */
+    bool became_active;    /* the session just became active, so an ack must tell the store */
     /* A store has accepted the session's token. Until then, the session does not affect presence or replace other
      * sessions. */
     bool verified;

@@ -28,9 +28,9 @@ typedef struct prober {
     probe_path *paths;
     size_t n_paths;
     probe_slot_map map;
-    mesh_ms map_due;  /* when to request the slot map; MESH_NEVER if it is never requested */
-    uv_work_t fetch;  /* requests the slot map on a worker thread, because the request blocks */
-    bool fetching;    /* the worker owns `fetched` and `fetch_ok` */
+    mesh_ms map_due; /* when to request the slot map; MESH_NEVER if it is never requested */
+    uv_work_t fetch; /* requests the slot map on a worker thread, because the request blocks */
+    bool fetching;   /* the worker owns `fetched` and `fetch_ok` */
     probe_slot_map fetched;
     bool fetch_ok;
 } prober;

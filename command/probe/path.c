@@ -103,9 +103,11 @@ static void open_session(probe_path *p, mesh_ms now)
     mesh_ms wall = mesh_clock_now().wall;
     int64_t ttl_s = 2 * (PROBE_SESSION_MS + s->interval_ms) / 1000; /* longer than any session */
     char *token = edge_jwt_create(s->token_key, mesh_qid_bare(p->user.s), s->tenant, NULL, wall / 1000, ttl_s);
-    client_session_conf conf = {
-        .token = token, .device = "probe", .software = "parley probe", .attempt = (uint64_t)wall, .seed = mesh_rand_seed()
-    };
+    client_session_conf conf = { .token = token,
+                                 .device = "probe",
+                                 .software = "parley probe",
+                                 .attempt = (uint64_t)wall,
+                                 .seed = mesh_rand_seed() };
     p->conn = client_socket_open(s->socket, &p->url, NULL, &conf, &handler, p);
     p->opened_at = now;
     p->connects++;

@@ -9,9 +9,9 @@
 #include "client/socket.h"
 #include "mesh/conf/conf.h"
 
-#define PROBE_KEEP_DAYS 1                  /* retention period of the probe's chats */
-#define PROBE_SESSION_MS (5 * 60 * 1000)   /* an older session is replaced, so that logins are probed too */
-#define PROBE_CONNECTS_PER_EDGE 12         /* connections per echo and configured edge, to find the right edge */
+#define PROBE_KEEP_DAYS 1                /* retention period of the probe's chats */
+#define PROBE_SESSION_MS (5 * 60 * 1000) /* an older session is replaced, so that logins are probed too */
+#define PROBE_CONNECTS_PER_EDGE 12       /* connections per echo and configured edge, to find the right edge */
 #define PROBE_BUCKETS 12
 
 /* The step that an echo is waiting for, or at which it failed. */

@@ -27,7 +27,7 @@ const SIZES = {
   idle: 100,
   pool: 32,
 };
-const QUICK = { rounds: 1, seconds: 5, warmup: 2, connections: 5000, idle: 3 };
+const QUICK = { rounds: 1, seconds: 4, warmup: 2, connections: 5000, idle: 8 };
 
 function readArguments() {
   /** @type {import('node:util').ParseArgsConfig['options']} */
@@ -37,7 +37,8 @@ function readArguments() {
   const options = { ...SIZES, ...(quick ? QUICK : {}) };
   for (const [name, text] of Object.entries(given)) {
     const min = name === 'members' ? 2 : 1;
-    if (!/^\d+$/.test(String(text)) || Number(text) < min) throw new Error(`--${name} must be an integer of ${min} or more`);
+    if (!/^\d+$/.test(String(text)) || Number(text) < min)
+      throw new Error(`--${name} must be an integer of ${min} or more`);
     options[name] = Number(text);
   }
   const workloads = only === undefined ? Object.keys(WORKLOADS) : String(only).split(',');

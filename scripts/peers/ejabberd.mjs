@@ -139,7 +139,12 @@ export default {
     const output = openSync(log, 'a');
     const words = [...ERLANG_FLAGS, '-mnesia', 'dir', `"${join(dir, 'mnesia')}"`, '-s', 'ejabberd'];
     const child = run('erl', words, { ...ACCOUNT, cwd: dir, env, stdio: ['ignore', output, output] });
-    await until('ejabberd is ready', () => listens(port), undefined, () => readFileSync(log, 'utf8'));
+    await until(
+      'ejabberd is ready',
+      () => listens(port),
+      undefined,
+      () => readFileSync(log, 'utf8'),
+    );
     return {
       pids: [child.pid, postgres.child.pid],
       token: (user) => signToken(key, user),

@@ -36,7 +36,8 @@ function summarize(results, { workload, field, label, unit, higher }) {
   if (!entry) throw new Error(`there is no result for ${workload}: run the benchmark with --only ${workload}`);
   const column = (/** @type {string} */ name) => PRODUCTS.map((product) => entry[product].map((turn) => turn[name]));
   const rounds = column(field);
-  if (!rounds.flat().every((value) => value > 0)) throw new Error(`${workload}: ${field} is not positive; use a larger run`);
+  if (!rounds.flat().every((value) => value > 0))
+    throw new Error(`${workload}: ${field} is not positive; use a larger run`);
   const values = rounds.map(median);
   const title = label.replace(/\{(\w+)\}/g, (_, name) => entry.options[name].toLocaleString('en-US'));
   const ratio = (higher ? values[0] / values[1] : values[1] / values[0]).toLocaleString('en-US', {

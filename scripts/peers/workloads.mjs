@@ -25,6 +25,7 @@ import { cpuSeconds, memoryBytes } from './process.mjs';
 
 const LOGINS_IN_FLIGHT = 500;
 const GROUP_SENDERS = 20;
+const BASE_SECONDS_MAX = 30;
 const RETRY_MS = 100;
 
 /**
@@ -180,20 +181,25 @@ async function logins(turn) {
   return { rate: turn.options.logins / usage.seconds, ...usage };
 }
 
-/** @type {(turn: Turn) => Promise<Result>} Uses the lowest memory while the clients are idle. */
+/** @type {(server: Server, seconds: number) => Promise<number>} */
+async function lowestMemory({ pids }, seconds) {
+  let lowest = Number.POSITIVE_INFINITY;
+  for (let second = 0; second < seconds; second++) {
+    await sleep(1000);
+    lowest = Math.min(lowest, memoryBytes(pids));
+  }
+  return lowest;
+}
+
+/** @type {(turn: Turn) => Promise<Result>} Both readings wait for the server to release unused memory. */
 async function memory(turn) {
   const { server, options } = turn;
   await login(turn, 10);
-  await sleep(options.warmup * 1000);
-  const base = memoryBytes(server.pids);
+  const base = await lowestMemory(server, Math.min(options.idle, BASE_SECONDS_MAX));
   await login(turn, options.connections);
   const stop = meter(server);
-  let lowest = Number.POSITIVE_INFINITY;
-  for (let second = 0; second < options.idle; second++) {
-    await sleep(1000);
-    lowest = Math.min(lowest, memoryBytes(server.pids));
-  }
-  return { kib: (lowest - base) / options.connections / 1024, base_mib: base / 2 ** 20, ...stop() };
+  const loaded = await lowestMemory(server, options.idle);
+  return { kib: (loaded - base) / options.connections / 1024, base_mib: base / 2 ** 20, ...stop() };
 }
 
 /** @type {Record<string, (turn: Turn) => Promise<Result>>} */

@@ -12,7 +12,11 @@ after(() => cluster?.stop());
 
 const command = (...words) => spawnSync(parley, [...words, '--data', cluster.data], { encoding: 'utf8' });
 const once = (timeout) => command('probe', '--once', '--name', 'once', '--interval', timeout, '--timeout', timeout);
-const withoutTimes = ({ stdout }) => stdout.replace(/ in [\d.]+ ms/g, '').trimEnd().split('\n');
+const withoutTimes = ({ stdout }) =>
+  stdout
+    .replace(/ in [\d.]+ ms/g, '')
+    .trimEnd()
+    .split('\n');
 
 test('invalid options are rejected', () => {
   for (const [words, message] of [
@@ -38,7 +42,9 @@ test('--once probes every edge and shard, and sets a retention period once', asy
     ]);
     assert.equal(result.status, 0);
   }
-  const [, user] = await until('the session is logged', () => /(parley-probe:once:edge1:\d+)/.exec(cluster.log('edge1')));
+  const [, user] = await until('the session is logged', () =>
+    /(parley-probe:once:edge1:\d+)/.exec(cluster.log('edge1')),
+  );
   const request = async (type, body) => {
     const headers = { authorization: `Bearer ${cluster.token(user)}`, 'content-type': 'application/json' };
     const url = `http://127.0.0.1:${cluster.port}/v1/${type}`;
@@ -86,4 +92,3 @@ test('a stopped shard fails only its own paths, which then recover', async () =>
   probe.kill('SIGTERM');
   assert.equal((await probe.ended).code, 0);
 });
-
