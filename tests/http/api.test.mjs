@@ -295,6 +295,17 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('message.delete', { chat, client_msg_id: 'o-12', seq });
   await call('chat.answer', { chat, verdict: 'accept' });
   await call('chat.leave', { chat, client_msg_id: 'o-13' });
+  const channel = { chat: (await call('chat.create', { client_msg_id: 'o-channel', name: 'news' })).chat };
+  await call('chat.convert', { ...channel, client_msg_id: 'o-convert', channel: true });
+  await call('chat.notify', { ...channel, notify: 'all' }, 403); // only subscribers choose their notifications
+  await call('heads', { chats: [channel.chat] });
+  const { invite, invite_id } = await call('chat.invite', channel);
+  await call('chat.peek', { invite });
+  await call('chat.join', { invite, client_msg_id: 'o-join' });
+  await call('chat.invites', channel);
+  await call('chat.uninvite', { ...channel, invite_id });
+  await call('chat.ban', { ...channel, client_msg_id: 'o-ban', user: 'bob' });
+  await call('chat.bans', channel);
   await call('history', { chat: 'nobodys' }, 404);
   const password = 'a long word';
   const account = {
