@@ -22,7 +22,8 @@ static bool read_key(const load_options *o, mesh_buf *key)
     char *path = o->key != NULL ? mesh_strdup(o->key) : cmd_data_path(o->data, "token.key");
     mesh_err err = edge_jwt_read_key(path, key);
     if (err != MESH_OK) {
-        cmd_args_fail("%s: %s (--key names the cluster's token key)", path, err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
+        cmd_args_fail("%s: %s (--key names the cluster's token key)", path,
+                      err == MESH_IO ? strerror(errno) : edge_jwt_key_error(err));
     }
     free(path);
     return err == MESH_OK;
@@ -34,7 +35,8 @@ static bool raise_file_limit(unsigned clients)
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
     if (setrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_max < (rlim_t)clients + SPARE_FILES) {
-        cmd_args_fail("the test needs %u connections, but the limit on open files is %llu; raise it, or use --part", clients, (unsigned long long)files.rlim_max);
+        cmd_args_fail("the test needs %u connections, but the limit on open files is %llu; raise it, or use --part",
+                      clients, (unsigned long long)files.rlim_max);
         return false;
     }
     return true;
@@ -55,7 +57,8 @@ static void announce(const load_options *o, const char *prefix)
     for (const client_url *u = o->urls; u < o->urls + o->n_urls; u++) {
         fprintf(stderr, "%s %s://%s:%d%s", u > o->urls ? "," : "", u->tls ? "wss" : "ws", u->host, u->port, u->path);
     }
-    fprintf(stderr, " as the users %s* of the tenant %s, for at most %llu s.\n"
+    fprintf(stderr,
+            " as the users %s* of the tenant %s, for at most %llu s.\n"
             "The cluster stores this test's users and messages, and the messages trigger webhooks.\n",
             prefix, o->tenant != NULL ? o->tenant : "default", (unsigned long long)time_bound_s(o));
 }
@@ -70,10 +73,13 @@ static load_result *find_max(load_run *run, const load_options *o)
     do {
         mesh_buf failures = { 0 };
         load_result *r = load_run_measure(run, rate);
-        bool passed = load_result_judge(r, &o->thresholds, &failures), ends = !load_result_is_intact(r) || r->interrupted;
-        steps[search.steps] = (load_step){ rate, load_result_rate(r, LOAD_ACKNOWLEDGED), load_result_ms(r, LOAD_DELIVERY, 0.99), passed, r->generator_bound };
+        bool passed = load_result_judge(r, &o->thresholds, &failures),
+             ends = !load_result_is_intact(r) || r->interrupted;
+        steps[search.steps] = (load_step){ rate, load_result_rate(r, LOAD_ACKNOWLEDGED),
+                                           load_result_ms(r, LOAD_DELIVERY, 0.99), passed, r->generator_bound };
         if (!o->quiet) {
-            fprintf(stderr, "%.0f messages/s: %s%.*s", rate, passed ? "passed\n" : "failed: ", (int)failures.size, passed ? "" : (const char *)failures.data);
+            fprintf(stderr, "%.0f messages/s: %s%.*s", rate, passed ? "passed\n" : "failed: ", (int)failures.size,
+                    passed ? "" : (const char *)failures.data);
         }
         mesh_buf_fini(&failures);
         for (unsigned i = 0; i < r->n_problems; i++) {
@@ -103,8 +109,14 @@ static load_result *run_test(const load_options *o, mesh_slice key)
 {
     char prefix[24];
     (void)snprintf(prefix, sizeof prefix, "load-%010llx-", (unsigned long long)(mesh_rand_seed() >> 24));
-    const driver_conf conf = { .urls = o->urls, .n_urls = o->n_urls, .key = key, .tenant = o->tenant, .prefix = prefix,
-                               .users = o->plan.users, .devices = o->plan.devices, .token_ttl_s = (int64_t)time_bound_s(o) + 600 };
+    const driver_conf conf = { .urls = o->urls,
+                               .n_urls = o->n_urls,
+                               .key = key,
+                               .tenant = o->tenant,
+                               .prefix = prefix,
+                               .users = o->plan.users,
+                               .devices = o->plan.devices,
+                               .token_ttl_s = (int64_t)time_bound_s(o) + 600 };
     announce(o, prefix);
     driver *d = driver_open(&conf);
     if (d == NULL) {
@@ -129,7 +141,8 @@ static load_result *read_result(const char *path)
     mesh_err err = mesh_file_read(path, RESULT_BYTES_MAX, &text);
     load_result *r = err == MESH_OK ? load_json_read(mesh_buf_slice(&text)) : NULL;
     if (r == NULL) {
-        cmd_args_fail("%s: %s", path, err == MESH_OK || err == MESH_TOO_BIG ? "not a result of `parley load --json`" : strerror(errno));
+        cmd_args_fail("%s: %s", path,
+                      err == MESH_OK || err == MESH_TOO_BIG ? "not a result of `parley load --json`" : strerror(errno));
     }
     mesh_buf_fini(&text);
     return r;
@@ -143,7 +156,9 @@ static load_result *merge_files(const load_options *o)
         if (r == NULL) {
             load_result_destroy(&sum);
         } else if (!load_result_merge(sum, r)) {
-            cmd_args_fail("%s and %s are not parts of one test: their scenarios differ, or they did not run at the same time", o->words[1], o->words[i]);
+            cmd_args_fail(
+                "%s and %s are not parts of one test: their scenarios differ, or they did not run at the same time",
+                o->words[1], o->words[i]);
             load_result_destroy(&sum);
         }
         load_result_destroy(&r);

@@ -10,10 +10,11 @@
 
 static json_t *plan_to_json(const load_plan *p)
 {
-    return json_pack("{sI sI sI sI sI sI sf sf sb ss}", "users", (json_int_t)p->users, "devices", (json_int_t)p->devices,
-                     "group_size", (json_int_t)p->group_size, "body_bytes", (json_int_t)p->body_bytes, "subscribers",
-                     (json_int_t)p->subscribers, "posters", (json_int_t)p->posters, "rate", p->rate, "duration_s",
-                     (double)p->duration_us / 1e6, "receipts", p->receipts, "protocol", p->json ? "json" : "protobuf");
+    return json_pack("{sI sI sI sI sI sI sf sf sb ss}", "users", (json_int_t)p->users, "devices",
+                     (json_int_t)p->devices, "group_size", (json_int_t)p->group_size, "body_bytes",
+                     (json_int_t)p->body_bytes, "subscribers", (json_int_t)p->subscribers, "posters",
+                     (json_int_t)p->posters, "rate", p->rate, "duration_s", (double)p->duration_us / 1e6, "receipts",
+                     p->receipts, "protocol", p->json ? "json" : "protobuf");
 }
 
 static json_t *latency_to_json(const load_result *r, load_latency latency)
@@ -21,7 +22,8 @@ static json_t *latency_to_json(const load_result *r, load_latency latency)
     const load_histogram *h = &r->latencies[latency];
     json_t *object = json_pack("{sI}", "count", (json_int_t)h->count), *buckets = json_array();
     for (unsigned i = 0; i < LOAD_PERCENTILES; i++) {
-        json_object_set_new(object, load_percentiles[i].key, json_real(load_result_ms(r, latency, load_percentiles[i].share)));
+        json_object_set_new(object, load_percentiles[i].key,
+                            json_real(load_result_ms(r, latency, load_percentiles[i].share)));
     }
     json_object_set_new(object, "max_ms", json_real(load_result_ms(r, latency, 1)));
     for (size_t i = 0; i < LOAD_HISTOGRAM_BUCKETS; i++) {
@@ -73,8 +75,9 @@ static void add_lists(json_t *root, const load_result *r, mesh_slice failures)
     if (r->n_steps > 0) {
         json_t *steps = json_array();
         for (const load_step *s = r->steps; s < r->steps + r->n_steps; s++) {
-            json_array_append_new(steps, json_pack("{sf sf sf sb sb}", "rate", s->rate, "achieved", s->achieved, "p99_ms",
-                                                   s->p99_ms, "passed", s->passed, "generator_bound", s->generator_bound));
+            json_array_append_new(steps,
+                                  json_pack("{sf sf sf sb sb}", "rate", s->rate, "achieved", s->achieved, "p99_ms",
+                                            s->p99_ms, "passed", s->passed, "generator_bound", s->generator_bound));
         }
         json_object_set_new(root, "search", json_pack("{sf so}", "max_rate", r->max_rate, "steps", steps));
     }
@@ -82,12 +85,13 @@ static void add_lists(json_t *root, const load_result *r, mesh_slice failures)
 
 void load_json_write(const load_result *r, mesh_slice failures, mesh_buf *out)
 {
-    json_t *root = json_pack("{si ss sb sb so sI sI sf sf sf sf sf s{sf sb}}", "format", FORMAT, "scenario", r->plan.scenario->name,
-                             "passed", failures.size == 0, "interrupted", r->interrupted, "plan", plan_to_json(&r->plan),
-                             "processes", (json_int_t)r->processes, "started_ms", (json_int_t)r->started_ms, "seconds",
-                             r->seconds, "connect_s", r->connect_s, "setup_s", r->setup_s, "messages_per_s",
-                             load_result_rate(r, LOAD_ACKNOWLEDGED), "deliveries_per_s", load_result_rate(r, LOAD_DELIVERED),
-                             "generator", "cpu", r->cpu, "bottleneck", r->generator_bound);
+    json_t *root =
+        json_pack("{si ss sb sb so sI sI sf sf sf sf sf s{sf sb}}", "format", FORMAT, "scenario",
+                  r->plan.scenario->name, "passed", failures.size == 0, "interrupted", r->interrupted, "plan",
+                  plan_to_json(&r->plan), "processes", (json_int_t)r->processes, "started_ms",
+                  (json_int_t)r->started_ms, "seconds", r->seconds, "connect_s", r->connect_s, "setup_s", r->setup_s,
+                  "messages_per_s", load_result_rate(r, LOAD_ACKNOWLEDGED), "deliveries_per_s",
+                  load_result_rate(r, LOAD_DELIVERED), "generator", "cpu", r->cpu, "bottleneck", r->generator_bound);
     add_lists(root, r, failures);
     add_measurements(root, r);
     char *text = json_dumps(root, JSON_COMPACT | JSON_REAL_PRECISION(10));

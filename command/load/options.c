@@ -22,7 +22,8 @@ typedef struct texts {
 } texts;
 
 static const char about[] =
-    "Load-tests a cluster with its own users, and verifies that every acknowledged message reaches every device once and\n"
+    "Load-tests a cluster with its own users, and verifies that every acknowledged message reaches every device once "
+    "and\n"
     "in order. The messages are real: the cluster stores them, and they trigger webhooks.\n"
     "  direct: pairs of users exchange messages (1000 users, 1000 messages/s)\n"
     "  group: users write to groups (1000 users in groups of 50, 100 messages/s)\n"
@@ -31,7 +32,8 @@ static const char about[] =
     "  storm: all clients reconnect at once, repeatedly (1000 users, 100 messages/s)\n"
     "  mix: direct and group messages, receipts, typing, presence and history (1000 users, 2 devices, 200 messages/s)\n"
     "  merge: combines the --json results of processes that shared a test\n"
-    "A TIME is a number with the unit ms, s, m or h. The exit status is 1 if verification fails or a threshold is missed.";
+    "A TIME is a number with the unit ms, s, m or h. The exit status is 1 if verification fails or a threshold is "
+    "missed.";
 
 static bool refuse(const char *message)
 {
@@ -58,11 +60,13 @@ static bool parse_time(const char *name, const char *text, uint64_t fallback, ui
             return true;
         }
     }
-    cmd_args_fail("--%s is '%s'; use a positive time of at most %uh with a unit, such as 200ms, 30s or 5m", name, text, (unsigned)max_hours);
+    cmd_args_fail("--%s is '%s'; use a positive time of at most %uh with a unit, such as 200ms, 30s or 5m", name, text,
+                  (unsigned)max_hours);
     return false;
 }
 
-static bool parse_count(const char *name, const char *text, unsigned fallback, unsigned min, unsigned max, unsigned *out)
+static bool parse_count(const char *name, const char *text, unsigned fallback, unsigned min, unsigned max,
+                        unsigned *out)
 {
     int64_t number = fallback;
     bool ok = text == NULL || cmd_args_int(name, text, 0, min, max, &number);
@@ -109,12 +113,9 @@ static bool check_combination(const texts *t, const load_scenario *s)
         const char *name, *text;
         bool applies;
     } rules[] = {
-        { "users", t->users, !s->channel },
-        { "subscribers", t->subscribers, s->channel },
-        { "viewers", t->viewers, s->channel },
-        { "group-size", t->group_size, s->group_size > 0 },
-        { "every", t->every, s->storm },
-        { "find-max", t->find_max, !s->logins },
+        { "users", t->users, !s->channel },    { "subscribers", t->subscribers, s->channel },
+        { "viewers", t->viewers, s->channel }, { "group-size", t->group_size, s->group_size > 0 },
+        { "every", t->every, s->storm },       { "find-max", t->find_max, !s->logins },
     };
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
         if (rules[i].text != NULL && !rules[i].applies) {
@@ -122,7 +123,8 @@ static bool check_combination(const texts *t, const load_scenario *s)
             return false;
         }
     }
-    return t->find_max == NULL || t->part == NULL || refuse("--find-max runs in one process and cannot be combined with --part");
+    return t->find_max == NULL || t->part == NULL ||
+           refuse("--find-max runs in one process and cannot be combined with --part");
 }
 
 /* There are enough posters that the default rate limit and invitation quota of each suffice. */
@@ -135,7 +137,8 @@ static bool parse_channel(const texts *t, unsigned part, unsigned parts, load_pl
     }
     viewers = share(viewers, part, parts);
     p->subscribers = share(p->subscribers, part, parts);
-    p->posters = t->find_max != NULL ? POSTERS_MAX : (unsigned)fmin(POSTERS_MAX, ceil(fmax(p->rate / 20, p->subscribers / 2000.0)));
+    p->posters = t->find_max != NULL ? POSTERS_MAX
+                                     : (unsigned)fmin(POSTERS_MAX, ceil(fmax(p->rate / 20, p->subscribers / 2000.0)));
     p->users = p->posters + viewers;
     return viewers > 0 || refuse("--viewers must be at least the number of parts");
 }
@@ -170,14 +173,16 @@ static bool parse_plan(const texts *t, load_plan *p)
         cmd_args_fail("this process has %u users, but one chat needs %u; raise --users", p->users, needed);
         return false;
     }
-    return p->users * p->devices <= CLIENTS_MAX || refuse("one process has at most 1000000 connections; split the test with --part");
+    return p->users * p->devices <= CLIENTS_MAX ||
+           refuse("one process has at most 1000000 connections; split the test with --part");
 }
 
 /* Without --url, the only target is the installation in the data directory. */
 static bool parse_urls(const char *list, load_options *o)
 {
     if (list == NULL && !cmd_data_exists(o->data, "cluster.conf")) {
-        cmd_args_fail("there is no installation in %s; name the cluster with --url, or its directory with --data", o->data);
+        cmd_args_fail("there is no installation in %s; name the cluster with --url, or its directory with --data",
+                      o->data);
         return false;
     }
     if (list == NULL) {
@@ -229,8 +234,10 @@ bool load_options_parse(load_options *o, int argc, char **argv, int *exit_code)
     texts t = { 0 };
     *o = (load_options){ .data = "data" };
     const cmd_option options[] = {
-        { "url", "URL", "ws:// or wss:// URLs of the cluster, separated by commas (default: the installation in --data)", &t.url },
-        { "data", "DIR", "data directory of a local installation, for its port and token key (default: data)", &o->data },
+        { "url", "URL",
+          "ws:// or wss:// URLs of the cluster, separated by commas (default: the installation in --data)", &t.url },
+        { "data", "DIR", "data directory of a local installation, for its port and token key (default: data)",
+          &o->data },
         { "key", "FILE", "token key of the cluster (default: token.key in --data)", &o->key },
         { "tenant", "TENANT", "tenant of the test's users (default: default)", &o->tenant },
         { "users", "N", "number of connected users", &t.users },
@@ -244,20 +251,29 @@ bool load_options_parse(load_options *o, int argc, char **argv, int *exit_code)
         { "every", "TIME", "storm: time between two storms (default: 10s)", &t.every },
         { "receipts", NULL, "send read receipts and receive delivery receipts, as the mix always does", &t.receipts },
         { "protocol", "NAME", "json or protobuf (default: json)", &t.protocol },
-        { "timeout", "TIME", "limit for each wait: connecting, creating chats, last acks, last deliveries (default: 60s)", &t.timeout },
-        { "max-p50", "TIME", "fail if the median latency of deliveries (idle and storm: of logins) is higher", &t.max[0] },
+        { "timeout", "TIME",
+          "limit for each wait: connecting, creating chats, last acks, last deliveries (default: 60s)", &t.timeout },
+        { "max-p50", "TIME", "fail if the median latency of deliveries (idle and storm: of logins) is higher",
+          &t.max[0] },
         { "max-p99", "TIME", "fail if the 99th percentile is higher", &t.max[1] },
         { "max-p999", "TIME", "fail if the 99.9th percentile is higher", &t.max[2] },
         { "max-errors", "N", "fail if there are more error responses and disconnects", &t.max_errors },
-        { "find-max", NULL, "search from --rate for the highest rate that meets the thresholds (default: --max-p99 200ms)", &t.find_max },
+        { "find-max", NULL,
+          "search from --rate for the highest rate that meets the thresholds (default: --max-p99 200ms)", &t.find_max },
         { "part", "I/N", "run part I of a test whose users and rate are divided among N processes", &t.part },
-        { "start-at", "SECONDS", "start sending at this Unix time, so that several processes start together", &t.start_at },
+        { "start-at", "SECONDS", "start sending at this Unix time, so that several processes start together",
+          &t.start_at },
         { "json", NULL, "print the result as JSON instead of a summary", &t.json },
         { "report", "FILE", "write a self-contained HTML report with plots", &o->report },
         { "quiet", NULL, "do not print progress", &t.quiet },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley load direct | group | channel | idle | storm | mix | merge FILE... [options]", about, options, o->words, 1, 1 + LOAD_FILES_MAX };
+    const cmd_args args = { "parley load direct | group | channel | idle | storm | mix | merge FILE... [options]",
+                            about,
+                            options,
+                            o->words,
+                            1,
+                            1 + LOAD_FILES_MAX };
     o->n_words = cmd_args_parse(&args, argc, argv, exit_code);
     if (o->n_words < 0) {
         return false;

@@ -8,7 +8,13 @@ static const load_scenario scenarios[] = {
     { .name = "channel", .devices = 1, .rate = 10, .group_percent = 100, .channel = true },
     { .name = "idle", .users = 10000, .devices = 1, .logins = true },
     { .name = "storm", .users = 1000, .devices = 1, .rate = 100, .storm = true, .logins = true },
-    { .name = "mix", .users = 1000, .devices = 2, .rate = 200, .group_size = 10, .group_percent = 30, .activity = true },
+    { .name = "mix",
+      .users = 1000,
+      .devices = 2,
+      .rate = 200,
+      .group_size = 10,
+      .group_percent = 30,
+      .activity = true },
 };
 
 const load_scenario *load_plan_scenario(const char *name)
@@ -64,7 +70,8 @@ bool load_plan_chat_of(const load_plan *p, unsigned user, bool group, unsigned *
 unsigned load_plan_pick(const load_plan *p, mesh_rand *rand, unsigned *sender)
 {
     bool group = mesh_rand_below(rand, 100) < p->scenario->group_percent;
-    unsigned chat = (group ? direct_chats(p) : 0) + (unsigned)mesh_rand_below(rand, group ? groups(p) : direct_chats(p));
+    unsigned chat =
+        (group ? direct_chats(p) : 0) + (unsigned)mesh_rand_below(rand, group ? groups(p) : direct_chats(p));
     load_chat senders = p->scenario->channel ? (load_chat){ 0, p->posters, true } : load_plan_chat(p, chat);
     *sender = senders.first + (unsigned)mesh_rand_below(rand, senders.members);
     return chat;

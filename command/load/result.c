@@ -10,11 +10,13 @@
 #define BOUND_LAG_MS 5.0
 
 const char *const load_count_names[LOAD_COUNTS] = {
-    "scheduled", "acknowledged", "unacknowledged", "delivered", "lost", "duplicated", "reordered", "corrupted",
-    "errors", "disconnects", "offline", "receipts", "typing_events", "presence_events", "body_bytes",
+    "scheduled",  "acknowledged", "unacknowledged", "delivered",       "lost",
+    "duplicated", "reordered",    "corrupted",      "errors",          "disconnects",
+    "offline",    "receipts",     "typing_events",  "presence_events", "body_bytes",
 };
 const char *const load_latency_names[LOAD_LATENCIES] = { "ack", "delivery", "login", "history", "lag" };
-const char *const load_series_names[LOAD_SERIES] = { "scheduled", "acknowledged", "delivered", "errors", "connected", "p50_ms", "p99_ms" };
+const char *const load_series_names[LOAD_SERIES] = { "scheduled", "acknowledged", "delivered", "errors",
+                                                     "connected", "p50_ms",       "p99_ms" };
 const load_percentile load_percentiles[LOAD_PERCENTILES] = {
     { "p50", "p50_ms", 0.5 },
     { "p99", "p99_ms", 0.99 },

@@ -96,7 +96,7 @@ load_result *load_result_new(const load_plan *plan);
 void load_result_destroy(load_result **r_p);
 /* Counts a problem. Problems that differ only in their numbers are one problem. */
 void load_result_problem(load_result *r, const char *name, const char *message, uint64_t count);
-bool load_result_is_limit(const load_problem *problem); /* a rate limit or quota */
+bool load_result_is_limit(const load_problem *problem);       /* a rate limit or quota */
 load_point *load_result_point(load_result *r, size_t second); /* extends the timeline; NULL beyond its limit */
 load_latency load_result_main_latency(const load_result *r);  /* the latency that the thresholds apply to */
 double load_result_ms(const load_result *r, load_latency latency, double share);

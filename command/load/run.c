@@ -27,12 +27,16 @@ load_run *load_run_new(const load_plan *plan, driver **d_p, const char *prefix, 
     run->quiet = quiet;
     run->n_clients = plan->users * plan->devices;
     run->clients = mesh_alloc(run->n_clients * sizeof *run->clients);
-    unsigned chats = load_plan_chats(plan), widest = chats > 0 ? load_plan_chat(plan, chats - 1).members * plan->devices : 1;
+    unsigned chats = load_plan_chats(plan),
+             widest = chats > 0 ? load_plan_chat(plan, chats - 1).members * plan->devices : 1;
     run->chat_ids = mesh_alloc((chats + 1) * sizeof *run->chat_ids);
     run->rand.state = 1;
     run->result = load_result_new(plan);
     load_text_generate(&run->corpus);
-    load_verify_init(&run->verify, (uint32_t)(OUTSTANDING_BITS_MAX / widest < OUTSTANDING_MAX ? OUTSTANDING_BITS_MAX / widest : OUTSTANDING_MAX), widest);
+    load_verify_init(
+        &run->verify,
+        (uint32_t)(OUTSTANDING_BITS_MAX / widest < OUTSTANDING_MAX ? OUTSTANDING_BITS_MAX / widest : OUTSTANDING_MAX),
+        widest);
     driver_want_reconnect(run->driver);
     if (plan->json) {
         driver_want_json(run->driver);
@@ -88,6 +92,18 @@ static void on_closed(void *arg, driver_conn *c, const char *why)
     load_result_problem(run->result, "disconnect", why, 1);
 }
 
+/* The server's message names a daily quota, but does not say which rate limit applied. */
+static const char *name_of_limit(const driver_conn *c, const Client__Error *error)
+{
+    if (strcmp(error->name, "rate_limited") != 0 || error->after_ms > 60000) {
+        return error->message;
+    }
+    return c->state == DRIVER_LIVE
+               ? "the request rate limit per user (edge.rate, edge.burst) or per tenant (edge.tenant_rate)"
+               : "the login rate limit per IP address (edge.address_hellos), user (edge.rate) or tenant "
+                 "(edge.tenant_share)";
+}
+
 static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error *error)
 {
     load_run *run = arg;
@@ -95,7 +111,7 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
     run->result->counts[LOAD_ERRORS]++;
     run->failed = run->failed || error->retry == CLIENT__RETRY__RETRY_REAUTH;
     client->history_request = client->history_request == id ? 0 : client->history_request;
-    load_result_problem(run->result, error->name, error->message, 1);
+    load_result_problem(run->result, error->name, name_of_limit(c, error), 1);
 }
 
 static void on_welcome(load_run *run, const Client__Welcome *welcome)
@@ -194,7 +210,8 @@ static void run_timers(load_run *run, uint64_t now)
             load_run_tend_viewer(run, driver_get(run->driver, i), now);
         }
         if (run->phase == LOAD_CONNECTING) {
-            load_run_progress(run, "connecting: %llu of %u clients\n", (unsigned long long)driver_counted(run->driver)->live, run->n_clients);
+            load_run_progress(run, "connecting: %llu of %u clients\n",
+                              (unsigned long long)driver_counted(run->driver)->live, run->n_clients);
         } else if (run->phase == LOAD_CREATING) {
             load_run_progress(run, "creating chats: %u of %u requests\n", run->tasks_done, load_run_setup_total(run));
         }
@@ -245,12 +262,15 @@ static bool turn(void *arg, uint64_t now)
 /* Returns true if the phase completed within limit_us. */
 static bool run_phase(load_run *run, load_phase phase, uint64_t limit_us)
 {
-    static const driver_handler handler = { .live = on_live, .fault = on_fault, .turn = turn, .event = on_event, .closed = on_closed };
+    static const driver_handler handler = {
+        .live = on_live, .fault = on_fault, .turn = turn, .event = on_event, .closed = on_closed
+    };
     run->phase = phase;
     run->phase_us = mesh_clock_us();
     run->ticked_us = run->phase_us;
     if (!is_complete(run)) {
-        driver_run(run->driver, &handler, run, run->phase_us + limit_us, phase == LOAD_SENDING && run->plan.rate > 0 ? TICK_US : 0);
+        driver_run(run->driver, &handler, run, run->phase_us + limit_us,
+                   phase == LOAD_SENDING && run->plan.rate > 0 ? TICK_US : 0);
     }
     return is_complete(run);
 }
@@ -296,7 +316,8 @@ void load_run_wait(load_run *run, int64_t start_ms)
 {
     int64_t ms = start_ms - mesh_clock_now().wall;
     if (ms < 0) {
-        fprintf(stderr, "parley: the preparation ended %.1f s after --start-at, so this process starts late\n", (double)-ms / 1000);
+        fprintf(stderr, "parley: the preparation ended %.1f s after --start-at, so this process starts late\n",
+                (double)-ms / 1000);
         return;
     }
     load_run_progress(run, "waiting %.0f s for the start\n", (double)ms / 1000);
@@ -307,7 +328,8 @@ static double cpu_seconds(void)
 {
     struct rusage use;
     getrusage(RUSAGE_SELF, &use);
-    return (double)(use.ru_utime.tv_sec + use.ru_stime.tv_sec) + (double)(use.ru_utime.tv_usec + use.ru_stime.tv_usec) / 1e6;
+    return (double)(use.ru_utime.tv_sec + use.ru_stime.tv_sec) +
+           (double)(use.ru_utime.tv_usec + use.ru_stime.tv_usec) / 1e6;
 }
 
 /* Completes the current result and returns it. Later events count toward a new one. */

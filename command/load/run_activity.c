@@ -1,5 +1,5 @@
-/* The requests that a chat app sends besides messages. They are not retried. A user's first device is the one in use: it
- * shows the user's chats and reads the messages. */
+/* The requests that a chat app sends besides messages. They are not retried. A user's first device is the one in use:
+ * it shows the user's chats and reads the messages. */
 #include "command/load/run_state.h"
 
 /* The chance of each request, in percent per message */
@@ -92,7 +92,8 @@ void load_run_act(load_run *run, const load_message *m)
 
 void load_run_read(load_run *run, driver_conn *c, const Client__Message *message, bool group)
 {
-    if (run->plan.receipts && c->state == DRIVER_LIVE && c->index % run->plan.devices == 0 && (!group || chance(run, GROUP_READ_PERCENT))) {
+    if (run->plan.receipts && c->state == DRIVER_LIVE && c->index % run->plan.devices == 0 &&
+        (!group || chance(run, GROUP_READ_PERCENT))) {
         Client__Read receipt = CLIENT__READ__INIT;
         receipt.chat = message->chat;
         receipt.seq = message->seq;

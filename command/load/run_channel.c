@@ -1,5 +1,5 @@
-/* The viewers of a channel. `posts` events are best effort, so a viewer fills gaps from the history, as an app does. The
- * verifier sees each post at the moment at which the viewer appends it to its copy of the channel. */
+/* The viewers of a channel. `posts` events are best effort, so a viewer fills gaps from the history, as an app does.
+ * The verifier sees each post at the moment at which the viewer appends it to its copy of the channel. */
 #include "command/load/run_state.h"
 
 #define SILENCE_US 2000000 /* after the last ack, a viewer waits this long for live posts before it fetches them */

@@ -33,7 +33,8 @@ void load_run_pump(load_run *run, driver_conn *c, uint64_t now)
     if (c->state != DRIVER_LIVE || now < client->paused_us || run->phase == LOAD_SETTLING) {
         return;
     }
-    /* After an error, one message tests whether the limit has passed. A full window of rejections would count as a flood. */
+    /* After an error, one message tests whether the limit has passed. A full window of rejections would count as a
+     * flood. */
     unsigned window = client->paused_us != 0 ? 1 : WINDOW;
     for (load_message *m = client->first; m != NULL && window > 0; m = m->next, window--) {
         m->request = m->request != 0 ? m->request : send_message(run, c, m);
@@ -149,7 +150,8 @@ void load_run_delivered(load_run *run, driver_conn *c, const Client__Message *me
     unsigned devices = run->plan.devices, user = c->index / devices, number;
     char *end;
     load_delivery delivery = { .slot = strtoull(message->client_msg_id, &end, 10), .seq = message->seq };
-    if (message->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || *end != '.' || !find_chat(run, user, message->chat, &number)) {
+    if (message->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || *end != '.' ||
+        !find_chat(run, user, message->chat, &number)) {
         return; /* not a message of this test; for example, a bot may greet new users */
     }
     load_chat chat = load_plan_chat(&run->plan, number);

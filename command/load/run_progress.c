@@ -43,9 +43,10 @@ void load_run_record_second(load_run *run)
     v[LOAD_SERIES_CONNECTED] = (double)driver_counted(run->driver)->live;
     v[LOAD_SERIES_P50_MS] = (double)load_histogram_quantile(&run->recent, 0.5) / 1000;
     v[LOAD_SERIES_P99_MS] = (double)load_histogram_quantile(&run->recent, 0.99) / 1000;
-    load_run_progress(run, "%4zu s %7.0f connected %7.0f acks/s %8.0f deliveries/s  p99 %7.1f ms %6llu unacked %5.0f errors\n",
-                      run->second, v[LOAD_SERIES_CONNECTED], v[LOAD_SERIES_ACKNOWLEDGED], v[LOAD_SERIES_DELIVERED],
-                      v[LOAD_SERIES_P99_MS], (unsigned long long)run->verify.awaiting_ack, v[LOAD_SERIES_ERRORS]);
+    load_run_progress(
+        run, "%4zu s %7.0f connected %7.0f acks/s %8.0f deliveries/s  p99 %7.1f ms %6llu unacked %5.0f errors\n",
+        run->second, v[LOAD_SERIES_CONNECTED], v[LOAD_SERIES_ACKNOWLEDGED], v[LOAD_SERIES_DELIVERED],
+        v[LOAD_SERIES_P99_MS], (unsigned long long)run->verify.awaiting_ack, v[LOAD_SERIES_ERRORS]);
     memcpy(run->counted, run->result->counts, sizeof run->counted);
     memset(&run->recent, 0, sizeof run->recent);
 }

@@ -1,8 +1,8 @@
 /* Creates the chats of a test. Setup requests are numbered, and each is idempotent, so it is retried until it succeeds.
  *
  * Request n creates chat n. A channel needs further requests, which run in stages: add the other posters, promote each
- * to admin, and add the subscribers in batches. The posters take turns, which spreads the batches over their rate limits
- * and quotas. */
+ * to admin, and add the subscribers in batches. The posters take turns, which spreads the batches over their rate
+ * limits and quotas. */
 #include <stdio.h>
 
 #include "command/load/run_state.h"
@@ -22,7 +22,8 @@ static unsigned first_batch(const load_run *run)
 
 unsigned load_run_setup_total(const load_run *run)
 {
-    return run->plan.scenario->channel ? first_batch(run) + (run->plan.subscribers + BATCH - 1) / BATCH : load_plan_chats(&run->plan);
+    return run->plan.scenario->channel ? first_batch(run) + (run->plan.subscribers + BATCH - 1) / BATCH
+                                       : load_plan_chats(&run->plan);
 }
 
 static char **list_users(const load_run *run, unsigned first, size_t n, user_list *list)
@@ -81,7 +82,8 @@ static uint64_t send_task(load_run *run, const load_task *task)
     if (!run->plan.scenario->channel || task->number == 0) {
         return create_chat(run, task, id, &list);
     }
-    return task->number > 1 && task->number < first_batch(run) ? promote(run, task, id, &list) : add_users(run, task, id, &list);
+    return task->number > 1 && task->number < first_batch(run) ? promote(run, task, id, &list)
+                                                               : add_users(run, task, id, &list);
 }
 
 static bool may_start_next(const load_run *run)
@@ -106,7 +108,8 @@ void load_run_setup_turn(load_run *run, uint64_t now)
     for (load_task *task = run->tasks; task < run->tasks + LOAD_SETUP_WINDOW; task++) {
         if (task->conn == NULL && may_start_next(run)) {
             unsigned number = run->tasks_started++;
-            *task = (load_task){ .conn = driver_get(run->driver, user_of_task(run, number) * run->plan.devices), .number = number };
+            *task = (load_task){ .conn = driver_get(run->driver, user_of_task(run, number) * run->plan.devices),
+                                 .number = number };
         }
         if (task->conn != NULL && task->request == 0 && task->due_us <= now && task->conn->state == DRIVER_LIVE) {
             task->request = send_task(run, task);

@@ -20,7 +20,8 @@ typedef struct load_client {
     uint64_t paused_us;         /* the client sends nothing before this time; 0 if it is not paused */
     uint64_t last_seq[2];       /* highest seq received in the direct chat [0], and in the group or channel [1] */
     uint64_t history_request, history_us; /* the history request in flight; 0 if there is none */
-    uint64_t have, head; /* viewers: the end of the client's copy of the channel, and the highest seq that it knows of */
+    uint64_t have,
+        head; /* viewers: the end of the client's copy of the channel, and the highest seq that it knows of */
     bool viewing, away;
 } load_client;
 
@@ -87,8 +88,8 @@ void load_run_setup_live(load_run *run, const driver_conn *c);
 
 /* ---- run_messages.c ---- */
 
-void load_run_issue(load_run *run, uint64_t now);                /* queues the messages that are due */
-void load_run_pump(load_run *run, driver_conn *c, uint64_t now); /* sends the client's queued messages, if it may */
+void load_run_issue(load_run *run, uint64_t now);                  /* queues the messages that are due */
+void load_run_pump(load_run *run, driver_conn *c, uint64_t now);   /* sends the client's queued messages, if it may */
 void load_run_resend(load_run *run, driver_conn *c, uint64_t now); /* after a reconnect */
 void load_run_acked(load_run *run, driver_conn *c, const Client__Event *event, uint64_t now);
 void load_run_send_error(load_run *run, driver_conn *c, const Client__Event *event, uint64_t now);
@@ -98,7 +99,7 @@ uint64_t load_run_retry_us(const load_run *run, const Client__Error *error);
 
 /* ---- run_activity.c ---- */
 
-void load_run_focus(load_run *run, driver_conn *c); /* subscribes a new session to typing, presence and posts */
+void load_run_focus(load_run *run, driver_conn *c);      /* subscribes a new session to typing, presence and posts */
 void load_run_act(load_run *run, const load_message *m); /* the requests that accompany a message in the mix */
 void load_run_read(load_run *run, driver_conn *c, const Client__Message *message, bool group);
 void load_run_history(load_run *run, driver_conn *c, unsigned chat, uint64_t after, uint64_t since_us);

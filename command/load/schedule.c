@@ -4,7 +4,8 @@
 
 load_schedule load_schedule_make(uint64_t start_us, uint64_t duration_us, double rate)
 {
-    return (load_schedule){ .start_us = start_us, .rate = rate, .total = (uint64_t)ceil((double)duration_us * rate / 1e6) };
+    return (
+        load_schedule){ .start_us = start_us, .rate = rate, .total = (uint64_t)ceil((double)duration_us * rate / 1e6) };
 }
 
 bool load_schedule_next(load_schedule *s, uint64_t now_us, uint64_t *due_us)

@@ -18,18 +18,20 @@ static void put_plan(const load_result *r, mesh_buf *out)
     if (p->group_size > 0) {
         mesh_buf_printf(out, ", groups of %u", p->group_size);
     }
-    mesh_buf_printf(out, ", %.7g messages/s for %g s, %s", p->rate, (double)p->duration_us / 1e6, p->json ? "JSON" : "protobuf");
+    mesh_buf_printf(out, ", %.7g messages/s for %g s, %s", p->rate, (double)p->duration_us / 1e6,
+                    p->json ? "JSON" : "protobuf");
     if (r->processes > 1) {
         mesh_buf_printf(out, ", %u processes", r->processes);
     }
-    mesh_buf_printf(out, "\nconnections  %llu, opened in %.1f s; %llu unexpected disconnects\n", (unsigned long long)p->users * p->devices,
-                    r->connect_s, count(r, LOAD_DISCONNECTS));
+    mesh_buf_printf(out, "\nconnections  %llu, opened in %.1f s; %llu unexpected disconnects\n",
+                    (unsigned long long)p->users * p->devices, r->connect_s, count(r, LOAD_DISCONNECTS));
 }
 
 static void put_counts(const load_result *r, mesh_buf *out)
 {
-    mesh_buf_printf(out, "messages     %llu scheduled, %llu acknowledged (%.0f/s), %llu errors\n", count(r, LOAD_SCHEDULED),
-                    count(r, LOAD_ACKNOWLEDGED), load_result_rate(r, LOAD_ACKNOWLEDGED), count(r, LOAD_ERRORS));
+    mesh_buf_printf(out, "messages     %llu scheduled, %llu acknowledged (%.0f/s), %llu errors\n",
+                    count(r, LOAD_SCHEDULED), count(r, LOAD_ACKNOWLEDGED), load_result_rate(r, LOAD_ACKNOWLEDGED),
+                    count(r, LOAD_ERRORS));
     mesh_buf_printf(out, "deliveries   %llu (%.0f/s): %llu lost, %llu duplicated, %llu reordered, %llu corrupted\n",
                     count(r, LOAD_DELIVERED), load_result_rate(r, LOAD_DELIVERED), count(r, LOAD_LOST),
                     count(r, LOAD_DUPLICATED), count(r, LOAD_REORDERED), count(r, LOAD_CORRUPTED));
@@ -45,9 +47,9 @@ static void put_latencies(const load_result *r, mesh_buf *out)
     mesh_buf_printf(out, "\n%-12s %9s %9s %9s %9s %11s\n", "latency (ms)", "p50", "p99", "p99.9", "max", "samples");
     for (load_latency i = 0; i < LOAD_LATENCIES; i++) {
         if (r->latencies[i].count > 0) {
-            mesh_buf_printf(out, "%-12s %9.1f %9.1f %9.1f %9.1f %11llu\n", load_latency_names[i], load_result_ms(r, i, 0.5),
-                            load_result_ms(r, i, 0.99), load_result_ms(r, i, 0.999), load_result_ms(r, i, 1),
-                            (unsigned long long)r->latencies[i].count);
+            mesh_buf_printf(out, "%-12s %9.1f %9.1f %9.1f %9.1f %11llu\n", load_latency_names[i],
+                            load_result_ms(r, i, 0.5), load_result_ms(r, i, 0.99), load_result_ms(r, i, 0.999),
+                            load_result_ms(r, i, 1), (unsigned long long)r->latencies[i].count);
         }
     }
 }
@@ -57,8 +59,8 @@ static void put_steps(const load_result *r, mesh_buf *out)
     bool bound = false, failed = false;
     mesh_buf_printf(out, "\n%-12s %9s %9s\n", "rate tried", "achieved", "p99 (ms)");
     for (const load_step *s = r->steps; s < r->steps + r->n_steps; s++) {
-        mesh_buf_printf(out, "%-12.0f %9.0f %9.1f  %s%s\n", s->rate, s->achieved, s->p99_ms, s->passed ? "passed" : "failed",
-                        s->generator_bound ? " (generator is the bottleneck)" : "");
+        mesh_buf_printf(out, "%-12.0f %9.0f %9.1f  %s%s\n", s->rate, s->achieved, s->p99_ms,
+                        s->passed ? "passed" : "failed", s->generator_bound ? " (generator is the bottleneck)" : "");
         failed = failed || !s->passed;
         bound = s->passed ? bound : s->generator_bound; /* the last failure is the lowest one */
     }

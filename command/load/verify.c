@@ -33,7 +33,9 @@ load_message *load_verify_open(load_verify *v, uint32_t devices)
         m->slot = v->n_slots;
         v->slots[v->n_slots++] = m;
     }
-    *m = (load_message){ .number = ++v->last_number, .slot = m->slot, .devices = devices, .missing = devices, .seen = m->seen };
+    *m = (load_message){
+        .number = ++v->last_number, .slot = m->slot, .devices = devices, .missing = devices, .seen = m->seen
+    };
     memset(m->seen, 0, v->words * sizeof *m->seen);
     v->awaiting_ack++;
     return m;

@@ -1,8 +1,8 @@
 /* Verifies that each acknowledged message arrives at each device once, in the order of its chat.
  *
- * A message occupies a slot until it is acknowledged and has reached all of its devices. Memory therefore depends on the
- * backlog, not on the length of the test. Messages are identified by their own numbers, not by the server's seq. This
- * detects a message that was stored twice, and an acknowledged message whose seq was reused after a failover. */
+ * A message occupies a slot until it is acknowledged and has reached all of its devices. Memory therefore depends on
+ * the backlog, not on the length of the test. Messages are identified by their own numbers, not by the server's seq.
+ * This detects a message that was stored twice, and an acknowledged message whose seq was reused after a failover. */
 #ifndef CMD_LOAD_VERIFY_H
 #define CMD_LOAD_VERIFY_H
 
