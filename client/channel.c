@@ -94,7 +94,7 @@ void client_channel_on_posts(client_session *s, const Client__Posts *posts)
     view->head = mesh_max(view->head, mesh_max(posts->last_seq, n > 0 ? posts->messages[n - 1]->seq : 0));
     view->tracking = true;
     view->streaming = !posts->ended;
-    view->ending = posts->ended;
+    view->ending = view->ended = posts->ended;
     deliver(s, posts->chat, posts->messages, n, false);
     if (!posts->ended && (n == 0 || posts->member_count > 0 || posts->n_reactions > 0)) {
         Client__Posts rest = *posts;
@@ -140,7 +140,8 @@ void client_channel_on_inbox(client_session *s, const Client__Message *m)
     }
     bool subscribed = m->notice && m->notice->role != CLIENT__ROLE__ROLE_NONE;
     bool converted = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES && m->channel != view->streaming;
-    if (converted || (subscribed && !view->streaming)) {
+    if (converted || (subscribed && !view->streaming) || (view->ended && m->seq > 0)) {
+        view->ended = false;
         client_session_put_focus(s, view->chat, false); /* the server decides at `focus` what it sends for a chat */
     }
     if (subscribed && view->streaming) {
@@ -159,10 +160,11 @@ void client_channel_reset(client_session *s)
 
 void client_session_follow(client_session *s, const char *chat, uint64_t after)
 {
-    if (!client_session_view(s, chat)) {
-        client_session_focus(s, chat, false);
-    }
     client_view *view = client_session_view(s, chat);
+    if (!view || view->ended) {
+        client_session_focus(s, chat, false);
+        view = client_session_view(s, chat);
+    }
     if (view && after > 0) {
         client_channel_cancel(s, view);
         view->after = after;

@@ -24,6 +24,9 @@ void client_session_put_focus(client_session *s, const char *chat, bool off)
     Client__Focus focus = CLIENT__FOCUS__INIT;
     focus.chat = (char *)chat;
     focus.off = off;
+    /* Without `known`, every long poll that starts a new session would return at once with the first `posts` event. */
+    const client_view *view = client_session_view(s, chat);
+    focus.known = view && view->streaming ? view->after : 0;
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_FOCUS;
     request.focus = &focus;
@@ -65,6 +68,7 @@ void client_session_focus(client_session *s, const char *chat, bool off)
     } else {
         client_view view = i < s->n_open ? take_out(s, i) : (client_view){ .chat = mesh_strdup(chat) };
         closed = s->n_open == CLIENT_FOCUS_MAX ? take_out(s, 0) : closed;
+        view.ended = false;
         s->open[s->n_open++] = view;
     }
     client_channel_cancel(s, &closed);
@@ -174,7 +178,9 @@ void client_session_resubscribe(client_session *s)
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {
-        client_session_put_focus(s, s->open[i].chat, false);
+        if (!s->open[i].ended) {
+            client_session_put_focus(s, s->open[i].chat, false);
+        }
     }
     if (s->n_watched > 0) {
         put_watch(s);

@@ -29,7 +29,7 @@ test('an SDK without channels survives notices and conversions', { skip }, async
   const problems = [];
   bob.on('error', (error) => problems.push(error));
   const hears = (text) => until(`bob receives "${text}"`, () => bob.told.includes(text), 20000, () => bob.told.join());
-  const names = () => bob.chats.map(({ name, peer }) => name || peer).sort();
+  const names = () => bob.chats.map(({ title }) => title).sort();
 
   const { chat: kept } = await ann.createGroup('kept', ['bob']);
   const { chat: converted } = await ann.createGroup('converted', ['bob']);
@@ -48,11 +48,11 @@ test('an SDK without channels survives notices and conversions', { skip }, async
 
   assert.deepEqual([...bob.told].sort(), ['before', 'created', 'created', 'direct', 'in the group', 'removed', 'reply']);
   assert.deepEqual(names(), ['ann', 'converted', 'kept']);
-  assert.equal(bob.chats.find(({ name }) => name === 'converted').role, 'none');
+  assert.equal(bob.chats.find(({ title }) => title === 'converted').role, 'none');
   assert.deepEqual(problems, []);
 
   await ann.convert(converted, 'group');
   await ann.send({ chat: converted, body: 'a group again' });
   await hears('a group again');
-  assert.equal(bob.chats.find(({ name }) => name === 'converted').role, 'member');
+  assert.equal(bob.chats.find(({ title }) => title === 'converted').role, 'member');
 });

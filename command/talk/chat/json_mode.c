@@ -284,6 +284,9 @@ static const char *keep(client_session *session, const Client__Request *r)
             return "chat: must be a valid ID";
         }
         client_session_focus(session, r->focus->chat, r->focus->off);
+        if (!r->focus->off && r->focus->known > 0) {
+            client_session_follow(session, r->focus->chat, r->focus->known);
+        }
         return NULL;
     case CLIENT__REQUEST__BODY_TYPING:
         if (!mesh_id_valid(r->typing->chat)) {

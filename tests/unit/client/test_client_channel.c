@@ -154,6 +154,7 @@ TEST_WITH(posts_missed_while_offline_are_fetched, setup, client_teardown)
     welcome(f);
     take(f);
     assert_string_equal(f->requests[0]->focus->chat, CHAT);
+    assert_int_equal(f->requests[0]->focus->known, 10);
     head(f, 12);
     page(f, expect_repair(f, 10), 11, 12);
     assert_recorded(f, "11 12 ");
@@ -219,6 +220,18 @@ TEST_WITH(the_end_is_reported_after_the_last_repair, setup, client_teardown)
     client_steps_error(f, id, FAULT_NOT_FOUND, CLIENT__RETRY__RETRY_NO, 0);
     assert_recorded(f, "ended10 ");
     assert_int_equal(client_session_waiting(f->s), 0);
+}
+
+TEST_WITH(an_ended_channel_is_reopened_only_after_a_rejoin, setup, client_teardown)
+{
+    fixture *f = *state;
+    posts(f, 1, 0, true);
+    welcome(f); /* a long poll has started a new session */
+    take(f);
+    assert_int_equal(f->n_requests, 0);
+    notice(f, 10);
+    take(f);
+    assert_string_equal(f->requests[0]->focus->chat, CHAT);
 }
 
 TEST_WITH(evicting_a_channel_ends_its_posts, setup, client_teardown)
