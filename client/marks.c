@@ -105,7 +105,8 @@ void client_marks_deliver(client_session *s, const Client__Message *m)
 {
     const client_mark *mark = mark_of(s, m->chat);
     Client__Message shown = *m;
-    if (is_listed(mark->hidden, mark->n_hidden, m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED ? m->ref_seq : m->seq)) {
+    if (is_listed(mark->hidden, mark->n_hidden,
+                  m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED ? m->ref_seq : m->seq)) {
         shown.deleted = true;
         shown.body = shown.content_type = (char *)"";
         shown.n_attachments = shown.n_mentions = shown.n_reactions = 0;

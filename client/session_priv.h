@@ -19,7 +19,7 @@ typedef struct client_view { /* an open chat */
     bool tracking;      /* the application expects every entry after `after`, so the inbox must not skip it ahead */
     bool streaming;     /* the server sends `posts` events for this chat */
     bool ending;        /* the server has ended the live posts, and the application has not been told yet */
-    bool ended; /* the live posts have ended, so `focus` is not resent until the inbox has news of the chat */
+    bool ended;         /* the live posts have ended, so `focus` is not resent until the inbox has news of the chat */
 } client_view;
 
 struct client_session {

@@ -203,7 +203,9 @@ static void fill_frame(parley_event *e, const Client__Event *frame, size_t i, co
 void libparley_event_fill(parley_event *e, const Client__Event *frame, size_t i, parley_type type, const char *me,
                           mesh_arena *arena)
 {
-    *e = (parley_event){ .type = PARLEY_OTHER, .chat = "", .user = "", .user_name = "", .text = "", .people = "", .invite_id = "" };
+    *e = (parley_event){
+        .type = PARLEY_OTHER, .chat = "", .user = "", .user_name = "", .text = "", .people = "", .invite_id = ""
+    };
     fill_frame(e, frame, i, me, arena);
     e->type = type ? type : e->type;
     e->request = frame->body_case == CLIENT__EVENT__BODY_WELCOME ? 0 : frame->id;

@@ -82,8 +82,8 @@ typedef enum parley_type {
     /* The posts of the followed channel `chat` have stopped after `seq`. You lost access, the channel became a group,
      * or you opened too many other chats. */
     PARLEY_UNFOLLOWED = 53,
-    PARLEY_OTHER = 60   /* any other protocol event; see `frame` */
-} parley_type;          /* later versions may add types; ignore unknown ones */
+    PARLEY_OTHER = 60 /* any other protocol event; see `frame` */
+} parley_type;        /* later versions may add types; ignore unknown ones */
 
 /* An event. Strings are never NULL; fields that do not apply are "" or 0. Later versions may append fields. */
 typedef struct parley_event {
@@ -107,10 +107,10 @@ typedef struct parley_event {
     /* The raw event: a packed client.Event. client.proto is installed in share/parley. */
     const void *frame;
     size_t frame_size;
-    bool to_me; /* True for another user's message that is in a direct chat, mentions you or replies to you. */
-    bool channel; /* the chat is a channel; set for PARLEY_CHAT, _NOTICE, _CREATED, _ADDED and _RULED */
-    uint32_t members;      /* PARLEY_CHAT, PARLEY_NOTICE: number of members, including subscribers */
-    uint32_t after_ms;     /* PARLEY_REFUSED: time to wait before a retry, for example in slow mode */
+    bool to_me;        /* True for another user's message that is in a direct chat, mentions you or replies to you. */
+    bool channel;      /* the chat is a channel; set for PARLEY_CHAT, _NOTICE, _CREATED, _ADDED and _RULED */
+    uint32_t members;  /* PARLEY_CHAT, PARLEY_NOTICE: number of members, including subscribers */
+    uint32_t after_ms; /* PARLEY_REFUSED: time to wait before a retry, for example in slow mode */
     const char *invite_id; /* the response to parley_invite: identifies the link for parley_uninvite */
 } parley_event;
 

@@ -328,7 +328,9 @@ uint64_t parley_uninvite(parley *p, const char *chat, const char *invite_id)
     Client__ChatUninvite uninvite = CLIENT__CHAT_UNINVITE__INIT;
     uninvite.chat = (char *)chat;
     uninvite.invite_id = (char *)invite_id;
-    return is_chat(p, chat) && is_id(p, "invite_id", invite_id) ? submit(p, CLIENT_FRAME_REQUEST(CHAT_UNINVITE, chat_uninvite, &uninvite)) : 0;
+    return is_chat(p, chat) && is_id(p, "invite_id", invite_id)
+               ? submit(p, CLIENT_FRAME_REQUEST(CHAT_UNINVITE, chat_uninvite, &uninvite))
+               : 0;
 }
 
 static uint64_t submit_ban(parley *p, const char *chat, const char *user, Client__ChatBan ban)

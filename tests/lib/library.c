@@ -449,7 +449,8 @@ int main(int argc, char **argv)
                 { "count", count },     { "follow", follow },
                 { "threads", threads }, { "relay", relay },
                 { "flood", flood },     { "tell", tell },
-                { "cycles", cycles },   { "bad_state", bad_state }, { "channel", channel } };
+                { "cycles", cycles },   { "bad_state", bad_state },
+                { "channel", channel } };
     for (size_t i = 0; i < sizeof all / sizeof *all && argc > 3; i++) {
         if (strcmp(all[i].name, argv[1]) == 0) {
             return all[i].run(argv + 2);

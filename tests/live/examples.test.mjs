@@ -136,7 +136,10 @@ async function playTogether(page, heading, ...users) {
   }
   for (const { socket, received } of Object.values(people)) {
     // The edge repeats a channel's member count on a timer, so the example cannot show those frames.
-    assert.deepEqual(received.filter((frame) => !/^{"type":"posts"(?!.*"messages")/.test(frame)), []);
+    assert.deepEqual(
+      received.filter((frame) => !/^{"type":"posts"(?!.*"messages")/.test(frame)),
+      [],
+    );
     socket.close();
   }
 }

@@ -92,9 +92,19 @@ test('a pipeline joins a channel, follows its posts and is banned', async () => 
   await shows(reader, /you are no longer in news/);
   await shows(bot, /"seq":8,.*"kind":"rules"/);
   for (const one of [owner, reader, bot]) one.stdin.end();
-  assert.deepEqual((await Promise.all([owner.ended, reader.ended, bot.ended])).map(({ code }) => code), [0, 1, 0]);
+  assert.deepEqual(
+    (await Promise.all([owner.ended, reader.ended, bot.ended])).map(({ code }) => code),
+    [0, 1, 0],
+  );
   assert.deepEqual(reader.out.match(/(early|live|first|secret)( ✓)?$/gm).sort(), ['early', 'first ✓', 'live']);
-  assert.deepEqual(bot.out.match(/(?<=^{"type":"message","chat":"[^"]+","seq":)[1-9]/gm), ['3', '4', '5', '6', '7', '8']);
+  assert.deepEqual(bot.out.match(/(?<=^{"type":"message","chat":"[^"]+","seq":)[1-9]/gm), [
+    '3',
+    '4',
+    '5',
+    '6',
+    '7',
+    '8',
+  ]);
 });
 
 test('with --json, each input and output line is a frame', async () => {

@@ -397,7 +397,8 @@ static void on_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent
 /* Returns true if the response to this request opens a chat. */
 static bool opens(const talk_pending *ask)
 {
-    return ask->kind == TALK_PENDING_NEW || ask->kind == TALK_PENDING_JOIN || (ask->kind == TALK_PENDING_OPEN && ask->text[0]);
+    return ask->kind == TALK_PENDING_NEW || ask->kind == TALK_PENDING_JOIN ||
+           (ask->kind == TALK_PENDING_OPEN && ask->text[0]);
 }
 
 static void on_answer(void *arg, uint64_t id, const Client__Event *event)

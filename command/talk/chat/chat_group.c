@@ -179,7 +179,9 @@ static bool parse_role_rule(const char *rest, Client__ChatRules *rules)
     const struct {
         const char *word;
         Client__Role *role;
-    } all[] = { { "write", &rules->post }, { "add", &rules->add }, { "rename", &rules->rename }, { "pin", &rules->pin } };
+    } all[] = {
+        { "write", &rules->post }, { "add", &rules->add }, { "rename", &rules->rename }, { "pin", &rules->pin }
+    };
     size_t size = strcspn(rest, " ");
     Client__Role role = rest[size] ? find_role(rest + size + 1) : CLIENT__ROLE__ROLE_NONE;
     size_t i = 0;
@@ -212,7 +214,8 @@ bool talk_chat_do_rules(talk_chat *chat, char *rest)
 {
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     if (!parse_role_rule(rest, &rules) && !parse_access_rule(rest, &rules)) {
-        talk_chat_fail(chat, "usage: /rules write|add|rename|pin owner|admin|member, join|read anyone|members, or grow on|off");
+        talk_chat_fail(
+            chat, "usage: /rules write|add|rename|pin owner|admin|member, join|read anyone|members, or grow on|off");
     } else if (talk_chat_need_open(chat)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);

@@ -79,7 +79,10 @@ static void request_ban(talk_chat *chat, char *user, Client__ChatBan ban)
         ban.client_msg_id = msg_id;
         ban.user = user;
         talk_chat_request(chat, CLIENT_FRAME_REQUEST(CHAT_BAN, chat_ban, &ban), TALK_PENDING_CONFIRM,
-                          ban.off ? "unbanned" : ban.mute ? "muted in this chat" : "banned", msg_id);
+                          ban.off    ? "unbanned"
+                          : ban.mute ? "muted in this chat"
+                                     : "banned",
+                          msg_id);
     }
 }
 

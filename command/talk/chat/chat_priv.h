@@ -22,7 +22,7 @@ typedef struct talk_room { /* local state of one chat */
     char *name;                      /* display name; the chat ID until the name is known */
     bool direct;
     bool channel;
-    bool joined; /* the user is known to be a member or subscriber */
+    bool joined;                /* the user is known to be a member or subscriber */
     bool unavailable;           /* the last chat list reported this chat as unavailable */
     uint64_t low, high;         /* lowest and highest message seq displayed so far; high is 0 if none */
     uint64_t gap_low, gap_high; /* seqs between low and high that were not displayed; gap_high is 0 if none */
@@ -124,7 +124,7 @@ struct talk_chat {
     mesh_ms rows_at;
     char open[MESH_ID_MAX + 1];           /* ID of the open chat; empty if none is open or it does not exist yet */
     char open_peer[MESH_USER_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
-    bool focused; /* the open chat is in focus in the session */
+    bool focused;                         /* the open chat is in focus in the session */
     mesh_table *rooms;                    /* chat ID -> talk_room */
     mesh_table *own;                      /* client_msg_ids of sent messages whose inbox entry has not arrived */
     talk_pending *pending;
@@ -285,7 +285,7 @@ bool talk_chat_need_open(talk_chat *chat);
 talk_room *talk_chat_find_room(talk_chat *chat, const char *what);
 void talk_chat_set_open(talk_chat *chat, const char *id); /* an empty ID closes the open chat */
 void talk_chat_open(talk_chat *chat, talk_room *room);    /* also prints the chat's heading */
-void talk_chat_load(talk_chat *chat, talk_room *room); /* opens the chat and requests its newest messages */
+void talk_chat_load(talk_chat *chat, talk_room *room);    /* opens the chat and requests its newest messages */
 /* Handles a failure to open a chat. In a pipe, closes the previously open chat, so that lines meant for the new chat
  * are not sent to the wrong one. In interactive mode the previous chat stays open, because the prompt shows where lines
  * will go. */
