@@ -8,7 +8,7 @@
 static uint32_t parse_count(const char *text)
 {
     size_t digits = strspn(text, "0123456789");
-    return text[digits] == '\0' && digits <= 9 ? (uint32_t)strtoul(text, NULL, 10) : 0;
+    return digits <= 9 && text[digits] == '\0' ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
 /* Consumes a leading duration and returns the time at which it ends, or 0 if there is none. */
@@ -155,7 +155,8 @@ static void end_with_expiry(talk_chat *chat, mesh_buf *line, uint64_t until_ms)
 {
     uint64_t now = talk_chat_server_time(chat);
     if (until_ms > now) {
-        mesh_buf_printf(line, ", ends in %llu min", (unsigned long long)((until_ms - now - 1) / 60000 + 1));
+        uint64_t minutes = (until_ms - now - 1) / 60000 + 1;
+        mesh_buf_printf(line, ", ends in %llu min", (unsigned long long)minutes);
     } else if (until_ms > 0) {
         mesh_buf_puts(line, ", expired");
     }
