@@ -168,12 +168,19 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     return MESH_OK;
 }
 
-static mesh_err load_head(store_users *users, store_user *user)
+/* A user without a user row (`known` is false) rarely has inbox rows, so that is checked first. Stepping backward from
+ * an empty inbox would cross all deleted rows of the preceding inboxes, which is slow in LevelDB. */
+static mesh_err load_head(store_users *users, store_user *user, bool known)
 {
     store_key prefix;
     store_key_inboxes(&prefix, user->slot, user->id);
     store_kv_iter *it = store_kv_iter_new(users->kv, store_key_slice(&prefix));
-    store_kv_iter_last(it);
+    if (!known) {
+        store_kv_iter_first(it);
+    }
+    if (known || store_kv_iter_valid(it)) {
+        store_kv_iter_last(it);
+    }
     mesh_err err = MESH_OK;
     if (store_kv_iter_valid(it)) {
         user->head = store_key_number(store_kv_iter_key(it));
@@ -198,7 +205,7 @@ mesh_err store_users_get(store_users *users, const char *id, store_user **user_p
     bool known;
     mesh_err err = load_row(users, user, &known);
     if (err == MESH_OK) {
-        err = load_head(users, user);
+        err = load_head(users, user, known);
     }
     if (err == MESH_OK && !known && user->head == 0) {
         err = store_placeholder_user_load(users->kv, users->arena, user);

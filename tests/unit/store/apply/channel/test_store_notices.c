@@ -226,6 +226,38 @@ TEST(a_removed_subscriber_is_told_and_leaves_the_queue)
     assert_null(listed(&c));
 }
 
+static void set_role(harness *r, const char *user, Mesh__Role role)
+{
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    edit.user = fixture_qualify(r, "ann");
+    edit.chat = fixture_qualify(r, "news");
+    edit.client_msg_id = fixture_id(r);
+    edit.op = MESH__EDIT_OP__EDIT_ROLE;
+    edit.members = fixture_list(r, user, &edit.n_members);
+    edit.role = role;
+    MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
+    msg.key = edit.chat;
+    ASSERT_KIND(fixture_call(r, &msg), SENT);
+}
+
+TEST(a_subscriber_gets_entries_while_promoted_and_notices_again_afterwards)
+{
+    cast c = cast_new();
+    set_role(c.chats, c.bob, MESH__ROLE__ROLE_ADMIN);
+    post(c.chats);
+    run_pass(&c);
+    set_role(c.chats, c.bob, MESH__ROLE__ROLE_MEMBER);
+    pair_settle(c.p);
+    post(c.chats);
+    run_pass(&c);
+    assert_string_equal(notices(c.bobs, c.bob), "join:1 join:4 news:5");
+    assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 50)->head, 6);
+    assert_int_equal(listed(&c)->unread, 2);
+    store_user *bob;
+    assert_int_equal(store_users_get(c.bobs->core->fsm->users, fixture_qualify(c.bobs, c.bob), &bob), MESH_OK);
+    assert_int_equal(bob->chats, 1);
+}
+
 TEST(read_all_reads_past_the_last_notice)
 {
     cast c = cast_new();
@@ -324,9 +356,26 @@ TEST(an_inbox_drops_outdated_notices_but_keeps_a_late_mention)
                      MESH__APPEND_STATE__APPEND_REFUSED);
 }
 
+static void enable_previews(harness *r)
+{
+    Mesh__StateSet set = MESH__STATE_SET__INIT;
+    Mesh__Settings settings = MESH__SETTINGS__INIT;
+    Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
+    wishes.previews = true;
+    settings.wishes = &wishes;
+    set.op = MESH__STATE_OP__STATE_SETTINGS;
+    set.settings = &settings;
+    set.user = fixture_qualify(r, "bob");
+    MESH_MSG(msg, STATE_SET, state_set, &set);
+    msg.key = set.user;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+    assert_int_equal(mesh_conf_set(r->conf, "push.previews", "1"), MESH_OK);
+}
+
 TEST(a_push_notification_has_the_name_and_no_text)
 {
     harness *r = fixture_with_phone();
+    enable_previews(r);
     ASSERT_KIND(create_channel(r, "bob"), SENT);
     post(r);
     append_notice(r, MESH__NOTICE_REASON__NOTICE_NEWS, 2, 1);
