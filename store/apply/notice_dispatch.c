@@ -37,8 +37,9 @@ static void apply_local(store_fsm *fsm)
     size_t kept = 0;
     for (size_t i = 0; i < fsm->n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
-        if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' && marks->channel_notice == NULL &&
-            store_fsm_owns_id(fsm, marks->to) && !store_blocks_leave_is_early(fsm, marks)) {
+        if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' &&
+            marks->channel_notice == NULL && store_fsm_owns_id(fsm, marks->to) &&
+            !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {
             fsm->notices[kept++] = marks;

@@ -4,8 +4,8 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 
-mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
-                                 const char *user, restore_subscription *result)
+mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat, const char *user,
+                                 restore_subscription *result)
 {
     mesh_buf value = { 0 };
     ProtobufCMessage *queue;

@@ -13,8 +13,8 @@ typedef struct restore_subscription {
 } restore_subscription;
 
 /* Looks the user up in the backup of the chat's shard. */
-MESH_MUST mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot,
-                                           const char *chat, const char *user, restore_subscription *result);
+MESH_MUST mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
+                                           const char *user, restore_subscription *result);
 
 /* Makes each channel of the shard scan its subscribers once the cluster runs. The scan sends each of them a roster
  * notice and puts them into the notice queue, because their inboxes may lack the notices that were already sent.

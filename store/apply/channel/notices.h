@@ -18,7 +18,8 @@
 
 /* Saves the row of a new subscriber and sends a roster notice. `own` is true if the user joined on their own
  * request. */
-void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row, bool own);
+void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row,
+                          bool own);
 
 /* Call before deleting a subscriber's row. If the user becomes a member (`promoted`), no notice is sent, because the
  * user's inbox receives the entry that announces the change. */

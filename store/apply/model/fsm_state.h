@@ -146,7 +146,7 @@ typedef struct store_fsm {
     mesh_slot slot; /* slot of the current message's key */
     /* wall-clock time of the read request being served; log entry handlers must use `stamp` instead */
     uint64_t read_ms;
-    bool needs_purge; /* this entry deletes or replaces text, which must be purged from disk */
+    bool needs_purge;    /* this entry deletes or replaces text, which must be purged from disk */
     bool pass_scheduled; /* a channel's notification pass is due; see store/apply/channel/notice_queue.h */
     bool ring_changed;
     bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */

@@ -373,8 +373,8 @@ static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t e
         mesh_slot slot = mesh_id_slot(fsm->hash_key, marks->to);
         Mesh__AppendResult *result = appended->results[i];
         bool fenced = marks->channel_notice != NULL && fsm->fences[slot] > epoch;
-        bool takes =
-            store_fsm_owns(fsm, slot) && !fenced && !store_notice_budget_spent(fsm) && !store_blocks_leave_is_early(fsm, marks);
+        bool takes = store_fsm_owns(fsm, slot) && !fenced && !store_notice_budget_spent(fsm) &&
+                     !store_blocks_leave_is_early(fsm, marks);
         result->era = fsm->eras[slot];
         result->state = takes ? MESH__APPEND_STATE__APPEND_DUP : MESH__APPEND_STATE__APPEND_REFUSED;
         if (takes && marks->channel_notice != NULL) {
