@@ -135,6 +135,15 @@ void client_channel_on_inbox(client_session *s, const Client__Message *m)
     if (!view) {
         return;
     }
+    /* A `rules` or `role` entry can be a former subscriber's first inbox entry. The posts before it may not have been
+     * sent live yet, and after a conversion to a group they never will be. */
+    bool may_be_first =
+        m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ROLE;
+    if (may_be_first && view->head > 0 && m->seq > view->after + 1) {
+        view->head = mesh_max(view->head, m->seq - 1);
+        view->tracking = true;
+        repair(s, view);
+    }
     if (m->seq > view->after && (!view->tracking || m->seq == view->after + 1)) {
         view->after = m->seq;
     }

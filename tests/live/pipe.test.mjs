@@ -91,13 +91,14 @@ test('a pipeline joins a channel, follows its posts and is banned', async () => 
   await shows(owner, /rex: first[^]*@rex {2}banned, ends in 12\d min[^]*converted to a group/);
   await shows(reader, /you are no longer in news/);
   await shows(bot, /"seq":8,.*"kind":"rules"/);
+  await shows(bot, /"body":"secret"/); // the conversion arrives from the inbox, so it can overtake this post
   for (const one of [owner, reader, bot]) one.stdin.end();
   assert.deepEqual(
     (await Promise.all([owner.ended, reader.ended, bot.ended])).map(({ code }) => code),
     [0, 1, 0],
   );
   assert.deepEqual(reader.out.match(/(early|live|first|secret)( ✓)?$/gm).sort(), ['early', 'first ✓', 'live']);
-  assert.deepEqual(bot.out.match(/(?<=^{"type":"message","chat":"[^"]+","seq":)[1-9]/gm), [
+  assert.deepEqual(bot.out.match(/(?<=^{"type":"message","chat":"[^"]+","seq":)[1-9]/gm).sort(), [
     '3',
     '4',
     '5',

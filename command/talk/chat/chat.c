@@ -232,7 +232,7 @@ static void on_message(void *arg, const Client__Message *m)
         talk_chat_show(chat, room, m, "");
     }
     if (strcmp(chat->open, m->chat) == 0 && strcmp(m->sender, chat->user) != 0) {
-        room->to_read = m->seq;
+        room->to_read = mesh_max(room->to_read, m->seq);
     }
     if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES || m->channel) {
         bool converted = m->channel && !room->channel;

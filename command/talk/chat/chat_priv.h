@@ -22,11 +22,12 @@ typedef struct talk_room { /* local state of one chat */
     char *name;                      /* display name; the chat ID until the name is known */
     bool direct;
     bool channel;
-    bool joined;                /* the user is known to be a member or subscriber */
-    bool unavailable;           /* the last chat list reported this chat as unavailable */
-    uint64_t low, high;         /* lowest and highest message seq displayed so far; high is 0 if none */
-    uint64_t gap_low, gap_high; /* seqs between low and high that were not displayed; gap_high is 0 if none */
-    uint64_t count, seen;       /* total number of messages, and how many of them count as read */
+    bool joined;                  /* the user is known to be a member or subscriber */
+    bool unavailable;             /* the last chat list reported this chat as unavailable */
+    uint64_t low, high;           /* lowest and highest message seq displayed so far; high is 0 if none */
+    uint64_t gap_low, gap_high;   /* seqs between low and high that were not displayed; gap_high is 0 if none */
+    uint64_t late_low, late_high; /* live posts that an inbox entry has overtaken; late_high is 0 if none */
+    uint64_t count, seen;         /* total number of messages, and how many of them count as read */
     /* estimate of `seen` until a chat list reports it: all messages older than the first one received count as read */
     uint64_t assumed_seen;
     uint64_t last_inbox_seq; /* inbox_seq of the chat's last entry; orders chats by recent activity */

@@ -86,6 +86,15 @@ static void put_on_screen(talk_room *room, uint64_t seq)
 
 bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own)
 {
+    /* When a subscriber becomes a member or an admin, the first inbox entry can overtake the last live posts. */
+    if (m->inbox_seq == 0 && m->seq >= room->late_low && m->seq <= room->late_high) {
+        room->late_low = m->seq + 1;
+        return !own;
+    }
+    if (m->inbox_seq > 0 && room->channel && is_open(chat, room) && room->high > 0 && m->seq > room->high + 1) {
+        room->late_low = room->high + 1;
+        room->late_high = m->seq - 1;
+    }
     if (!chat->conf.tty) {
         return take_for_pipe(room, m, own);
     }
@@ -127,7 +136,7 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     }
     /* Clear the range of entries that were received but not displayed. The history page has just shown them, because
      * the server adds an entry to the history before it delivers the entry. */
-    room->gap_low = room->gap_high = 0;
+    room->gap_low = room->gap_high = room->late_high = 0;
 }
 
 /* ---- unread chats ---- */

@@ -210,6 +210,21 @@ TEST_WITH(live_posts_continue_after_the_entry_that_converts_a_group, setup, clie
     assert_recorded(f, "5 6 ");
 }
 
+TEST_WITH(posts_just_before_a_conversion_to_a_group_are_fetched, setup, client_teardown)
+{
+    fixture *f = *state;
+    head(f, 10);
+    posts(f, 11, 10, true);
+    Client__Message rules = **entries(12, 12);
+    rules.kind = CLIENT__ENTRY_KIND__ENTRY_KIND_RULES;
+    from_inbox(f, rules);
+    take(f);
+    const Client__Request *r = f->requests[f->n_requests - 1];
+    assert_int_equal(r->history->after, 10);
+    page(f, r->id, 11, 12);
+    assert_recorded(f, "ended10 12 11 ");
+}
+
 TEST_WITH(the_end_is_reported_after_the_last_repair, setup, client_teardown)
 {
     fixture *f = *state;

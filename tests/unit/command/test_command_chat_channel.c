@@ -31,6 +31,25 @@ TEST_WITH(notices_update_the_unread_count, terminal_setup_tty, terminal_teardown
     assert_int_equal(talk_unread_count(room), 0);
 }
 
+TEST_WITH(a_post_that_the_inbox_has_overtaken_is_shown, terminal_setup_tty, terminal_teardown)
+{
+    terminal *d = *state;
+    terminal_open_with_a_message(d);
+    talk_chat_room(d->chat, CHAT)->channel = true;
+    client_session_follow(d->f.s, CHAT, 1);
+    terminal_receive(d, terminal_message(3, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "inbox"));
+    Client__Message late = terminal_message(2, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "live"), *list[] = { &late };
+    Client__Posts posts = CLIENT__POSTS__INIT;
+    posts.chat = CHAT;
+    posts.messages = list;
+    posts.n_messages = 1;
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_POSTS;
+    event.posts = &posts;
+    input(&d->f, &event);
+    assert_recorded(&d->f, "00:00 #3 bob: inbox\n00:00 #2 bob: live\n");
+}
+
 TEST_WITH(moderation_commands_build_their_requests, terminal_setup_tty, terminal_teardown)
 {
     terminal *d = *state;
