@@ -123,6 +123,7 @@ static const char HEAD[] =
     "\"/v1/events\":{\"get\":{\"operationId\":\"events\",\"description\":\"Server-sent events, for receive-only "
     "clients. Each event is one "
     "frame.\",\"parameters\":[{\"name\":\"device\",\"in\":\"query\",\"required\":true,\"schema\":"
+    "{\"type\":\"string\"}},{\"name\":\"channel\",\"in\":\"query\",\"description\":\"A channel to watch.\",\"schema\":"
     "{\"type\":\"string\"}},{\"name\":\"Last-Event-ID\",\"in\":\"header\",\"schema\":{\"type\":\"string\"}}],"
     "\"responses\":{\"200\":{\"description\":\"An event "
     "stream.\",\"content\":{\"text/event-stream\":{\"schema\":{\"type\":"
