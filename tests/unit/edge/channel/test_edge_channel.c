@@ -244,7 +244,7 @@ EDGE_TEST(only_changed_counts_are_sent)
     page.n_reactions = 1;
     static const char *const expected[] = {
         ("{\"type\":\"posts\",\"chat\":\"room\",\"last_seq\":5,\"member_count\":9,"
-        "\"reactions\":[{\"seq\":5,\"reactions\":[{\"reaction\":\"x\",\"count\":2}]}]}\n"),
+         "\"reactions\":[{\"seq\":5,\"reactions\":[{\"reaction\":\"x\",\"count\":2}]}]}\n"),
         "",
         "{\"type\":\"posts\",\"chat\":\"room\",\"last_seq\":5,\"reactions\":[{\"seq\":5}]}\n",
     };
