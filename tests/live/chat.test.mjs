@@ -299,10 +299,6 @@ test('a restart without a state file logs in after the clock was set back', asyn
   assert.match(await chat(), /If its clock was set back, wait 60 seconds/);
 });
 
-test('the cluster shuts down cleanly', async () => {
-  await cluster.stop();
-});
-
 test('users with the longest IDs can chat', async () => {
   const [one, two] = [startChat(longId('one'), 'One'), startChat(longId('two'), 'Two')];
   const shown = (person, text) => until(`${person.name} shows ${text}`, () => person.shows(text) > 0, 20000, details);
@@ -315,4 +311,8 @@ test('users with the longest IDs can chat', async () => {
   await shown(one, 'Two: <second>');
   for (const person of [one, two]) person.child.stdin.end();
   for (const person of [one, two]) assert.equal((await person.child.ended).code, 0, details());
+});
+
+test('the cluster shuts down cleanly', async () => {
+  await cluster.stop();
 });
