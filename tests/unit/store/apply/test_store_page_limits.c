@@ -323,10 +323,10 @@ TEST(send_fields_are_limited)
 {
     harness *r = fixture_ready();
     fixture_raise_cluster_level(r);
-    ASSERT_KIND(send_with(r, (fields){ 64, 255, 1, 1024, 255, 255 }), SENT);
+    ASSERT_KIND(send_with(r, (fields){ 256, 255, 1, 1024, 1020, 255 }), SENT);
     ASSERT_KIND(send_with(r, (fields){ 5, 5, 10, 5, 5, 5 }), SENT);
-    static const fields beyond[] = { { 65, 5, 1, 5, 5, 5 },   { 5, 256, 1, 5, 5, 5 }, { 5, 5, 11, 5, 5, 5 },
-                                     { 5, 5, 1, 1025, 5, 5 }, { 5, 5, 1, 5, 256, 5 }, { 5, 5, 1, 5, 5, 256 } };
+    static const fields beyond[] = { { 257, 5, 1, 5, 5, 5 },  { 5, 256, 1, 5, 5, 5 },  { 5, 5, 11, 5, 5, 5 },
+                                     { 5, 5, 1, 1025, 5, 5 }, { 5, 5, 1, 5, 1021, 5 }, { 5, 5, 1, 5, 5, 256 } };
     for (size_t i = 0; i < sizeof beyond / sizeof *beyond; i++) {
         ASSERT_FAULT(send_with(r, beyond[i]), FAULT_INVALID);
     }
