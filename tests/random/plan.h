@@ -33,6 +33,9 @@ void plan_use(plan *p); /* performs one random user action */
 /* ---- changes.c ---- */
 void plan_changes(plan *p); /* creates the users and runs the whole workload for the reference model */
 
+/* ---- channels.c ---- */
+void plan_channels(plan *p); /* creates the users, runs the channel workload and checks the result */
+
 /* ---- faults.c ---- */
 void plan_fault(plan *p); /* injects one random fault */
 void plan_repair(plan *p);

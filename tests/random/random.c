@@ -46,6 +46,7 @@
  *
  * One run in MODEL_ONE_IN, and every run with --model, has a different workload (changes.c) and a different checker.
  * It compares a reference model with three devices per user and with all rows (tests/simulator/model.h).
+ * One run in CHANNELS_ONE_IN, and every run with --channels, tests channels (channels.c) against a model of its own.
  *
  * Throughout the run, invariants.c checks that a term has one leader, that committed entries never change, and that
  * replicas with the same applied index have the same rows.
@@ -64,14 +65,15 @@
 
 #define TRACE_LINES 120
 #define TWICE_EVERY 25
-#define ASKS_MAX 64
+#define ASKS_MAX 256
 #define MODEL_ONE_IN 3    /* without --keep, the reference model checks one run in this many */
+#define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in this many tests channels */
 #define RESTORE_ONE_IN 12 /* one run in this many restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;
 static unsigned asked_shards, asked_replicas; /* 0 lets the seed choose */
-static bool asked_keep, asked_model;
+static bool asked_keep, asked_model, asked_channels;
 
 typedef struct shape {
     unsigned shards, replicas;
@@ -300,7 +302,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.shards = asked_shards ? asked_shards : chosen.shards;
     p.replicas = asked_replicas ? asked_replicas : chosen.replicas;
     p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* number of push nodes; 0 in a third of the runs */
-    bool modelled = asked_model || (!asked_keep && seed % MODEL_ONE_IN == 0);
+    bool channels = asked_channels || (!asked_keep && !asked_model && seed % CHANNELS_ONE_IN == 0);
+    bool modelled = channels || asked_model || (!asked_keep && seed % MODEL_ONE_IN == 0);
     p.keeps = asked_keep && !modelled;
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0; /* half of the runs truncate their logs constantly */
     current_seed = seed;
@@ -324,7 +327,9 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .echo = echo });
     sim_hook_refuse(p.s, 10);
     sim_moderation_silent(p.s, 5);
-    if (modelled) {
+    if (channels) {
+        plan_channels(&p);
+    } else if (modelled) {
         plan_changes(&p);
         sim_settle(p.s);
         sim_model_check(p.s);
@@ -374,7 +379,7 @@ static void report(uint64_t seed, const char *complaints)
         snprintf(with + at, sizeof with - (size_t)at, " --replicas %u", asked_replicas);
     }
     printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s)\n%s", seed, seed, with,
-           asked_model  ? " --model"
+           asked_channels ? " --channels" : asked_model  ? " --model"
            : asked_keep ? " --keep"
                         : "",
            complaints);
@@ -456,6 +461,8 @@ int main(int argc, char **argv)
             asked_keep = true;
         } else if (strcmp(argv[i], "--model") == 0) {
             asked_model = true;
+        } else if (strcmp(argv[i], "--channels") == 0) {
+            asked_channels = true;
         } else if (more && strcmp(argv[i], "--seeds") == 0) {
             seeds = strtoull(argv[++i], NULL, 10);
         } else if (more && strcmp(argv[i], "--first") == 0) {
@@ -471,7 +478,7 @@ int main(int argc, char **argv)
             asked_replicas = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
             fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
-                            "       both forms accept [--shards N] [--replicas N] [--keep | --model]\n");
+                            "       both forms accept [--shards N] [--replicas N] [--keep | --model | --channels]\n");
             return 2;
         }
     }

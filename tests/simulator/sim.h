@@ -235,9 +235,13 @@ struct sim_client { /* tests may read all fields, but write only the settings */
     mesh_ms ack_ms;                  /* maximum delay before an ack; 0 acks immediately */
     bool polls;                      /* uses long polling (POST /v1/poll) instead of a WebSocket */
     bool plain;                      /* a legacy client that requests no features */
+    bool channels;                   /* requests the feature "channels" */
     bool resync_fine;                /* allow a resync even if the client sent a cursor */
     Client__Activity activity;       /* changed by sim_activity */
     Client__Activity hello_activity; /* the activity sent in the last hello */
+    /* If set, called after the client has handled an event. */
+    void (*observe)(void *observer, const Client__Event *event);
+    void *observer;
     /* client state */
     bool has_cursor;
     uint64_t era, cursor; /* inbox position received so far */
@@ -292,6 +296,13 @@ sim_op *sim_rename(sim_client *c, const char *chat, const char *name);
 sim_op *sim_read(sim_client *c, const char *chat, uint64_t seq);
 sim_op *sim_history(sim_client *c, const char *chat, uint64_t before, uint64_t after, bool from_start, unsigned limit);
 sim_op *sim_members(sim_client *c, const char *chat);
+/* Channels, invite links and bans (request_channel.c). */
+sim_op *sim_create_channel(sim_client *c, const char *name);
+sim_op *sim_convert(sim_client *c, const char *chat, bool channel);
+sim_op *sim_invite(sim_client *c, const char *chat, unsigned uses);
+sim_op *sim_join(sim_client *c, const char *chat, const char *invite); /* one of the two must be "" */
+sim_op *sim_ban(sim_client *c, const char *chat, const char *user, bool off);
+sim_op *sim_heads(sim_client *c, const char *chat);
 /* Changes to a message. `more` is the new text or the reaction. */
 typedef enum sim_change { SIM_EDIT, SIM_DELETE, SIM_HIDE, SIM_REACT, SIM_REACT_OFF, SIM_PIN, SIM_CHANGES } sim_change;
 sim_op *sim_change_message(sim_client *c, sim_change change, const char *chat, uint64_t seq, const char *more);

@@ -149,13 +149,14 @@ static void send_hello(sim_client *c)
     static char state[] = "state";
     static char edits[] = "edits";
     static char requests[] = "requests";
-    char *features[] = { state, edits, requests };
+    static char channels[] = "channels";
+    char *features[] = { state, edits, requests, channels };
     put_token(c, &token);
     cursor.era = c->era;
     cursor.inbox_seq = c->cursor;
     cursor.state_seq = c->state_seq;
     hello.features = features;
-    hello.n_features = c->plain ? 0 : 3;
+    hello.n_features = c->plain ? 0 : c->channels ? 4 : 3;
     hello.token = (char *)token.data;
     hello.device = c->device;
     hello.cursor = c->has_cursor ? &cursor : NULL;

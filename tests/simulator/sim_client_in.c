@@ -37,6 +37,24 @@ const sim_got *sim_find(const sim_client *c, const char *chat, uint64_t seq)
     return NULL;
 }
 
+static void check_against_earlier(const sim_client *c, const Client__Message *m)
+{
+    sim *s = c->s;
+    const sim_got *old = sim_find(c, m->chat, m->seq);
+    if (old && !sim_same_entry(old->message, m, c->plain)) {
+        sim_violation(s, "%s got %s %" PRIu64 " twice with different content", c->name, m->chat, m->seq);
+    }
+    for (size_t i = c->n_got; !old && i-- > 0;) {
+        if (strcmp(c->got[i].message->chat, m->chat) == 0) {
+            if (c->got[i].message->seq > m->seq) {
+                sim_violation(s, "%s got %s %" PRIu64 " after %" PRIu64, c->name, m->chat, m->seq,
+                              c->got[i].message->seq);
+            }
+            break;
+        }
+    }
+}
+
 static void on_message(sim_client *c, const Client__Message *m)
 {
     sim *s = c->s;
@@ -51,18 +69,8 @@ static void on_message(sim_client *c, const Client__Message *m)
         sim_violation(s, "%s got inbox entry %" PRIu64 " after %" PRIu64, c->name, m->inbox_seq, c->cursor);
         return;
     }
-    const sim_got *old = sim_find(c, m->chat, m->seq);
-    if (old && !sim_same_entry(old->message, m, c->plain)) {
-        sim_violation(s, "%s got %s %" PRIu64 " twice with different content", c->name, m->chat, m->seq);
-    }
-    for (size_t i = c->n_got; !old && i-- > 0;) {
-        if (strcmp(c->got[i].message->chat, m->chat) == 0) {
-            if (c->got[i].message->seq > m->seq) {
-                sim_violation(s, "%s got %s %" PRIu64 " after %" PRIu64, c->name, m->chat, m->seq,
-                              c->got[i].message->seq);
-            }
-            break;
-        }
+    if (m->seq != 0) { /* a channel notice is not a chat entry */
+        check_against_earlier(c, m);
     }
     c->cursor = m->inbox_seq;
     keep(c, m);
@@ -162,6 +170,8 @@ static void take_event(sim_client *c, const Client__Event *e)
     case CLIENT__EVENT__BODY_PRESENCE:
         sim_watch_update(c, e->presence);
         break;
+    case CLIENT__EVENT__BODY_POSTS: /* left to the observer */
+        break;
     case CLIENT__EVENT__BODY_PONG:
         c->pong_head = e->pong->inbox_head;
         break;
@@ -190,6 +200,9 @@ void sim_client_event(sim_client *c, mesh_slice bytes)
         }
         sim_mix(s, 20 + (uint64_t)e->body_case, e->id + c->cursor);
         take_event(c, e);
+        if (c->observe) {
+            c->observe(c->observer, e);
+        }
     }
     if (err && err != MESH_AGAIN) {
         sim_violation(s, "%s got a malformed frame", c->name);

@@ -1,0 +1,233 @@
+/* Compares the channel model with the devices and with the rows of all stores. */
+#include "tests/random/channel_model.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/simulator/impl.h"
+
+#define ANSWER_MS 10000
+#define PASS_MS 25000 /* two notification passes, which are 10 s apart, and the delivery */
+
+/* Waits for the response. Returns NULL, after reporting a violation, if the request fails. */
+static const Client__Event *answer_of(sim_op *op)
+{
+    sim *s = op->by->s;
+    op->keep = true;
+    if (!SIM_WAIT(s, ANSWER_MS, op->state != OP_WAITING) || op->state != OP_DONE) {
+        sim_violation(s, "channel: request %d of %s failed with %u", (int)op->request->body_case, op->by->name,
+                      op->code);
+        return NULL;
+    }
+    return op->answer;
+}
+
+/* ---- the log ---- */
+
+/* Returns the text that a post or an edit asks for, or NULL for other requests. */
+static const char *text_of(const sim_op *op)
+{
+    const Client__Request *r = op->request;
+    return r->body_case == CLIENT__REQUEST__BODY_SEND           ? r->send->body
+           : r->body_case == CLIENT__REQUEST__BODY_MESSAGE_EDIT ? r->message_edit->body
+                                                                : NULL;
+}
+
+/* Returns the text of the request that created the entry. A rejected request counts if it had an earlier attempt. */
+static const char *requested_text(const channel_model *m, const Client__Message *entry)
+{
+    for (const sim_op *op = sim_ops(m->s); op; op = op->next_all) {
+        const Client__Request *r = op->request;
+        if (text_of(op) && (sim_sent(op) ? sim_sent(op)->seq == entry->seq : op->tries > 1) &&
+            strcmp(entry->client_msg_id, r->body_case == CLIENT__REQUEST__BODY_SEND
+                                             ? r->send->client_msg_id
+                                             : r->message_edit->client_msg_id) == 0) {
+            return text_of(op);
+        }
+    }
+    if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED) {
+        sim_violation(m->s, "channel: no request explains entry %" PRIu64, entry->seq);
+    }
+    return "";
+}
+
+/* Takes the order of the entries from the owner's history, and their texts from the requests. */
+static bool build_log(channel_model *m)
+{
+    for (bool more = true; more;) {
+        const Client__Event *e =
+            answer_of(sim_history(m->viewers[0].client, m->chat, 0, m->log.head, m->log.head == 0, 200));
+        if (!e) {
+            return false;
+        }
+        for (size_t i = 0; i < e->page->n_messages; i++) {
+            channel_log_append(&m->log, e->page->messages[i], requested_text(m, e->page->messages[i]));
+        }
+        more = e->page->has_more;
+    }
+    return true;
+}
+
+static void check_acked(const channel_model *m, const sim_op *op)
+{
+    const Client__Sent *sent = sim_sent(op);
+    if (sent->seq > m->log.head || (text_of(op) && m->log.entries[sent->seq].message_id != sent->message_id) ||
+        (op->request->body_case == CLIENT__REQUEST__BODY_MESSAGE_DELETE &&
+         !m->log.entries[op->request->message_delete->seq].deleted)) {
+        sim_violation(m->s, "channel: the log lacks %s, which was acked as %" PRIu64, sent->client_msg_id, sent->seq);
+    }
+}
+
+/* A text must be in some row if a post still has it, and otherwise in none. */
+static void check_rows(const channel_model *m, const char *text)
+{
+    char tag[CHANNEL_TAG];
+    snprintf(tag, sizeof tag, "%.*s", (int)strcspn(text, "]") + 1, text);
+    bool current = false;
+    for (uint64_t seq = 1; seq <= m->log.head; seq++) {
+        current = current || strcmp(m->log.entries[seq].tag, tag) == 0;
+    }
+    if (current != (sim_rows_with(m->s, tag) > 0)) {
+        sim_violation(m->s, "channel: %s %s", current ? "no row has the text" : "a row still has the old text", tag);
+    }
+}
+
+static void check_viewer(const channel_model *m, const channel_viewer *v)
+{
+    if (v->log.head != m->log.head) {
+        sim_violation(m->s, "channel: the viewer %s has %" PRIu64 " of %" PRIu64 " entries", v->client->name,
+                      v->log.head, m->log.head);
+        return;
+    }
+    for (uint64_t seq = 1; seq <= m->log.head; seq++) {
+        const channel_entry *has = &v->log.entries[seq], *due = &m->log.entries[seq];
+        if (has->message_id != due->message_id || has->deleted != due->deleted || strcmp(has->tag, due->tag) != 0) {
+            sim_violation(m->s, "channel: the viewer %s has entry %" PRIu64 " as \"%s\", not \"%s\"", v->client->name,
+                          seq, has->tag, due->tag);
+        }
+    }
+}
+
+/* ---- access ---- */
+
+static void check_absence(const channel_model *m, const channel_absence *absence)
+{
+    const channel_viewer *v = &m->viewers[absence->user];
+    for (uint64_t seq = absence->after + 1; seq <= m->log.head; seq++) {
+        if (v->first_heard[seq] && v->first_heard[seq] < absence->until) {
+            sim_violation(m->s, "channel: %s received entry %" PRIu64 ", but lost access after %" PRIu64,
+                          v->client->name, seq, absence->after);
+            return;
+        }
+    }
+}
+
+static void check_ban(const channel_model *m, sim_client *c)
+{
+    const sim_op *op = sim_join(c, m->chat, "");
+    if (!SIM_WAIT(m->s, ANSWER_MS, op->state != OP_WAITING) || op->state != OP_REFUSED) {
+        sim_violation(m->s, "channel: the banned user %s may join", c->user);
+    }
+}
+
+/* ---- notices ---- */
+
+static bool is_subscriber(const channel_model *m, size_t user)
+{
+    return m->channel && m->role[user] == CLIENT__ROLE__ROLE_MEMBER;
+}
+
+/* Returns true if the inbox has the entry `seq`, or a notice or an entry that shows that it exists. */
+static bool is_notified(const sim_client *c, uint64_t seq)
+{
+    for (size_t i = 0; i < c->n_got; i++) {
+        const Client__Message *got = c->got[i].message;
+        if ((got->notice ? got->notice->last_seq : got->seq) >= seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void check_unread(const channel_model *m, size_t user, uint64_t read_seq)
+{
+    const sim_client *c = m->viewers[user].client;
+    uint64_t unread = read_seq + 1;
+    while (unread <= m->log.head && !m->log.entries[unread].post) {
+        unread++;
+    }
+    if (unread <= m->log.head && !is_notified(c, unread)) {
+        sim_violation(m->s, "channel: %s has no notice of the unread post %" PRIu64, c->name, unread);
+    }
+}
+
+static void check_user(const channel_model *m, size_t user)
+{
+    sim_client *c = m->viewers[user].client;
+    const Client__Event *e = answer_of(sim_heads(c, m->chat));
+    const Client__Summary *summary = e && e->chats->n_chats ? e->chats->chats[0] : NULL;
+    Client__Role role = summary ? summary->role : CLIENT__ROLE__ROLE_NONE;
+    unsigned size = 0;
+    for (size_t i = 0; i < CHANNEL_USERS; i++) {
+        size += m->role[i] != CLIENT__ROLE__ROLE_NONE;
+    }
+    if (role != m->role[user]) {
+        sim_violation(m->s, "channel: %s has role %d, not %d", c->user, (int)role, (int)m->role[user]);
+    } else if (m->banned[user]) {
+        check_ban(m, c);
+    } else if (role == CLIENT__ROLE__ROLE_NONE) {
+        return;
+    } else if (summary->channel != m->channel || summary->member_count != size) {
+        sim_violation(m->s, "channel: %s sees channel=%d with %u members, not %d with %u", c->user, summary->channel,
+                      summary->member_count, m->channel, size);
+    } else if (is_subscriber(m, user)) {
+        check_unread(m, user, summary->read_seq);
+    }
+}
+
+/* After all users have read everything, a new post must reach every inbox again. */
+static void check_next_post(const channel_model *m)
+{
+    for (size_t user = 0; user < CHANNEL_USERS; user++) {
+        if (m->role[user] != CLIENT__ROLE__ROLE_NONE) {
+            answer_of(sim_read(m->viewers[user].client, m->chat, m->log.head));
+        }
+    }
+    const Client__Event *e = answer_of(sim_post(m->viewers[0].client, m->chat, "[last]"));
+    for (size_t user = 0; e && user < CHANNEL_USERS; user++) {
+        const sim_client *c = m->viewers[user].client;
+        if (m->role[user] != CLIENT__ROLE__ROLE_NONE && !SIM_WAIT(m->s, PASS_MS, is_notified(c, e->ack->seq))) {
+            sim_violation(m->s, "channel: %s has no notice of a post that follows a read", c->name);
+        }
+    }
+}
+
+void channel_check(channel_model *m)
+{
+    m->viewers[0].client->observe = NULL; /* the owner's copy must not profit from the history that follows */
+    sim_check_replicas_wait(m->s);
+    sim_check_replicas(m->s);
+    if (!build_log(m)) {
+        return;
+    }
+    for (const sim_op *op = sim_ops(m->s); op; op = op->next_all) {
+        if (sim_sent(op)) {
+            check_acked(m, op);
+        }
+        if (text_of(op)) {
+            check_rows(m, text_of(op));
+        }
+    }
+    for (size_t i = 0; i < m->n_absences; i++) {
+        check_absence(m, &m->absences[i]);
+    }
+    for (size_t user = 0; user < CHANNEL_USERS; user++) {
+        /* A new member of a group or of the staff receives an entry, which reveals any gap. */
+        if (m->role[user] != CLIENT__ROLE__ROLE_NONE && (m->viewers[user].focused || !is_subscriber(m, user))) {
+            check_viewer(m, &m->viewers[user]);
+        }
+        check_user(m, user);
+    }
+    check_next_post(m);
+}

@@ -1,0 +1,66 @@
+/* The reference model of one chat that changes between a channel and a group. It shares no code with the server.
+ *
+ * Joining and leaving a channel create no entries, so the log does not show their order. The workload therefore has at
+ * most one membership change in flight, and applies it to the model when it is acknowledged. All other requests are
+ * concurrent. User 0 is the owner. */
+#ifndef TESTS_RANDOM_CHANNEL_MODEL_H
+#define TESTS_RANDOM_CHANNEL_MODEL_H
+
+#include "tests/simulator/sim.h"
+
+#define CHANNEL_USERS 7
+#define CHANNEL_STEPS 200
+#define CHANNEL_ENTRIES (4 * CHANNEL_STEPS)
+#define CHANNEL_TAG 24 /* each text begins with a unique tag that is shorter than this and ends with "]" */
+
+typedef struct channel_entry {
+    uint64_t message_id;
+    bool post, deleted;
+    char tag[CHANNEL_TAG];
+} channel_entry;
+
+typedef struct channel_log {
+    channel_entry entries[CHANNEL_ENTRIES]; /* indexed by seq */
+    uint64_t head;
+} channel_log;
+
+/* A device that displays the chat. It follows `posts` events and its inbox, and fetches gaps with `history`. */
+typedef struct channel_viewer {
+    sim_client *client;
+    const char *chat;
+    bool focused;
+    channel_log log;
+    uint64_t wanted;   /* the highest seq that the device knows to exist */
+    uint64_t streamed; /* last_seq of the last `posts` event */
+    const sim_op *fetch;
+    mesh_ms first_heard[CHANNEL_ENTRIES]; /* by seq: when the device first received that entry or its seq, or 0 */
+} channel_viewer;
+
+typedef struct channel_absence {
+    size_t user;
+    uint64_t after; /* the user may not receive entries after this seq */
+    mesh_ms until;  /* when the user's return was requested, or MESH_NEVER */
+} channel_absence;
+
+typedef struct channel_model {
+    sim *s;
+    const char *chat;
+    bool channel;
+    Client__Role role[CHANNEL_USERS];
+    bool banned[CHANNEL_USERS];
+    channel_viewer viewers[CHANNEL_USERS];
+    channel_absence absences[CHANNEL_USERS + CHANNEL_STEPS];
+    size_t n_absences;
+    channel_log log; /* built by channel_check */
+} channel_model;
+
+/* channel_viewer.c */
+void channel_viewer_start(channel_viewer *v, sim_client *c, const char *chat);
+void channel_viewer_focus(channel_viewer *v, bool on);
+/* Appends the next entry. `text` is the text of a post or an edit, or "" if it is unknown. */
+void channel_log_append(channel_log *log, const Client__Message *m, const char *text);
+
+/* channel_check.c: call after sim_settle. Reports every difference as a violation. */
+void channel_check(channel_model *m);
+
+#endif

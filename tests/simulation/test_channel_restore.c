@@ -1,0 +1,80 @@
+/* Restore of a channel from a backup: its subscribers, their notices, its bans and its invite links. */
+#include "scenario.h"
+
+static sim_client *connect_user(sim *s, const char *user)
+{
+    sim_client *c = sim_client_new(s, user, "phone");
+    c->channels = true;
+    sim_hello(c, NULL);
+    WITHIN(s, 1000, sim_live(c));
+    return c;
+}
+
+static const sim_op *finished(const sim_op *op, sim_op_state state)
+{
+    WITHIN(op->by->s, 10000, op->state != OP_WAITING);
+    assert_int_equal(op->state, state);
+    return op;
+}
+
+static bool has_notice(const sim_client *c, Client__NoticeReason reason, uint64_t last_seq)
+{
+    for (size_t i = 0; i < c->n_got; i++) {
+        const Client__ChannelNotice *notice = c->got[i].message->notice;
+        if (notice && notice->reason == reason && notice->last_seq == last_seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static unsigned long long notices_sent(sim *s)
+{
+    return scenario_store_metric(s, "store1", "parley_store_channel_notices_total") +
+           scenario_store_metric(s, "store2", "parley_store_channel_notices_total");
+}
+
+static bool lists(sim_client *c, const char *chat)
+{
+    const Client__ChatList *list = finished(sim_chats(c, 0), OP_DONE)->answer->chats;
+    return list->n_chats == 1 && strcmp(list->chats[0]->chat, chat) == 0 &&
+           list->chats[0]->role == CLIENT__ROLE__ROLE_MEMBER;
+}
+
+TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
+{
+    const Client__NoticeReason news = CLIENT__NOTICE_REASON__NOTICE_REASON_NEWS;
+    sim *s = sim_new((sim_conf){ .edges = 2, .routers = 1, .shards = 2, .seed = 563 });
+    sim_client *ann = connect_user(s, "ann"), *waiting = connect_user(s, "bob"), *notified = connect_user(s, "cyd");
+    sim_client *banned = connect_user(s, "dan"), *late = connect_user(s, "eve");
+    const char *chat = scenario_acked(s, sim_create_channel(ann, "news"), 1000)->chat;
+    scenario_acked(s, sim_add(ann, chat, "bob cyd dan"), 1000);
+    scenario_acked(s, sim_ban(ann, chat, "dan", false), 1000);
+    const char *invite = finished(sim_invite(ann, chat, 1), OP_DONE)->answer->invite->invite;
+    uint64_t seq = scenario_acked(s, sim_post(ann, chat, "before"), 1000)->seq;
+    WITHIN(s, 12000, has_notice(waiting, news, seq) && has_notice(notified, news, seq));
+    finished(sim_read(waiting, chat, seq), OP_DONE);
+    assert_true(sim_backup_make(s));
+
+    scenario_acked(s, sim_ban(ann, chat, "dan", true), 1000);
+    scenario_acked(s, sim_remove(ann, chat, "cyd"), 1000);
+    finished(sim_join(late, "", invite), OP_DONE);
+    scenario_acked(s, sim_post(ann, chat, "lost"), 1000);
+    assert_true(sim_restore(s));
+    for (sim_client *c = sim_clients(s); c; c = c->next) {
+        WITHIN(s, 20000, !c->channels || (sim_live(c) && c->resyncs == 2));
+    }
+    sim_run(s, 12000);
+    assert_int_equal(notices_sent(s), 2); /* one roster notice for each subscriber */
+    assert_true(lists(waiting, chat) && lists(notified, chat) && !lists(late, chat));
+
+    /* Both subscribers are in the queue again, although only one has read the channel. */
+    assert_int_equal(scenario_acked(s, sim_post(ann, chat, "after"), 10000)->seq, seq + 1);
+    WITHIN(s, 12000, has_notice(waiting, news, seq + 1) && has_notice(notified, news, seq + 1));
+    assert_false(has_notice(late, news, seq + 1) || has_notice(banned, news, seq + 1));
+    finished(sim_join(banned, "", invite), OP_REFUSED);
+    finished(sim_join(late, "", invite), OP_DONE); /* the link's only use was rolled back */
+    finished(sim_join(connect_user(s, "fay"), "", invite), OP_REFUSED);
+    assert_string_equal(sim_violations(s), "");
+    sim_destroy(&s);
+}
