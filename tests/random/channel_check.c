@@ -125,7 +125,7 @@ static void check_absence(const channel_model *m, const channel_absence *absence
 
 static void check_ban(const channel_model *m, sim_client *c)
 {
-    const sim_op *op = sim_join(c, m->chat, "");
+    const sim_op *op = sim_join(c, m->invite);
     if (!SIM_WAIT(m->s, ANSWER_MS, op->state != OP_WAITING) || op->state != OP_REFUSED) {
         sim_violation(m->s, "channel: the banned user %s may join", c->user);
     }
@@ -230,4 +230,5 @@ void channel_check(channel_model *m)
         check_user(m, user);
     }
     check_next_post(m);
+    sim_settle(m->s); /* finishes the push jobs of that post */
 }

@@ -45,6 +45,7 @@ typedef struct channel_absence {
 typedef struct channel_model {
     sim *s;
     const char *chat;
+    const char *invite; /* a link without limits */
     bool channel;
     Client__Role role[CHANNEL_USERS];
     bool banned[CHANNEL_USERS];

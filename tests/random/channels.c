@@ -14,7 +14,6 @@
 typedef struct workload {
     plan *p;
     channel_model m;
-    const char *invite;
     struct {
         const sim_op *op; /* NULL if no change is in flight */
         size_t user;
@@ -65,14 +64,7 @@ static const sim_op *admit(workload *w, sim_client *c)
 {
     w->change.role = CLIENT__ROLE__ROLE_MEMBER;
     end_absence(&w->m, w->change.user);
-    switch (plan_pick(w->p, 3)) {
-    case 0:
-        return sim_add(w->p->client[0], w->m.chat, c->user);
-    case 1:
-        return sim_join(c, "", w->invite);
-    default:
-        return sim_join(c, w->m.chat, "");
-    }
+    return plan_pick(w->p, 2) ? sim_add(w->p->client[0], w->m.chat, c->user) : sim_join(c, w->m.invite);
 }
 
 static const sim_op *any_change(workload *w, sim_client *c)
@@ -209,12 +201,11 @@ static bool populate(workload *w)
     }
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.post = CLIENT__ROLE__ROLE_MEMBER;
-    rules.join = CLIENT__ACCESS__ACCESS_ANYONE;
     const sim_op *invite = sim_invite(owner, w->m.chat, 0);
     if (!succeeds(p, invite) || !succeeds(p, sim_rules(owner, w->m.chat, rules))) {
         return false;
     }
-    w->invite = invite->answer->invite->invite;
+    w->m.invite = invite->answer->invite->invite;
     for (unsigned i = 0; i < CHANNEL_USERS; i++) {
         start_change(w);
         (void)succeeds(p, w->change.op);

@@ -58,7 +58,7 @@ TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
 
     scenario_acked(s, sim_ban(ann, chat, "dan", true), 1000);
     scenario_acked(s, sim_remove(ann, chat, "cyd"), 1000);
-    finished(sim_join(late, "", invite), OP_DONE);
+    finished(sim_join(late, invite), OP_DONE);
     scenario_acked(s, sim_post(ann, chat, "lost"), 1000);
     assert_true(sim_restore(s));
     for (sim_client *c = sim_clients(s); c; c = c->next) {
@@ -72,9 +72,9 @@ TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
     assert_int_equal(scenario_acked(s, sim_post(ann, chat, "after"), 10000)->seq, seq + 1);
     WITHIN(s, 12000, has_notice(waiting, news, seq + 1) && has_notice(notified, news, seq + 1));
     assert_false(has_notice(late, news, seq + 1) || has_notice(banned, news, seq + 1));
-    finished(sim_join(banned, "", invite), OP_REFUSED);
-    finished(sim_join(late, "", invite), OP_DONE); /* the link's only use was rolled back */
-    finished(sim_join(connect_user(s, "fay"), "", invite), OP_REFUSED);
+    finished(sim_join(banned, invite), OP_REFUSED);
+    finished(sim_join(late, invite), OP_DONE); /* the link's only use was rolled back */
+    finished(sim_join(connect_user(s, "fay"), invite), OP_REFUSED);
     assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }

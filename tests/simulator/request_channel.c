@@ -47,12 +47,11 @@ sim_op *sim_invite(sim_client *c, const char *chat, unsigned uses)
     return sim_ask(c, &request, true);
 }
 
-sim_op *sim_join(sim_client *c, const char *chat, const char *invite)
+sim_op *sim_join(sim_client *c, const char *invite)
 {
     char id[32];
     Client__ChatJoin join = CLIENT__CHAT_JOIN__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
-    join.chat = (char *)chat;
     join.invite = (char *)invite;
     join.client_msg_id = new_id(c, id);
     request.body_case = CLIENT__REQUEST__BODY_CHAT_JOIN;

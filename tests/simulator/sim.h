@@ -300,7 +300,7 @@ sim_op *sim_members(sim_client *c, const char *chat);
 sim_op *sim_create_channel(sim_client *c, const char *name);
 sim_op *sim_convert(sim_client *c, const char *chat, bool channel);
 sim_op *sim_invite(sim_client *c, const char *chat, unsigned uses);
-sim_op *sim_join(sim_client *c, const char *chat, const char *invite); /* one of the two must be "" */
+sim_op *sim_join(sim_client *c, const char *invite);
 sim_op *sim_ban(sim_client *c, const char *chat, const char *user, bool off);
 sim_op *sim_heads(sim_client *c, const char *chat);
 /* Changes to a message. `more` is the new text or the reaction. */
