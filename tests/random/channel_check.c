@@ -230,5 +230,4 @@ void channel_check(channel_model *m)
         check_user(m, user);
     }
     check_next_post(m);
-    sim_settle(m->s); /* finishes the push jobs of that post */
 }

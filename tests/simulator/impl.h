@@ -243,6 +243,7 @@ void sim_moderation_work(sim_node *edge); /* moderation.c: serves the edge's mod
 void sim_hook_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 
 /* push.c */
+void sim_push_fini(sim *s); /* also frees the unfinished jobs */
 void sim_push_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 
 /* operator.c */

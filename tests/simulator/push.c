@@ -134,6 +134,16 @@ void sim_push_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
     sim_at(s, s->now + sim_between(s, 0, s->push.ring_ms * 1000), ring, j, n->boot);
 }
 
+void sim_push_fini(sim *s)
+{
+    for (size_t i = 0; i < s->n_heap; i++) {
+        if (s->heap[i].fn == ring || s->heap[i].fn == answer) {
+            free_job(s->heap[i].arg);
+        }
+    }
+    free(s->push.rings);
+}
+
 /* ---- for tests ---- */
 
 size_t sim_notifications(const sim *s, const sim_notification **rings_p)

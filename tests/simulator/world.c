@@ -372,7 +372,7 @@ void sim_destroy(sim **s_p)
     sim_operator_fini(s);
     sim_invariants_fini(s);
     free(s->nodes);
-    free(s->push.rings);
+    sim_push_fini(s);
     free(s->hook.chats);
     free(s->heap);
     mesh_conf_destroy(&s->mesh);
