@@ -379,9 +379,10 @@ static void report(uint64_t seed, const char *complaints)
         snprintf(with + at, sizeof with - (size_t)at, " --replicas %u", asked_replicas);
     }
     printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s)\n%s", seed, seed, with,
-           asked_channels ? " --channels" : asked_model  ? " --model"
-           : asked_keep ? " --keep"
-                        : "",
+           asked_channels ? " --channels"
+           : asked_model  ? " --model"
+           : asked_keep   ? " --keep"
+                          : "",
            complaints);
     again = true;
     run(seed, true, false, &failed, &text);
