@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { freePort, run, until } from '../../tests/lib/cluster.mjs';
 import { bodyOf, Connection } from './connection.mjs';
+import { stopProcess } from './process.mjs';
 
 const SCHEMA = '/usr/share/ejabberd/sql/pg.sql';
 // PostgreSQL refuses to run as root, so root runs both servers as the user nobody.
@@ -151,9 +152,8 @@ export default {
       connect: (user, fail) => new XmppConnection(port, user, fail),
       archived: postgres.archived,
       async stop() {
-        child.kill('SIGKILL');
-        postgres.child.kill('SIGQUIT'); // immediate shutdown
-        await Promise.all([child.ended, postgres.child.ended]);
+        await stopProcess(child, 'SIGKILL');
+        await stopProcess(postgres.child, 'SIGQUIT'); // immediate shutdown
       },
     };
   },

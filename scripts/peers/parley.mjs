@@ -4,6 +4,7 @@ import { openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { environment, freePort, parley, run, signToken, until } from '../../tests/lib/cluster.mjs';
 import { bodyOf, Connection } from './connection.mjs';
+import { stopProcess } from './process.mjs';
 
 // Every other setting has its default.
 const SETTINGS = {
@@ -134,8 +135,7 @@ export default {
       token: (user) => signToken(data, user),
       connect: (user, fail) => new ParleyConnection(port, user, fail),
       async stop() {
-        child.kill('SIGKILL');
-        await child.ended;
+        await stopProcess(child, 'SIGKILL');
       },
     };
   },

@@ -1,4 +1,5 @@
-// Reads the CPU time and the memory of a server's processes from /proc.
+// Measures the CPU time and the memory of a server's processes, and stops them.
+import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 
 const TICKS_PER_SECOND = 100; // USER_HZ
@@ -41,3 +42,12 @@ export const cpuSeconds = (roots) =>
  */
 export const memoryBytes = (roots) =>
   1024 * sum(withDescendants(roots).map((pid) => Number(/^Pss: +(\d+)/m.exec(readProc(pid, 'smaps_rollup'))?.[1])));
+
+/**
+ * Sends the signal, and resolves when the process has exited.
+ * @param {import('node:child_process').ChildProcess} child
+ * @param {NodeJS.Signals} signal
+ */
+export async function stopProcess(child, signal) {
+  if (child.kill(signal)) await once(child, 'exit');
+}
