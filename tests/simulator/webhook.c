@@ -111,6 +111,16 @@ void sim_hook_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
     sim_at(s, s->now + sim_between(s, 0, CALL_MS * 1000), arrive, c, n->boot);
 }
 
+void sim_hook_fini(sim *s)
+{
+    for (size_t i = 0; i < s->n_heap; i++) {
+        if (s->heap[i].fn == arrive || s->heap[i].fn == answer) {
+            free_call(s->heap[i].arg);
+        }
+    }
+    free(s->hook.chats);
+}
+
 void sim_hook_conf(sim *s)
 {
     mesh_hook_conf hook = {

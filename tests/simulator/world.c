@@ -373,7 +373,7 @@ void sim_destroy(sim **s_p)
     sim_invariants_fini(s);
     free(s->nodes);
     sim_push_fini(s);
-    free(s->hook.chats);
+    sim_hook_fini(s);
     free(s->heap);
     mesh_conf_destroy(&s->mesh);
     mesh_arena_destroy(&s->arena);
