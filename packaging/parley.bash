@@ -32,12 +32,14 @@ _parley() {
     done
     case "$before $value" in
     '--node '* | *' NODE') choice=NODE ;;
+    '--protocol '*) choice=PROTOCOL ;;
     *' DIR' | *' FILE') choice=FILE ;;
     *' '?*) return 0 ;; # a free-form value cannot be completed
     *) [[ "$word" == -* ]] && choice='' ;;
     esac
     case "$choice" in
     NODE) words=$(_parley_nodes "$data") ;;
+    PROTOCOL) words='json protobuf' ;;
     FILE) words='' ;;
     *) [[ "$word" == -* ]] && words=$(awk '/^  --/ { print $1 }' <<<"$help") ;;
     esac

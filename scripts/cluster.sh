@@ -15,6 +15,7 @@ usage: scripts/cluster.sh COMMAND [options]
   start NODE    start a node that is down
   restart NODE  drain a node if it is running, then start it
   roll          restart all nodes one at a time, waiting for the cluster to become healthy after each
+  load [ARGS]   run `parley load ARGS` against the cluster; the default scenario is mix
 options (defaults in parentheses):
          --edges N (2)  --routers N (2)  --shards N (1)  --replicas N (1)  --push N (0)
          --data DIR (./data)  --port P (8080)  --no-build
@@ -33,8 +34,13 @@ misuse() {
 }
 
 data=data edges='' routers='' shards='' replicas='' push='' port='' build=yes
-words=()
+words=() load_args=()
 while [ $# -gt 0 ]; do
+    if [[ ${words[0]:-} == load && $1 != --data && $1 != --data=* ]]; then
+        load_args+=("$1")
+        shift
+        continue
+    fi
     case "$1" in
     --edges | --routers | --shards | --replicas | --push | --data | --port)
         [ -n "${2:-}" ] || misuse "$1 requires a value"
@@ -341,6 +347,11 @@ roll)
     need_conf
     again="env PARLEY=$(quoted "$parley") $(quoted "$root/scripts/cluster.sh") restart --data $(quoted "$data")"
     "$parley" cluster roll --data "$data" --exec "$again {node}"
+    ;;
+load)
+    need_conf
+    [[ ${load_args[0]:--} != -* ]] || load_args=(mix "${load_args[@]}")
+    exec "$parley" load "${load_args[@]}" --data "$data"
     ;;
 '') usage >&2; exit 2 ;;
 *) misuse "unknown command $1" ;;

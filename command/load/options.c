@@ -12,7 +12,7 @@
 #include "mesh/id.h"
 
 #define CLIENTS_MAX 1000000
-#define SUBSCRIBERS_MAX 5000000
+#define SUBSCRIBERS_MAX 4000000
 #define POSTERS_MAX 50
 #define HOUR_US (3600 * UINT64_C(1000000))
 
