@@ -59,7 +59,11 @@ async function tamperingProxy(change) {
       while (input.length >= 4) {
         const [head, size] = input[1] === 126 ? [4, input.readUInt16BE(2)] : [2, input[1]];
         if (input.length < head + size) return;
-        const events = input.toString('utf8', head, head + size).trim().split('\n').map((line) => JSON.parse(line));
+        const events = input
+          .toString('utf8', head, head + size)
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line));
         input = input.subarray(head + size);
         const text = events
           .flatMap((event) => (event.kind === 'text' ? change(event, client) : [event]))
@@ -82,7 +86,9 @@ test('the scenarios deliver to every device', { concurrency: true }, async (t) =
     ),
     scenario('channel --subscribers 2001 --viewers 3', (r) => assert.equal(r.counts.delivered, 10 * 3)),
     scenario('idle --users 5', (r) => assert.equal(r.latency.login.count, 5)),
-    scenario('storm --users 4 --rate 20', (r) => assert.deepEqual([r.latency.login.count, r.counts.delivered], [4, 40])),
+    scenario('storm --users 4 --rate 20', (r) =>
+      assert.deepEqual([r.latency.login.count, r.counts.delivered], [4, 40]),
+    ),
     scenario('direct --users 2 --rate 2 --size 60000 --receipts', (r) => assert.equal(r.counts.receipts, 2)),
   ]);
 });

@@ -159,7 +159,8 @@ TEST(bodies_are_words_of_the_requested_mean_size)
 
 static load_result *result_with(int64_t started_ms, uint64_t latency_us, uint64_t samples)
 {
-    load_result *r = load_result_new(&(load_plan){ .scenario = load_plan_scenario("direct"), .users = 10, .devices = 1 });
+    load_result *r =
+        load_result_new(&(load_plan){ .scenario = load_plan_scenario("direct"), .users = 10, .devices = 1 });
     r->started_ms = started_ms;
     r->seconds = 2;
     r->counts[LOAD_ACKNOWLEDGED] = samples;
@@ -170,7 +171,8 @@ static load_result *result_with(int64_t started_ms, uint64_t latency_us, uint64_
 
 TEST(merged_results_have_the_percentiles_of_all_samples)
 {
-    load_result *a = result_with(11000, 100, 990), *b = result_with(10000, 300000, 10), *late = result_with(20000, 1, 1);
+    load_result *a = result_with(11000, 100, 990), *b = result_with(10000, 300000, 10),
+                *late = result_with(20000, 1, 1);
     mesh_buf json = { 0 }, failures = { 0 };
     b->counts[LOAD_LOST] = 3;
     load_json_write(b, (mesh_slice){ 0 }, &json);
@@ -180,7 +182,8 @@ TEST(merged_results_have_the_percentiles_of_all_samples)
     assert_true(load_result_merge(a, copy));
     assert_true(load_result_ms(a, LOAD_DELIVERY, 0.99) == 0.1 && load_result_ms(a, LOAD_DELIVERY, 0.999) == 300);
     assert_true(a->seconds == 3 && a->plan.users == 20 && a->n_points == 3);
-    assert_true(a->points[1].values[LOAD_SERIES_ACKNOWLEDGED] == 10 && a->points[2].values[LOAD_SERIES_ACKNOWLEDGED] == 990);
+    assert_true(a->points[1].values[LOAD_SERIES_ACKNOWLEDGED] == 10 &&
+                a->points[2].values[LOAD_SERIES_ACKNOWLEDGED] == 990);
     assert_false(load_result_judge(a, &(load_thresholds){ { 0, 200000, 200000 }, 0 }, &failures));
     mesh_buf_put(&failures, "", 1);
     assert_string_equal(failures.data, "lost deliveries: 3\ndelivery p99.9 is 300.0 ms; the threshold is 200 ms\n");
