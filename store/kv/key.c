@@ -275,6 +275,11 @@ void store_key_bans(store_key *key, mesh_slot slot, const char *chat)
     prefix(key, 'B', slot, chat);
 }
 
+void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const char *user)
+{
+    pair(key, 'P', slot, chat, user);
+}
+
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat)
 {
     one(key, 'I', slot, chat);

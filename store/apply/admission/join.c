@@ -52,7 +52,8 @@ static void respond_preview(mesh_arena *arena, const store_chat *chat, Mesh__Rol
 }
 
 /* Responds with the chat as it appears in the chat list. The user must be allowed to read it. */
-static void respond_summary(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChatJoin *join, Mesh__Msg *answer)
+static void respond_summary(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChatJoin *join,
+                            Mesh__Msg *answer)
 {
     Mesh__HeadAsk ask = MESH__HEAD_ASK__INIT;
     Mesh__HeadAsk *asks = &ask;

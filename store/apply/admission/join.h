@@ -1,4 +1,5 @@
-/* Joining a group or channel without being added: with an invite link, or because the chat's rule `join` is `anyone`. */
+/* Joining a group or channel without being added: with an invite link, or because the chat's rule `join` is `anyone`.
+ */
 #ifndef STORE_JOIN_H
 #define STORE_JOIN_H
 

@@ -23,18 +23,53 @@ static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
     chat->subscribers--;
 }
 
+/* Keeps the time of the subscriber's last post if slow mode still delays the next one. Otherwise a user could skip the
+ * delay by leaving and rejoining. */
+static void save_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    const Store__SubscriberRow *row = chat->slow_s > 0 ? store_subscriber_get(fsm, fsm->arena, chat, user) : NULL;
+    if (row != NULL && row->posted_ms + chat->slow_s * (uint64_t)1000 > fsm->stamp) {
+        Store__CooldownRow cooldown = STORE__COOLDOWN_ROW__INIT;
+        store_key key;
+        cooldown.posted_ms = row->posted_ms;
+        store_key_cooldown(&key, chat->slot, chat->id, user);
+        store_rows_pack(fsm->rows, &key, &cooldown, STORE_ROW_ENTRY);
+    }
+}
+
+/* Returns the time that save_cooldown has kept, or 0, and deletes its row. */
+static uint64_t take_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    store_key key;
+    mesh_slice value;
+    ProtobufCMessage *row;
+    store_key_cooldown(&key, chat->slot, chat->id, user);
+    mesh_err err = chat->slow_s > 0 ? store_rows_get(fsm->rows, &key, false, &value) : MESH_NOT_FOUND;
+    if (err == MESH_NOT_FOUND) {
+        return 0;
+    }
+    if (err != MESH_OK || mesh_wire_unpack(&store__cooldown_row__descriptor, value, fsm->arena, &row) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return 0;
+    }
+    store_rows_remove(fsm->rows, &key);
+    return ((const Store__CooldownRow *)row)->posted_ms;
+}
+
 void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, bool own)
 {
     Store__SubscriberRow row = STORE__SUBSCRIBER_ROW__INIT;
     row.name = (char *)(uintptr_t)name;
     row.read_seq = chat->head_seq;
     row.read_count = chat->head_count;
+    row.posted_ms = take_cooldown(fsm, chat, user);
     insert(fsm, chat, user, &row, own);
     store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_JOINED, user, chat->head_seq, "");
 }
 
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user)
 {
+    save_cooldown(fsm, chat, user);
     store_notices_leaving(fsm, chat, user, false);
     delete_row(fsm, chat, user);
     store_roster_log_removal(fsm, chat, user);

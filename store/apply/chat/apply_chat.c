@@ -402,7 +402,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
     if (may_add && !store_bans_allow_add(fsm, e.chat, request->members, request->n_members, answer)) {
         return;
     }
-    mesh_fault fault = forced && !leaves(request) ? check_add(fsm, &e)
+    mesh_fault fault = forced && !leaves(request)    ? check_add(fsm, &e)
                        : e.by == NULL                ? FAULT_NOT_FOUND
                        : !store_member_present(e.by) ? FAULT_DENIED
                                                      : check_edit(fsm, &e);

@@ -120,7 +120,8 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
         /* The entry must stay valid after row_arena is reset, so read it again into fsm->arena. */
         err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
-        left->copies = err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, true, entry)) : 0;
+        left->copies =
+            err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, true, entry)) : 0;
         left->texts--;
     } else if (clean(entry, user)) {
         store_entry_save(fsm, chat, entry);

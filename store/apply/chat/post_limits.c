@@ -61,7 +61,8 @@ bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t no
     store_chat *chat;
     bool posts = msg->body_case == MESH__MSG__BODY_SEND || msg->body_case == MESH__MSG__BODY_SEND_MORE ||
                  msg->body_case == MESH__MSG__BODY_SEND_JUDGED;
-    if (!posts || mesh_id_is_direct(msg->send->chat) || (chat = store_chats_cached(fsm->chats, msg->send->chat)) == NULL) {
+    if (!posts || mesh_id_is_direct(msg->send->chat) ||
+        (chat = store_chats_cached(fsm->chats, msg->send->chat)) == NULL) {
         return false;
     }
     uint64_t now_us = now_ms * 1000;

@@ -284,8 +284,8 @@ static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
         err = store_webhook_queue_row(fsm, &key, &row);
         const Mesh__HookNews *sent = done->news[i];
         /* A subscriber can join and leave several times at the same seq. */
-        bool replaced = row != NULL && store_webhook_queue_is_roster(row) &&
-                        (row->kind != sent->kind || row->ts_ms != sent->ts_ms);
+        bool replaced =
+            row != NULL && store_webhook_queue_is_roster(row) && (row->kind != sent->kind || row->ts_ms != sent->ts_ms);
         if (err == MESH_OK && row != NULL && row->seq <= sent->seq && !replaced) {
             store_webhook_queue_drop(fsm, &key);
         }

@@ -292,6 +292,27 @@ static void send_edit(fixture *f, Mesh__EditOp op, uint64_t corr)
     router_feed(f, EDGE1, &msg);
 }
 
+TEST_WITH(banning_a_member_stops_their_hints_immediately, steps_setup, router_teardown)
+{
+    fixture *f = *state;
+    Mesh__BanSet set = MESH__BAN_SET__INIT;
+    Mesh__Ban ban = MESH__BAN__INIT;
+    const Mesh__TypingNow *nothing;
+    MESH_MSG(msg, BAN_SET, ban_set, &set);
+    open_chat(f, EDGE1, 1, "default/ann", 2);
+    open_chat(f, EDGE2, 2, "default/bob", 2);
+    ban.user = "default/bob";
+    set.user = "default/ann";
+    set.chat = msg.key = CHAT;
+    set.ban = &ban;
+    msg.corr = 8;
+    router_feed(f, EDGE1, &msg);
+    send_typing(f, EDGE1, 1, "default/ann", false);
+    hints(f, ROUTER_HINTS_BEAT_MS);
+    assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
+    assert_int_equal(typing_updates(f, EDGE2, &nothing), 0);
+}
+
 TEST_WITH(removing_a_member_stops_their_hints_immediately, steps_setup, router_teardown)
 {
     fixture *f = *state;

@@ -148,12 +148,14 @@ static void evict_chat(harness *r)
     store_chats_evict_slot(r->core->fsm->chats, mesh_id_slot(r->core->fsm->hash_key, "default/g"));
 }
 
-#define EACH_KIND(r) for (int kind_ = 0; kind_ < 2 && ((r) = with_chat(kind_ == 1)) != NULL; fixture_destroy(r), kind_++)
+#define EACH_KIND(r)                                                                                                   \
+    for (int kind_ = 0; kind_ < 2 && ((r) = with_chat(kind_ == 1)) != NULL; fixture_destroy(r), kind_++)
 
 TEST(link_admits_users_until_it_is_used_up_expires_or_is_revoked)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         ASSERT_FAULT(join(r, "dan", 0), FAULT_NOT_FOUND);
         ASSERT_KIND(set_invite(r, "ann", 1, 2, 0, false), INVITE_LIST);
         ASSERT_KIND(set_invite(r, "ann", 2, 0, 1000, false), INVITE_LIST);
@@ -179,7 +181,8 @@ TEST(link_admits_users_until_it_is_used_up_expires_or_is_revoked)
 TEST(links_need_an_admin_and_end_with_the_role_of_their_creator)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         ASSERT_FAULT(set_invite(r, "bob", 1, 0, 0, false), FAULT_DENIED);
         ASSERT_FAULT(set_invite(r, "dan", 1, 0, 0, false), FAULT_NOT_FOUND);
         set_role(r, "bob", MESH__ROLE__ROLE_ADMIN);
@@ -206,7 +209,8 @@ TEST(number_of_usable_links_is_limited)
 TEST(late_retries_neither_rejoin_nor_ban_again)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         char *join_id = fixture_id(r), *ban_id = fixture_id(r);
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
         ASSERT_KIND(join_as(r, "dan", 0, join_id), CHAT_LIST);
@@ -221,7 +225,8 @@ TEST(late_retries_neither_rejoin_nor_ban_again)
 TEST(banned_user_cannot_return_until_the_ban_ends)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
         ASSERT_KIND(set_invite(r, "ann", 1, 1, 0, false), INVITE_LIST);
         ASSERT_KIND(ban(r, "ann", "bob", 1000, 0), SENT);
@@ -242,7 +247,8 @@ TEST(banned_user_cannot_return_until_the_ban_ends)
 TEST(only_a_higher_role_may_ban)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         ASSERT_FAULT(ban(r, "bob", "cat", 0, 0), FAULT_DENIED);
         set_role(r, "bob", MESH__ROLE__ROLE_ADMIN);
         set_role(r, "cat", MESH__ROLE__ROLE_ADMIN);
@@ -257,7 +263,8 @@ TEST(only_a_higher_role_may_ban)
 TEST(muted_user_reads_but_cannot_write_even_after_rejoining)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
         Mesh__Change change = MESH__CHANGE__INIT;
         MESH_MSG(msg, CHANGE, change, &change);
@@ -321,7 +328,8 @@ static bool is_deleted(harness *r, uint64_t seq)
 TEST(ban_deletes_only_the_users_messages_in_several_steps)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         uint64_t seqs[2 * STORE_ERASE_TEXTS + 1];
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
         set_role(r, "bob", MESH__ROLE__ROLE_ADMIN); /* exempt from the post rate */
@@ -343,7 +351,8 @@ TEST(ban_deletes_only_the_users_messages_in_several_steps)
 TEST(slow_mode_delays_members_but_not_retries_or_admins)
 {
     harness *r;
-    EACH_KIND (r) {
+    EACH_KIND(r)
+    {
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 2);
         ASSERT_KIND(fixture_send(r, "bob", fixture_qualify(r, "g"), NULL, "first", "text"), SENT);
         evict_chat(r);
@@ -352,6 +361,10 @@ TEST(slow_mode_delays_members_but_not_retries_or_admins)
         ASSERT_FAULT(early, FAULT_RATE_LIMITED);
         assert_in_range(early->fault->after_ms, 1400, 1500);
         assert_true(fixture_send(r, "bob", fixture_qualify(r, "g"), NULL, "first", "text")->sent->dup);
+        ASSERT_KIND(fixture_edit(r, "bob", "g", fixture_id(r), MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
+        ASSERT_KIND(join(r, "bob", 0), CHAT_LIST);
+        ASSERT_FAULT(post(r, "bob"), FAULT_RATE_LIMITED);
+        assert_int_equal(fixture_rows(r, "P"), 0);
         ASSERT_KIND(post(r, "cat"), SENT);
         ASSERT_KIND(post(r, "ann"), SENT);
         ASSERT_KIND(post(r, "ann"), SENT);
