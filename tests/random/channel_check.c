@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/num.h"
 #include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000
@@ -162,6 +163,63 @@ static void check_unread(const channel_model *m, size_t user, uint64_t read_seq)
     }
 }
 
+/* Returns true if the user's inbox, read in order, leaves the user in the chat. */
+static bool inbox_says_present(const sim_client *c)
+{
+    if (c->n_got == 0) {
+        return false;
+    }
+    const Client__Message *last = c->got[c->n_got - 1].message;
+    if (last->notice) {
+        return last->notice->role != CLIENT__ROLE__ROLE_NONE;
+    }
+    bool parts = last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REMOVED || last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_LEFT;
+    return !parts || strcmp(last->users[0], c->user) != 0;
+}
+
+/* Computes the unread count as docs/reference/derived-state.md describes. */
+static uint64_t unread_on_device(const channel_model *m, const sim_client *c)
+{
+    uint64_t own_seq = 0, own_count = 0, count = 0;
+    for (const sim_op *op = c->ops; op; op = op->next) {
+        if (op->request->body_case == CLIENT__REQUEST__BODY_SEND && sim_sent(op)) {
+            own_seq = mesh_max(own_seq, sim_sent(op)->seq);
+        }
+    }
+    for (uint64_t seq = 1; seq <= m->log.head; seq++) {
+        count += m->log.entries[seq].post;
+        own_count = seq == own_seq ? count : own_count;
+    }
+    return count - mesh_max(own_count, sim_state(c, m->chat)->read_count);
+}
+
+/* The inbox, the chat list and the state feed come from the user's shard. They must agree with `head`, which comes from
+ * the chat's shard and is NULL if the user is not in the chat. */
+static void check_user_shard(const channel_model *m, sim_client *c, const Client__Summary *head)
+{
+    const Client__Event *e = answer_of(sim_chats(c, 0));
+    const Client__Summary *listed = e && e->chats->n_chats ? e->chats->chats[0] : NULL;
+    Client__Role role = listed ? listed->role : CLIENT__ROLE__ROLE_NONE;
+    if (inbox_says_present(c) != (head != NULL)) {
+        sim_violation(m->s, "channel: the inbox of %s ends with the wrong membership", c->user);
+    }
+    if (role != (head ? head->role : CLIENT__ROLE__ROLE_NONE)) {
+        sim_violation(m->s, "channel: the chat list of %s has the wrong role %d", c->user, (int)role);
+    }
+    if (head && listed && unread_on_device(m, c) != listed->unread) {
+        sim_violation(m->s, "channel: %s computes %" PRIu64 " unread posts, but the server reports %" PRIu64, c->name,
+                      unread_on_device(m, c), listed->unread);
+    }
+    bool exact = true; /* only the user's shard knows which messages a member has sent, or has seen deleted */
+    for (size_t i = 0; i < c->n_got; i++) {
+        exact = exact && c->got[i].message->notice != NULL;
+    }
+    if (head && listed && (exact ? head->unread != listed->unread : head->unread < listed->unread)) {
+        sim_violation(m->s, "channel: `heads` reports %" PRIu64 " unread posts to %s, and the chat list %" PRIu64,
+                      head->unread, c->user, listed->unread);
+    }
+}
+
 static void check_user(const channel_model *m, size_t user)
 {
     sim_client *c = m->viewers[user].client;
@@ -172,6 +230,7 @@ static void check_user(const channel_model *m, size_t user)
     for (size_t i = 0; i < CHANNEL_USERS; i++) {
         size += m->role[i] != CLIENT__ROLE__ROLE_NONE;
     }
+    check_user_shard(m, c, role != CLIENT__ROLE__ROLE_NONE ? summary : NULL);
     if (role != m->role[user]) {
         sim_violation(m->s, "channel: %s has role %d, not %d", c->user, (int)role, (int)m->role[user]);
     } else if (m->banned[user]) {

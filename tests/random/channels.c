@@ -52,7 +52,9 @@ static void finish_change(workload *w)
                       op->by->name, op->code);
         return;
     }
-    if (w->m.role[user] != CLIENT__ROLE__ROLE_NONE && w->change.role == CLIENT__ROLE__ROLE_NONE) {
+    /* The ack of a repeated chat.leave does not show where the user's access ended. */
+    bool repeated_leave = op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE && sim_sent(op)->dup;
+    if (w->m.role[user] != CLIENT__ROLE__ROLE_NONE && w->change.role == CLIENT__ROLE__ROLE_NONE && !repeated_leave) {
         begin_absence(&w->m, user, sim_sent(op)->seq);
     }
     w->m.role[user] = w->change.role;

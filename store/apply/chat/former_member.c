@@ -3,6 +3,8 @@
  * it is applied. */
 #include "store/apply/chat/former_member.h"
 
+#include <string.h>
+
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
@@ -39,6 +41,14 @@ static const char *user_of(const Mesh__Msg *msg)
     return is_change(msg) ? msg->change->user : NULL;
 }
 
+/* Returns true if the ack describes the entry that an earlier attempt of this request created. */
+static bool acks_own_entry(store_fsm *fsm, const store_chat *chat, const char *user, const Mesh__Sent *sent)
+{
+    Mesh__Entry *entry;
+    return sent->seq > chat->expired_seq && store_entry_read_row(fsm, fsm->arena, chat->id, sent->seq, &entry) == MESH_OK &&
+           strcmp(entry->sender, user) == 0 && strcmp(entry->client_msg_id, sent->client_msg_id) == 0;
+}
+
 void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_chat *chat;
@@ -50,7 +60,8 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     Mesh__Sent *sent = answer->sent;
     const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, user);
     uint64_t end = member != NULL ? store_member_end(member, sent->seq) : 0;
-    if (end >= sent->seq) {
+    /* A former subscriber has no membership span that covers their own entries. */
+    if (end >= sent->seq || acks_own_entry(fsm, chat, user, sent)) {
         return;
     }
     bool found = end > chat->expired_seq && store_entry_read_row(fsm, fsm->arena, chat->id, end, &entry) == MESH_OK;

@@ -17,7 +17,7 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg);
 /* Keeps an ack from revealing the chat's latest entry to a former member. A request that changes nothing is normally
  * acknowledged with the chat's last entry. If the user left before that entry was added, this function changes the ack
  * to refer to the last entry that the user received. If that earlier entry has expired or does not exist, the ack's ID
- * and time are 0. */
+ * and time are 0. The retry of a request that created an entry keeps its ack. */
 void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
 
 #endif

@@ -1,4 +1,4 @@
-/* Restore of a channel from a backup: its subscribers, their notices, its bans and its invite links. */
+/* Channels on a simulated cluster: retries by former subscribers, and restore from a backup. */
 #include "scenario.h"
 
 static sim_client *connect_user(sim *s, const char *user)
@@ -76,5 +76,26 @@ TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
     finished(sim_join(late, invite), OP_DONE); /* the link's only use was rolled back */
     finished(sim_join(connect_user(s, "fay"), invite), OP_REFUSED);
     assert_string_equal(sim_violations(s), "");
+    sim_destroy(&s);
+}
+
+TEST(retry_by_a_removed_subscriber_gets_the_original_ack)
+{
+    sim *s = scenario_new(1, 1, 564);
+    sim_client *ann = connect_user(s, "ann"), *bob = connect_user(s, "bob");
+    const char *chat = scenario_acked(s, sim_create_channel(ann, "news"), 1000)->chat;
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    rules.post = CLIENT__ROLE__ROLE_MEMBER;
+    scenario_acked(s, sim_rules(ann, chat, rules), 1000);
+    scenario_acked(s, sim_add(ann, chat, "bob"), 1000);
+    uint64_t seq = scenario_acked(s, sim_post(bob, chat, "helo"), 1000)->seq;
+    sim_op *edit = sim_change_message(bob, SIM_EDIT, chat, seq, "hello");
+    const Client__Sent *first = scenario_acked(s, edit, 1000);
+    scenario_acked(s, sim_remove(ann, chat, "bob"), 1000);
+    scenario_acked(s, sim_post(ann, chat, "later"), 1000);
+    const Client__Sent *second = scenario_acked(s, sim_again(bob, edit), 1000);
+    assert_true(second->dup);
+    assert_int_equal(second->seq, first->seq);
+    assert_int_equal(second->message_id, first->message_id);
     sim_destroy(&s);
 }
