@@ -173,7 +173,8 @@ static bool inbox_says_present(const sim_client *c)
     if (last->notice) {
         return last->notice->role != CLIENT__ROLE__ROLE_NONE;
     }
-    bool parts = last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REMOVED || last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_LEFT;
+    bool parts =
+        last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REMOVED || last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_LEFT;
     return !parts || strcmp(last->users[0], c->user) != 0;
 }
 

@@ -239,7 +239,7 @@ void sim_noise_fini(sim *s);
 
 /* webhook.c */
 void sim_hook_conf(sim *s);
-void sim_hook_fini(sim *s); /* also frees the unfinished calls */
+void sim_hook_fini(sim *s);               /* also frees the unfinished calls */
 void sim_moderation_work(sim_node *edge); /* moderation.c: serves the edge's moderation requests */
 void sim_hook_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 

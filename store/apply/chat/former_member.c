@@ -45,7 +45,8 @@ static const char *user_of(const Mesh__Msg *msg)
 static bool acks_own_entry(store_fsm *fsm, const store_chat *chat, const char *user, const Mesh__Sent *sent)
 {
     Mesh__Entry *entry;
-    return sent->seq > chat->expired_seq && store_entry_read_row(fsm, fsm->arena, chat->id, sent->seq, &entry) == MESH_OK &&
+    return sent->seq > chat->expired_seq &&
+           store_entry_read_row(fsm, fsm->arena, chat->id, sent->seq, &entry) == MESH_OK &&
            strcmp(entry->sender, user) == 0 && strcmp(entry->client_msg_id, sent->client_msg_id) == 0;
 }
 
