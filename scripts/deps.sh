@@ -39,7 +39,7 @@ long_packages=(
     firefox-esr webkit2gtk-driver xvfb locales # web app tests in Firefox and WebKit
 )
 peer_packages=(
-    ejabberd erlang-p1-pgsql postgresql # the server that docs/operations/comparison.md compares parley with
+    ejabberd erlang-p1-pgsql # the server that docs/operations/comparison.md compares parley with
 )
 # llhttp is the HTTP parser. Debian 12 ships it as source, and later releases as a library.
 if grep -q '^VERSION_ID="12"' /etc/os-release; then
@@ -66,7 +66,7 @@ esac
 }
 
 installed() {
-    dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null | grep -q '^ii'
+    dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null | grep -qE '(^| )[ih]i' # h: on hold
 }
 
 as_root() {
@@ -78,7 +78,7 @@ as_root() {
 }
 
 apt_get() {
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -qq -o Dpkg::Use-Pty=0 "$@" >/dev/null
+    as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get -y -qq -o Dpkg::Use-Pty=0 "$@" >/dev/null
 }
 
 # Debian 12 has libraft 0.15, which can lose acknowledged writes. The version that parley is tested with is in
@@ -126,29 +126,38 @@ install_raft() {
     esac
 }
 
-# Installs packages without starting their services, now or at boot, because another server may be using the same port.
-install_disabled() {
-    local policy=/usr/sbin/policy-rc.d created='' new_epmd='' status=0
-    installed erlang-base || new_epmd=yes # ejabberd depends on Erlang, which enables its port mapper, epmd
+unit_files() {
+    systemctl list-unit-files --no-legend 2>/dev/null | cut -d ' ' -f 1 || true
+}
+
+# Installs a package without starting its service, now or at boot, because another server may be using the same port.
+# Units that existed before are left alone: postgresql.service, for example, belongs to every PostgreSQL version.
+install_disabled() (
+    policy=/usr/sbin/policy-rc.d
+    before=$(unit_files)
     if [ ! -e "$policy" ]; then
-        created=yes
+        trap 'as_root rm -f "$policy"' EXIT # while this file exists, no package can start or restart its service
         printf '#!/bin/sh\nexit 101\n' | as_root tee "$policy" >/dev/null
         as_root chmod 755 "$policy"
     fi
-    apt_get install --no-install-recommends "$@" || status=$?
-    [ -z "$created" ] || as_root rm -f "$policy"
-    if [ "$status" -eq 0 ] && command -v systemctl >/dev/null; then
-        as_root systemctl disable "$@" >/dev/null 2>&1 || true
-        [ -z "$new_epmd" ] || as_root systemctl disable epmd.socket epmd.service >/dev/null 2>&1 || true
-    fi
-    return "$status"
-}
+    apt_get install --no-install-recommends --no-remove "$1"
+    after=$(unit_files)
+    for unit in "$1.service" epmd.socket epmd.service; do # ejabberd depends on Erlang, which enables epmd
+        if grep -qxF "$unit" <<<"$after" && ! grep -qxF "$unit" <<<"$before"; then
+            as_root systemctl disable "$unit" >/dev/null 2>&1 || true
+        fi
+    done
+)
 
 want=("${run_packages[@]}")
 case "${1:-run}" in
 test) want+=("${test_packages[@]}") ;;
 long) want+=("${test_packages[@]}" "${long_packages[@]}") ;;
-peers) want+=("${peer_packages[@]}") ;;
+peers)
+    want+=("${peer_packages[@]}")
+    # Any PostgreSQL version will do. The package `postgresql` could add a second one to the existing service.
+    installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
+    ;;
 esac
 # npm installs lit-html for the web app, the lint tools and the test dependencies.
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
