@@ -105,7 +105,7 @@ static bool await_message(const char *dir, const mesh_conf *conf)
 {
     client_url url = cmd_data_edge(conf);
     char why[256];
-    char *token = cmd_data_token(dir, CLIENT_PROBE_USER, NULL, NULL, 600);
+    char *token = cmd_data_app_token(dir, CLIENT_PROBE_USER, NULL);
     mesh_err err = token ? client_probe(&url, token, START_MS, why, sizeof why) : MESH_IO;
     free(token);
     if (token && err != MESH_OK && !mesh_loop_stopping()) {

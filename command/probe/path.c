@@ -102,7 +102,7 @@ static void open_session(probe_path *p, mesh_ms now)
     const probe_settings *s = p->settings;
     mesh_ms wall = mesh_clock_now().wall;
     int64_t ttl_s = 2 * (PROBE_SESSION_MS + s->interval_ms) / 1000; /* longer than any session */
-    char *token = edge_jwt_create(s->token_key, mesh_qid_bare(p->user.s), s->tenant, NULL, wall / 1000, ttl_s);
+    char *token = edge_jwt_issue(s->token_key, mesh_qid_bare(p->user.s), s->tenant, NULL, wall, ttl_s, EDGE_JWT_AS_APP);
     client_session_conf conf = { .token = token,
                                  .device = "probe",
                                  .software = "parley probe",

@@ -86,6 +86,7 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
 static void set_claims(edge_session *s, const login *in)
 {
     s->rights = in->claims.rights;
+    s->app_claim = in->claims.app;
     s->issued_ms = in->claims.issued_ms;
     free(s->jti);
     s->jti = in->claims.jti[0] == '\0' ? NULL : mesh_strdup(in->claims.jti);

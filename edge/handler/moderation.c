@@ -362,9 +362,10 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
 
 /* ---- messages ---- */
 
-static bool is_probe(const Mesh__Msg *msg)
+/* The user ID alone is not enough, because end users can choose their IDs. They cannot obtain the claim. */
+static bool is_probe(const edge_session *s, const Mesh__Msg *msg)
 {
-    return !is_change(msg) && !is_of_chat(msg) && strcmp(msg->send->peer, msg->send->user) == 0 &&
+    return s->app_claim && !is_change(msg) && !is_of_chat(msg) && strcmp(msg->send->peer, msg->send->user) == 0 &&
            mesh_id_is_probe(msg->send->user);
 }
 
@@ -384,7 +385,7 @@ static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
 
 static bool needs_moderation(const edge_core *core, const edge_session *s, const Mesh__Msg *msg)
 {
-    return core->moderation->hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(msg);
+    return core->moderation->hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(s, msg);
 }
 
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg)

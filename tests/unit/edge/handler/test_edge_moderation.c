@@ -69,6 +69,26 @@ TEST_WITH(message_waits_for_the_verdict, setup, world_teardown)
     assert_string_equal(read_output(w, id), "");
 }
 
+static bool is_note_moderated(world *w, const char *user, unsigned token_flags)
+{
+    free(w->token);
+    w->token = edge_jwt_issue(world_key, user, NULL, NULL, w->now.wall, 3600, token_flags);
+    send_json(w, login(w), "{\"type\":\"send\",\"id\":1,\"to\":\"%s\",\"client_msg_id\":\"m\",\"body\":\"hi\"}", user);
+    return has_call(w);
+}
+
+/* A user could otherwise forward the unmoderated message to other chats. */
+TEST_WITH(end_user_with_a_probe_id_is_moderated, setup, world_teardown)
+{
+    assert_true(is_note_moderated(*state, MESH_PROBE_USER ":a:edge1:7", 0));
+}
+
+TEST_WITH(probe_with_the_app_claim_is_not_moderated, setup, world_teardown)
+{
+    assert_false(is_note_moderated(*state, MESH_PROBE_USER ":a:edge1:7", EDGE_JWT_AS_APP));
+    (void)edge_only(*state, ROUTER1, MESH__MSG__BODY_SEND);
+}
+
 TEST_WITH(session_keeps_its_order_without_blocking_others, setup, world_teardown)
 {
     world *w = *state;

@@ -293,6 +293,15 @@ TEST(probe_messages_cause_no_event)
     fixture_destroy(r);
 }
 
+TEST(group_of_a_probe_user_causes_events)
+{
+    harness *r = fixture_with_webhook("message");
+    fixture_create(r, MESH_PROBE_USER, "room", "c1", "", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, MESH_PROBE_USER, "room", "hi");
+    assert_non_null(fixture_wait_webhook_job(r, 1000));
+    fixture_destroy(r);
+}
+
 TEST(new_leader_finds_pending_events)
 {
     harness *r = fixture_with_webhook("message");
