@@ -1,9 +1,11 @@
 /* `parley load`: runs a load test (run.c), searches for the highest rate, or merges results, and prints the outcome. */
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "command/load/options.h"
 #include "command/load/run.h"
@@ -40,6 +42,21 @@ static bool raise_file_limit(unsigned clients)
         return false;
     }
     return true;
+}
+
+/* Runs before the test, so that a mistyped path does not cost the report of a long run. path may be NULL. */
+static bool check_report_path(const char *path)
+{
+    if (path == NULL) {
+        return true;
+    }
+    char *copy = mesh_strdup(path);
+    bool ok = access(dirname(copy), W_OK | X_OK) == 0;
+    if (!ok) {
+        cmd_args_fail("cannot write %s: %s", path, strerror(errno));
+    }
+    free(copy);
+    return ok;
 }
 
 /* Returns the longest time that the test can take. */
@@ -197,7 +214,7 @@ int cmd_load_run(int argc, char **argv)
     code = CMD_EXIT_USAGE;
     if (o.plan.scenario == NULL) {
         result = merge_files(&o);
-    } else if (read_key(&o, &key) && raise_file_limit(o.plan.users * o.plan.devices)) {
+    } else if (check_report_path(o.report) && read_key(&o, &key) && raise_file_limit(o.plan.users * o.plan.devices)) {
         result = run_test(&o, mesh_buf_slice(&key));
         code = 1;
     }

@@ -233,7 +233,9 @@ static bool is_complete(const load_run *run)
     case LOAD_FLUSHING:
         return run->verify.awaiting_ack == 0 && run->schedule.issued == run->schedule.total;
     case LOAD_SETTLING:
-        return run->verify.awaiting_devices == 0 && offline(run) == 0;
+        /* A signal skips LOAD_FLUSHING, so messages can still be in flight. */
+        return run->verify.awaiting_devices == 0 && offline(run) == 0 &&
+               (run->verify.awaiting_ack == 0 || !mesh_loop_stopping());
     default:
         return false;
     }

@@ -152,6 +152,15 @@ test('--find-max lowers a rate that misses the thresholds, and a rate limit is n
   assert.match(out, /limit hit .*edge\.rate/);
 });
 
+test('Ctrl-C waits for the messages in flight and fails the test', async () => {
+  const job = launch(`direct --users 2 --start-at ${Math.ceil(Date.now() / 1000) + 600} --json`);
+  await until('the test waits for its start', () => job.err.includes('for the start') || job.child.exitCode !== null);
+  job.child.kill('SIGINT'); // the first message is due at once, so it is in flight when the sending ends
+  const { code, result } = await job.done;
+  assert.deepEqual([code, result.failures], [1, ['the test was interrupted']]);
+  assert.equal(result.counts.acknowledged, result.counts.scheduled);
+});
+
 test('a used-up quota, a wrong key and a missing target end the test at once', async () => {
   const dir = tempDir('load');
   writeFileSync(join(dir, 'key'), 'a key that this cluster does not know'.repeat(2));
@@ -162,6 +171,7 @@ test('a used-up quota, a wrong key and a missing target end the test at once', a
     ['direct --duration 5', 2, /with a unit/],
     ['direct --viewers 5', 2, /does not apply/],
     ['group --users 60 --part 1/2', 2, /one chat needs 50/],
+    [`idle --users 1 --duration 1ms --report ${dir}/missing/report.html`, 2, /cannot write/],
     [`merge ${dir}/key`, 2, /not a result/],
   ];
   for (const [line, status, message] of cases) {

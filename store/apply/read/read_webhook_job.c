@@ -196,7 +196,8 @@ static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
     mesh_err err = store_chats_get(m->fsm->chats, m->job->chat, &chat);
     uint64_t head = err == MESH_OK ? chat->head_seq : UINT64_MAX;
     m->chat = err == MESH_OK ? chat : NULL;
-    m->probe = err == MESH_OK && mesh_id_is_direct(m->job->chat) && chat->n_members == 1 && mesh_id_is_probe(chat->members[0]->user);
+    m->probe = err == MESH_OK && mesh_id_is_direct(m->job->chat) && chat->n_members == 1 &&
+               mesh_id_is_probe(chat->members[0]->user);
     err = err == MESH_NOT_FOUND ? MESH_OK : err;
     store_key_webhook(&prefix, slot, m->job->chat, m->hook->name);
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));
