@@ -1,12 +1,28 @@
 // Tests `parley probe` against a cluster with two shards, and two edges that share a port.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { appendFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 
 let cluster;
 before(async () => {
-  cluster = await Cluster.up({ edges: 2, routers: 1, shards: 2 });
+  cluster = await Cluster.make({ edges: 2, routers: 1, shards: 2 });
+  // The moderation webhook is down and fails closed, so only exempt messages get through.
+  writeFileSync(join(cluster.data, 'hook.key'), `${'k'.repeat(32)}\n`, { mode: 0o600 });
+  appendFileSync(
+    join(cluster.data, 'cluster.conf'),
+    `
+hook
+    moderation
+        url = "http://127.0.0.1:${await freePort(0)}/"
+        secret_file = hook.key
+        before_default = refuse
+`,
+  );
+  for (const name of cluster.names()) cluster.start(name);
+  await cluster.wait();
 });
 after(() => cluster?.stop());
 
@@ -50,6 +66,8 @@ test('--once probes every edge and shard, and sets a retention period once', asy
     const url = `http://127.0.0.1:${cluster.port}/v1/${type}`;
     return (await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) })).json();
   };
+  const note = await request('send', { to: user, client_msg_id: 'note', body: 'sent with an ordinary token' });
+  assert.equal(note.name, 'unavailable', JSON.stringify(note));
   const { chats } = await request('chats', {});
   const { messages } = await request('history', { chat: chats[0].chat });
   const periods = messages.filter(({ kind }) => kind !== 'text').map((message) => JSON.stringify(message));
