@@ -163,13 +163,22 @@ static void check_unread(const channel_model *m, size_t user, uint64_t read_seq)
     }
 }
 
-/* Returns true if the user's inbox, read in order, leaves the user in the chat. */
+/* Orders inbox entries by their place in the chat. A notice follows the entry that it names as the last one. */
+static uint64_t place_of(const Client__Message *m)
+{
+    return m->notice ? 2 * m->notice->last_seq + 1 : 2 * m->seq;
+}
+
+/* Returns true if the inbox leaves the user in the chat. Notices may overtake entries. */
 static bool inbox_says_present(const sim_client *c)
 {
-    if (c->n_got == 0) {
+    const Client__Message *last = NULL;
+    for (size_t i = 0; i < c->n_got; i++) {
+        last = !last || place_of(c->got[i].message) >= place_of(last) ? c->got[i].message : last;
+    }
+    if (!last) {
         return false;
     }
-    const Client__Message *last = c->got[c->n_got - 1].message;
     if (last->notice) {
         return last->notice->role != CLIENT__ROLE__ROLE_NONE;
     }
