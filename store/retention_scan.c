@@ -7,6 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "store/apply/channel/cleanup.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/retention_rules.h"
@@ -120,11 +121,12 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     }
     uint32_t days = store_retention_rules_period(row->keep_days, row->previous_keep_days, row->keep_from_ms, f->now_ms);
     uint64_t before = store_retention_rules_cutoff(f->now_ms, f->e->keep_days, days);
-    if (before == 0) {
-        return false;
-    }
     store_key_entry(&key, slot, f->id, row->expired_seq + 1);
-    return is_expired(f, &key, before);
+    if (before > 0 && is_expired(f, &key, before)) {
+        return true;
+    }
+    f->first = row->cleanup_steps; /* changes with each step, as the oldest seq does during expiry */
+    return store_cleanup_is_due(row, f->now_ms);
 }
 
 static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)

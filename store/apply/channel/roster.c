@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/webhook_queue.h"
@@ -25,7 +26,7 @@ static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
 
 /* Keeps the time of the subscriber's last post if slow mode still delays the next one. Otherwise a user could skip the
  * delay by leaving and rejoining. */
-static void save_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
+static void save_cooldown(store_fsm *fsm, store_chat *chat, const char *user)
 {
     const Store__SubscriberRow *row = chat->slow_s > 0 ? store_subscriber_get(fsm, fsm->arena, chat, user) : NULL;
     if (row != NULL && row->posted_ms + chat->slow_s * (uint64_t)1000 > fsm->stamp) {
@@ -34,6 +35,7 @@ static void save_cooldown(store_fsm *fsm, const store_chat *chat, const char *us
         cooldown.posted_ms = row->posted_ms;
         store_key_cooldown(&key, chat->slot, chat->id, user);
         store_rows_pack(fsm->rows, &key, &cooldown, STORE_ROW_ENTRY);
+        store_cleanup_schedule(fsm, chat);
     }
 }
 

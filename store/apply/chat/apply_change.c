@@ -6,6 +6,7 @@
 
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/version.h"
+#include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
@@ -120,6 +121,9 @@ static mesh_fault erase(store_fsm *fsm, change *c)
 {
     put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
+    if (c->message->noted) {
+        store_cleanup_schedule(fsm, c->chat);
+    }
     store_reactions_clear(fsm, (store_message_ref){ c->chat, c->message });
     rewrite_message(fsm, c);
     if (store_chat_has_pin(c->chat, c->request->seq)) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "store/apply/channel/cleanup.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -87,11 +88,11 @@ static notes notes_from(store_fsm *fsm, const store_key *first)
     return list;
 }
 
-/* Deletes the reaction rows of the messages up to seq. Returns the number of rows deleted. */
-static size_t drop_notes(store_fsm *fsm, notes *list, uint64_t seq)
+/* Deletes the reaction rows of the messages up to seq, but at most `max` rows. Returns the number of rows deleted. */
+static size_t drop_notes(store_fsm *fsm, notes *list, uint64_t seq, size_t max)
 {
     size_t n = 0;
-    for (; store_kv_iter_valid(list->it); store_kv_iter_next(list->it), n++) {
+    for (; n < max && store_kv_iter_valid(list->it); store_kv_iter_next(list->it), n++) {
         store_key key;
         mesh_slice k = store_kv_iter_key(list->it);
         if (mesh_get_u64be(k.data + list->prefix) > seq) {
@@ -182,7 +183,9 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         }
         changed = true;
         stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
-        noted += drop_notes(fsm, &all, chat->expired_seq) + drop_notes(fsm, &own, chat->expired_seq);
+        /* A cleanup pass deletes the rest of a channel's reaction rows. */
+        size_t max = store_cleanup_covers(chat) ? STORE_MESSAGE_RETENTION_REACTIONS - noted : SIZE_MAX;
+        noted += drop_notes(fsm, &own, chat->expired_seq, max) + drop_notes(fsm, &all, chat->expired_seq, SIZE_MAX);
         rows++;
         bytes += value.size;
     }
@@ -204,8 +207,10 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
     uint64_t now = store_retention_clock_now(fsm);
     if (is_changing(fsm, chat->id) || store_notice_budget_spent(fsm) ||
         !drop_entries(fsm, chat, store_retention_rules_cutoff(now, ask->keep_days, rule_of(chat, now)))) {
+        store_cleanup_step(fsm, chat);
         return;
     }
+    store_cleanup_schedule(fsm, chat);
     store_receipts_chat_expired(fsm, chat);
     for (size_t i = chat->n_pinned; i-- > 0;) {
         if (chat->pinned[i] <= chat->expired_seq) {

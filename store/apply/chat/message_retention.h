@@ -36,8 +36,8 @@
 #define STORE_KEEP_DAYS_MAX 36500                        /* a chat period of at least this many days means no limit */
 #define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
 #define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
-/* Limit on the reaction rows deleted per log entry. All rows of one message are deleted together, even if that
- * exceeds the limit. */
+/* Limit on the reaction rows deleted per log entry. In a group, all rows of one message are deleted together, even if
+ * that exceeds the limit. In a channel, store/apply/channel/cleanup.h deletes the rest. */
 #define STORE_MESSAGE_RETENTION_REACTIONS 20000
 #define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
 

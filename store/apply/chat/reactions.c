@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/version.h"
+#include "store/apply/channel/cleanup.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 
@@ -236,8 +237,8 @@ mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref at)
 }
 
 /* The iterator misses per-member reaction rows that were written earlier in this log entry, so those remain. That is
- * harmless: they contain no message text and are never read again. The same holds for the rows beyond
- * STORE_REACTIONS_CLEARED in a channel. */
+ * harmless: they contain no message text and are never read again. In a channel, a cleanup pass deletes them and
+ * the rows beyond STORE_REACTIONS_CLEARED. */
 void store_reactions_clear(store_fsm *fsm, store_message_ref at)
 {
     Store__NoteRow note;
@@ -254,7 +255,7 @@ void store_reactions_clear(store_fsm *fsm, store_message_ref at)
     save_note(fsm, at, &note);
     store_key_own_notes(&key, at.chat->slot, at.chat->id, at.message->seq);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    size_t left = at.chat->channel ? STORE_REACTIONS_CLEARED : SIZE_MAX;
+    size_t left = store_cleanup_covers(at.chat) ? STORE_REACTIONS_CLEARED : SIZE_MAX;
     for (store_kv_iter_first(it); left > 0 && store_kv_iter_valid(it); store_kv_iter_next(it), left--) {
         mesh_slice found = store_kv_iter_key(it);
         memcpy(key.data, found.data, found.size);

@@ -37,6 +37,7 @@ static void chat_free(store_chat *chat)
         free(chat->members[i]);
     }
     free(chat->members);
+    mesh_buf_fini(&chat->cleanup_at);
     free(chat->pinned);
     free(chat->picture);
     free(chat->name);
@@ -317,6 +318,9 @@ static void save_channel(const store_chat *chat, Store__ChatRow *row, Store__Cha
     row->channel = chat->channel;
     row->subscribers = chat->subscribers;
     row->removals = chat->removals;
+    row->cleanup_ms = chat->cleanup_ms;
+    row->cleanup_at = (ProtobufCBinaryData){ chat->cleanup_at.size, chat->cleanup_at.data };
+    row->cleanup_steps = chat->cleanup_steps;
     rules->join = (uint32_t)chat->join_access;
     rules->read = (uint32_t)chat->read_access;
     rules->grow = (uint32_t)chat->grow;
@@ -330,6 +334,11 @@ static void load_channel(store_chat *chat, const Store__ChatRow *row)
     chat->channel = row->channel;
     chat->subscribers = row->subscribers;
     chat->removals = row->removals;
+    chat->cleanup_ms = row->cleanup_ms;
+    chat->cleanup_steps = row->cleanup_steps;
+    if (row->cleanup_at.len > 0) {
+        mesh_buf_put(&chat->cleanup_at, row->cleanup_at.data, row->cleanup_at.len);
+    }
     if (row->rules != NULL) {
         chat->join_access = (Mesh__Access)row->rules->join;
         chat->read_access = (Mesh__Access)row->rules->read;

@@ -109,6 +109,8 @@ typedef struct store_chat {
     /* the cached lowest positions `delivered` and `read` are up to date; see store/apply/chat/receipts_chat.c */
     bool lowest_known;
     store_lowest delivered, read;
+    uint64_t cleanup_ms, cleanup_steps; /* see ChatRow in proto/store.proto */
+    mesh_buf cleanup_at;
 } store_chat;
 
 typedef struct store_chats store_chats;

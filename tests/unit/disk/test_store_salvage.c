@@ -255,6 +255,29 @@ static void change_rows(const char *path, void (*change)(store_kv_batch *batch))
     store_kv_close(&kv);
 }
 
+static void add_channel_rows(store_kv_batch *batch)
+{
+    store_key keys[7];
+    store_key_subscriber(&keys[0], ROOM_SLOT, "default/room", "default/cat");
+    store_key_removal(&keys[1], ROOM_SLOT, "default/room", 1);
+    store_key_ban(&keys[2], ROOM_SLOT, "default/room", "default/eve");
+    store_key_invites(&keys[3], ROOM_SLOT, "default/room");
+    store_key_cooldown(&keys[4], ROOM_SLOT, "default/room", "default/dan");
+    store_key_waiting(&keys[5], ROOM_SLOT, "default/room", 0);
+    store_key_pass(&keys[6], ROOM_SLOT, "default/room");
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        store_kv_batch_put(batch, store_key_slice(&keys[i]), (mesh_slice){ (const uint8_t *)"", 0 });
+    }
+}
+
+TEST(tables_of_channels_are_salvaged)
+{
+    const char *path = salvage_fixture_image(MESSAGES);
+    change_rows(path, add_channel_rows);
+    assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
+    salvage_fixture_expect_report("salvaged: 172 rows, 0 missing\n"); /* seven more than the plain image */
+}
+
 static void lose_rows(store_kv_batch *batch)
 {
     store_key key;

@@ -55,6 +55,35 @@ TEST(the_same_body_has_the_same_id)
     assert_int_equal(strlen(a), PUSH_HOOK_ID - 1);
 }
 
+TEST(body_reports_subscribers_who_joined_and_left)
+{
+    char hook[] = "app", chat[] = "default/g:1", ann[] = "default/ann", bob[] = "default/bob";
+    Mesh__HookNews joined = MESH__HOOK_NEWS__INIT, left = MESH__HOOK_NEWS__INIT;
+    Mesh__HookNews *news[] = { &joined, &left };
+    Mesh__HookJob job = MESH__HOOK_JOB__INIT;
+    mesh_buf out = { 0 };
+    joined.kind = MESH__HOOK_KIND__HOOK_JOINED;
+    joined.user = ann;
+    left.kind = MESH__HOOK_KIND__HOOK_LEFT;
+    left.user = bob;
+    joined.seq = left.seq = 7;
+    joined.ts_ms = left.ts_ms = 5;
+    job.hook = hook;
+    job.chat = chat;
+    job.channel = true;
+    job.member_count = 5000;
+    job.news = news;
+    job.n_news = 2;
+    push_webhook_json(&job, &out);
+    mesh_buf_put(&out, "", 1);
+    const char *body = (const char *)out.data;
+    assert_non_null(strstr(body, "\"channel\":true"));
+    assert_non_null(strstr(body, "\"member_count\":5000"));
+    assert_non_null(strstr(body, "\"events\":[{\"type\":\"joined\",\"user\":\"ann\",\"seq\":7,\"ts_ms\":5},"
+                                 "{\"type\":\"left\",\"user\":\"bob\",\"seq\":7,\"ts_ms\":5}]"));
+    mesh_buf_fini(&out);
+}
+
 TEST(body_contains_all_events_of_the_chat)
 {
     char hook[] = "app", chat[] = "default/g:1", ann[] = "default/ann", words[] = "a \"b\"", reason[] = "rude";

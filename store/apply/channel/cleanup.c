@@ -1,0 +1,156 @@
+/* Deletes a channel's obsolete reaction, dedupe and slow mode rows in bounded steps. */
+#include "store/apply/channel/cleanup.h"
+
+#include "mesh/num.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/retention_clock.h"
+
+enum { REACTIONS, DEDUPE, COOLDOWNS, TABLES }; /* the order of a pass */
+
+typedef struct step {
+    store_fsm *fsm;
+    store_chat *chat;
+    size_t left;       /* rows that this step may still visit */
+    uint64_t gone_seq; /* the last post that was found to be deleted */
+} step;
+
+bool store_cleanup_covers(const store_chat *chat)
+{
+    return chat->channel || chat->removals > 0;
+}
+
+void store_cleanup_schedule(store_fsm *fsm, store_chat *chat)
+{
+    if (store_cleanup_covers(chat) && chat->cleanup_ms == 0) {
+        chat->cleanup_ms = store_retention_clock_now(fsm) + STORE_CLEANUP_DELAY_MS;
+        store_chat_save(chat, fsm->rows);
+    }
+}
+
+bool store_cleanup_is_due(const Store__ChatRow *row, uint64_t now_ms)
+{
+    return row->cleanup_at.len > 0 || (row->cleanup_ms != 0 && row->cleanup_ms <= now_ms);
+}
+
+/* Builds the prefix of the chat's rows in a table. */
+static void prefix_of(const store_chat *chat, unsigned table, store_key *key)
+{
+    if (table == REACTIONS) {
+        store_key_own_notes(key, chat->slot, chat->id, 0);
+        key->size -= sizeof(uint64_t);
+    } else if (table == DEDUPE) {
+        store_key_dedupe(key, chat->slot, chat->id, "", "");
+        key->size--; /* the terminator of the empty sender */
+    } else {
+        store_key_cooldown(key, chat->slot, chat->id, "");
+    }
+}
+
+/* Reads a row again, because an iterator does not see the changes of the current log entry. Returns NULL if the row
+ * no longer exists. */
+static const void *current_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc)
+{
+    mesh_slice value;
+    ProtobufCMessage *row;
+    mesh_arena_reset(fsm->row_arena);
+    mesh_err err = store_rows_get(fsm->rows, key, false, &value);
+    if (err == MESH_OK && mesh_wire_unpack(desc, value, fsm->row_arena, &row) == MESH_OK) {
+        return row;
+    }
+    fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return NULL;
+}
+
+static bool post_is_gone(step *s, uint64_t seq)
+{
+    Mesh__Entry *post;
+    if (seq <= s->chat->expired_seq || seq == s->gone_seq) {
+        return true;
+    }
+    mesh_arena_reset(s->fsm->row_arena);
+    mesh_err err = store_entry_read_row(s->fsm, s->fsm->row_arena, s->chat->id, seq, &post);
+    if (err != MESH_OK) {
+        s->fsm->error = err == MESH_NOT_FOUND ? s->fsm->error : MESH_CORRUPT;
+        return false;
+    }
+    s->gone_seq = post->deleted ? seq : s->gone_seq;
+    return post->deleted;
+}
+
+static bool dedupe_is_obsolete(const step *s, const store_key *key)
+{
+    const Store__DedupeRow *row = current_row(s->fsm, key, &store__dedupe_row__descriptor);
+    return row != NULL && row->seq <= s->chat->expired_seq;
+}
+
+static bool cooldown_is_obsolete(const step *s, const store_key *key)
+{
+    const Store__CooldownRow *row = current_row(s->fsm, key, &store__cooldown_row__descriptor);
+    if (row != NULL && row->posted_ms + s->chat->slow_s * (uint64_t)1000 > s->fsm->stamp) {
+        store_cleanup_schedule(s->fsm, s->chat);
+        return false;
+    }
+    return row != NULL;
+}
+
+/* Deletes the iterator's row if it is obsolete, and advances the iterator. */
+static void visit(step *s, unsigned table, store_kv_iter *it, const store_key *prefix)
+{
+    store_key key;
+    store_key_from(&key, store_kv_iter_key(it));
+    uint64_t seq = table == REACTIONS ? mesh_get_u64be(key.data + prefix->size) : 0;
+    if (table == REACTIONS && !post_is_gone(s, seq)) {
+        store_key_own_notes(&key, s->chat->slot, s->chat->id, seq + 1);
+        store_kv_iter_seek(it, store_key_slice(&key));
+        return;
+    }
+    if (table == REACTIONS || (table == DEDUPE ? dedupe_is_obsolete(s, &key) : cooldown_is_obsolete(s, &key))) {
+        store_rows_remove(s->fsm->rows, &key);
+        store_kv_deleted(s->fsm->kv, store_key_slice(&key), key.size);
+        s->fsm->needs_purge = true;
+    }
+    store_kv_iter_next(it);
+}
+
+/* Visits the rows of one table from the key `from` on. Returns true at the end of the table, and otherwise sets the
+ * chat's position to the next row. */
+static bool visit_table(step *s, unsigned table, const store_key *prefix, mesh_slice from)
+{
+    store_kv_iter *it = store_kv_iter_new(s->fsm->kv, store_key_slice(prefix));
+    for (store_kv_iter_seek(it, from); store_kv_iter_valid(it) && s->left > 0; s->left--) {
+        visit(s, table, it, prefix);
+    }
+    bool complete = !store_kv_iter_valid(it);
+    mesh_buf_clear(&s->chat->cleanup_at);
+    if (!complete) {
+        mesh_slice next = store_kv_iter_key(it);
+        mesh_buf_put(&s->chat->cleanup_at, next.data, next.size);
+    }
+    s->fsm->error = store_kv_iter_status(it) == MESH_OK ? s->fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    return complete;
+}
+
+void store_cleanup_step(store_fsm *fsm, store_chat *chat)
+{
+    step s = { .fsm = fsm, .chat = chat, .left = STORE_CLEANUP_ROWS };
+    if (chat->cleanup_at.size == 0) {
+        if (chat->cleanup_ms == 0 || chat->cleanup_ms > store_retention_clock_now(fsm)) {
+            return;
+        }
+        chat->cleanup_ms = 0; /* rows that become obsolete from now on schedule another pass */
+    }
+    bool complete = true;
+    for (unsigned table = 0; table < TABLES && complete; table++) {
+        store_key prefix;
+        prefix_of(chat, table, &prefix);
+        bool resumes = chat->cleanup_at.size > 0;
+        bool skips = resumes ? chat->cleanup_at.data[0] != prefix.data[0] : table == DEDUPE && chat->expired_seq == 0;
+        if (!skips) {
+            complete =
+                visit_table(&s, table, &prefix, resumes ? mesh_buf_slice(&chat->cleanup_at) : store_key_slice(&prefix));
+        }
+    }
+    chat->cleanup_steps++;
+    store_chat_save(chat, fsm->rows);
+}

@@ -1,0 +1,27 @@
+/* Deletes the rows of a channel that no request reads anymore, and that are too many to delete at once:
+ * - the reaction rows of deleted and expired posts;
+ * - the dedupe rows of requests that created no entry, once the seq in their ack has expired;
+ * - the slow mode rows of former subscribers, once the delay has ended.
+ *
+ * A pass visits these three tables of one channel. The retention scan (store/retention_scan.h) logs one Expire for
+ * each step. The position is part of the chat's row, so a pass continues after a failover or a slot move. */
+#ifndef STORE_CLEANUP_H
+#define STORE_CLEANUP_H
+
+#include "store.pb-c.h"
+#include "store/apply/model/fsm_state.h"
+
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_CLEANUP_ROWS 2000                      /* rows visited per step */
+#define STORE_CLEANUP_DELAY_MS (24ull * 3600 * 1000) /* from scheduling a pass to its start */
+
+/* Returns true if the chat is a channel, or may have more rows than a group because it has been one. */
+bool store_cleanup_covers(const store_chat *chat);
+/* Schedules a pass and saves the chat. Does nothing if the chat is not covered, or if a pass is already waiting. */
+void store_cleanup_schedule(store_fsm *fsm, store_chat *chat);
+/* Returns true if store_cleanup_step has work to do. now_ms is the time of the retention clock. */
+bool store_cleanup_is_due(const Store__ChatRow *row, uint64_t now_ms);
+/* Runs one step if a pass is due or in progress, and then saves the chat. */
+void store_cleanup_step(store_fsm *fsm, store_chat *chat);
+
+#endif
