@@ -27,7 +27,7 @@
 #define MESH_MENTIONS_MAX 50      /* maximum mentions per message. Danger: see store/apply/validate.c */
 #define MESH_REACTION_MAX 64      /* characters of a reaction. Danger: see store/apply/validate.c */
 #define MESH_STATUS_MAX 100       /* characters of a status text */
-/* users excepted from a presence visibility setting. Danger: see store/apply/validate.c */
+/* users excepted from a presence visibility setting. Danger: see store/apply/validate_user.c */
 #define MESH_EXCEPT_MAX 100
 #define MESH_JTI_MAX 255         /* bytes of a token's jti claim */
 #define MESH_PERMIT_WATCHERS 200 /* maximum users in one query (Permit) that asks who may see a user's presence */
