@@ -137,6 +137,8 @@ void store_chat_rename(store_chat *chat, const char *name);
 void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref);
 void store_chat_save(const store_chat *chat, store_rows *rows);
 void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows);
+/* Appends a member from its row. Rows must be loaded in key order. arena is scratch space. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice user, mesh_slice value);
 
 /* Returns the number of current members and subscribers. */
 uint32_t store_chat_size(const store_chat *chat);

@@ -1,0 +1,239 @@
+/* Maintains a chat's members and their membership spans, and converts members to and from rows. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/alloc.h"
+#include "mesh/array.h"
+#include "store.pb-c.h"
+#include "store/apply/model/chat.h"
+
+/* Returns the index of the user, or the index at which to insert it. */
+static size_t member_place(const store_chat *chat, const char *user, bool *found)
+{
+    size_t low = 0;
+    size_t high = chat->n_members;
+    *found = false;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        int order = strcmp(chat->members[middle]->user, user);
+        if (order == 0) {
+            *found = true;
+            return middle;
+        }
+        if (order < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+store_member *store_chat_member(const store_chat *chat, const char *user)
+{
+    bool found;
+    size_t i = member_place(chat, user, &found);
+    return found && chat->members[i]->n_spans > 0 ? chat->members[i] : NULL;
+}
+
+uint32_t store_chat_size(const store_chat *chat)
+{
+    return chat->member_count + chat->subscribers;
+}
+
+size_t store_chat_index_after(const store_chat *chat, const char *user)
+{
+    bool found;
+    size_t i = member_place(chat, user, &found);
+    return found ? i + 1 : i;
+}
+
+static store_member *member_insert(store_chat *chat, size_t at, const char *user, size_t size)
+{
+    store_member *member = mesh_alloc(sizeof *member + size + 1);
+    memcpy(member->user, user, size);
+    MESH_ARRAY_GROW(chat->members, chat->n_members, chat->cap_members, 2);
+    memmove(chat->members + at + 1, chat->members + at, (chat->n_members - at) * sizeof *chat->members);
+    chat->members[at] = member;
+    chat->n_members++;
+    return member;
+}
+
+store_member *store_chat_ensure_member(store_chat *chat, const char *user)
+{
+    bool found;
+    size_t at = member_place(chat, user, &found);
+    return found ? chat->members[at] : member_insert(chat, at, user, strlen(user));
+}
+
+void store_member_rename(store_member *member, const char *name)
+{
+    free(member->name);
+    member->name = mesh_strdup(name);
+}
+
+static void span_add(store_member *member, uint64_t from, uint64_t to)
+{
+    member->spans = mesh_realloc(member->spans, (member->n_spans + 1) * sizeof *member->spans);
+    member->spans[member->n_spans++] = (store_span){ from, to };
+}
+
+mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, uint64_t seq, store_member **member_p)
+{
+    bool found;
+    size_t at = member_place(chat, user, &found);
+    if (!found && chat->n_members >= STORE_MEMBER_ROWS_MAX) {
+        return MESH_FULL;
+    }
+    if (found && chat->members[at]->n_spans >= STORE_SPANS_MAX) {
+        return MESH_FULL;
+    }
+    store_member *member = found ? chat->members[at] : member_insert(chat, at, user, strlen(user));
+    assert(!store_member_present(member));
+    chat->lowest_known = false;
+    span_add(member, seq, 0);
+    member->role = role;
+    chat->member_count++;
+    *member_p = member;
+    return MESH_OK;
+}
+
+void store_chat_part(store_chat *chat, store_member *member, uint64_t seq)
+{
+    assert(store_member_present(member));
+    chat->lowest_known = false;
+    member->spans[member->n_spans - 1].to = seq;
+    member->role = MESH__ROLE__ROLE_NONE;
+    chat->member_count--;
+}
+
+bool store_member_present(const store_member *member)
+{
+    return member->n_spans > 0 && member->spans[member->n_spans - 1].to == 0;
+}
+
+static bool span_has(store_span span, uint64_t seq)
+{
+    return span.from <= seq && (span.to == 0 || seq <= span.to);
+}
+
+bool store_member_entitled(const store_member *member, uint64_t seq)
+{
+    if (store_member_end(member, seq) < seq) {
+        return false; /* fast path for the many former members of a large chat */
+    }
+    for (unsigned i = member->n_spans; i-- > 0;) {
+        if (span_has(member->spans[i], seq)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t store_member_prev(const store_member *member, uint64_t seq)
+{
+    for (unsigned i = member->n_spans; i-- > 0;) {
+        if (member->spans[i].from < seq) {
+            uint64_t to = member->spans[i].to;
+            return to == 0 || to >= seq ? seq - 1 : to;
+        }
+    }
+    return 0;
+}
+
+uint64_t store_member_next(const store_member *member, uint64_t seq)
+{
+    for (unsigned i = 0; i < member->n_spans; i++) {
+        store_span span = member->spans[i];
+        if (span.to == 0 || span.to > seq) {
+            return span.from > seq ? span.from : seq + 1;
+        }
+    }
+    return 0;
+}
+
+uint64_t store_member_visible_read_seq(const store_member *member, const char *to)
+{
+    if (strcmp(member->user, to) == 0) {
+        return member->read_seq;
+    }
+    uint64_t seq = store_member_present(member) ? member->read_seq : member->frozen_read_seq;
+    return member->hide % 2 == 0 && member->request % 2 == 0 ? seq : 0;
+}
+
+uint64_t store_member_end(const store_member *member, uint64_t head)
+{
+    for (size_t i = member->n_spans; i-- > 0;) {
+        const store_span *span = &member->spans[i];
+        if (span->from <= head) { /* skip a membership range that has no entries yet */
+            return span->to == 0 ? head : span->to;
+        }
+    }
+    return 0;
+}
+
+/* ---- rows ---- */
+
+void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows)
+{
+    Store__Span spans[STORE_SPANS_MAX];
+    Store__Span *list[STORE_SPANS_MAX];
+    Store__MemberRow row = STORE__MEMBER_ROW__INIT;
+    assert(member->n_spans <= STORE_SPANS_MAX && !member->subscriber);
+    for (unsigned i = 0; i < member->n_spans; i++) {
+        store__span__init(&spans[i]);
+        spans[i].from = member->spans[i].from;
+        spans[i].to = member->spans[i].to;
+        list[i] = &spans[i];
+    }
+    row.role = (uint32_t)member->role;
+    row.n_spans = member->n_spans;
+    row.spans = list;
+    row.read_seq = member->read_seq;
+    row.read_count = member->read_count;
+    row.delivered_seq = member->delivered_seq > member->read_seq ? member->delivered_seq : 0;
+    row.hide = member->hide;
+    row.block = member->block;
+    row.request = member->request;
+    row.left = member->left;
+    row.frozen_read_seq = member->frozen_read_seq;
+    row.name = member->name != NULL ? member->name : row.name;
+    row.name_version = member->name_version;
+    row.app = member->app;
+    row.posted_ms = member->posted_ms;
+    store_key key;
+    store_key_member(&key, chat->slot, chat->id, member->user);
+    store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
+}
+
+mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice user, mesh_slice value)
+{
+    ProtobufCMessage *message;
+    if (user.size > MESH_QID_MAX || chat->n_members >= STORE_MEMBER_ROWS_MAX ||
+        mesh_wire_unpack(&store__member_row__descriptor, value, arena, &message) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    const Store__MemberRow *row = (const Store__MemberRow *)message;
+    if (row->n_spans > STORE_SPANS_MAX) {
+        return MESH_CORRUPT;
+    }
+    store_member *member = member_insert(chat, chat->n_members, (const char *)user.data, user.size);
+    member->role = (Mesh__Role)row->role;
+    member->read_seq = row->read_seq;
+    member->read_count = row->read_count;
+    member->delivered_seq = row->delivered_seq;
+    member->hide = row->hide;
+    member->block = row->block;
+    member->request = row->request;
+    member->left = row->left;
+    member->frozen_read_seq = row->frozen_read_seq;
+    member->name = row->name[0] != '\0' ? mesh_strdup(row->name) : NULL;
+    member->name_version = row->name_version;
+    member->app = row->app;
+    member->posted_ms = row->posted_ms;
+    for (size_t i = 0; i < row->n_spans; i++) {
+        span_add(member, row->spans[i]->from, row->spans[i]->to);
+    }
+    return MESH_OK;
+}
