@@ -137,3 +137,46 @@ test('slow mode delays a post and the posts after it, but no other request', asy
   await world.run(1000);
   assert.deepEqual(device.engine.snapshot().pending, [], 'the post leaves the outbox although the channel is closed');
 });
+
+test('focus repeats no event in a new session of the same connection, as when long polls change edges', async () => {
+  const { world, server, chat } = await subscribe();
+  const focusAfter = async (change) => {
+    server.requests.length = 0;
+    for (const wire of [...server.wires]) change(wire);
+    await world.run(5000);
+    return server.requests.filter(({ type }) => type === 'focus').map(({ known }) => known);
+  };
+  const hop = (wire) => server.say(wire, { type: 'welcome', user: 'bob', session: 'next', limits: {} });
+  assert.deepEqual(await focusAfter(hop), [1]);
+  server.post('second');
+  await world.run(1000);
+  assert.equal(chat().last.body, 'second');
+  assert.deepEqual(await focusAfter(hop), [2]);
+  assert.deepEqual(await focusAfter((wire) => server.cut(wire, 1006)), [undefined], 'a reconnect needs the counts');
+
+  server.removed.add('bob');
+  server.broadcast({ ended: true });
+  await world.run(1000);
+  assert.deepEqual(await focusAfter(hop), []);
+});
+
+test('a sent message is emitted before a listener can render the outbox without it', async () => {
+  for (let seed = 1; seed <= 8; seed++) {
+    const { world, device } = await subscribe(seed);
+    const emitted = new Set();
+    const missing = [];
+    const written = [];
+    device.hear = (event, detail) => {
+      if (event === 'message') emitted.add(detail.clientMsgId);
+      if (event !== 'pending') return;
+      const gone = written.filter((id) => !detail.some((item) => item.id === id));
+      queueMicrotask(() => missing.push(...gone.filter((id) => !emitted.has(id))));
+    };
+    for (const [id, fields] of Object.entries({ direct: { to: 'ann' }, post: { chat: CHANNEL } })) {
+      written.push(id);
+      await world.during(device.engine.write('send', { ...fields, body: id }, id));
+      await world.run(1000);
+    }
+    assert.deepEqual([missing, device.engine.snapshot().pending], [[], []], `seed ${seed}`);
+  }
+});

@@ -78,7 +78,7 @@ export class Engine {
     this.#history = new History(this.#messages, this.#cache, (fields) => this.#fetchPage(fields));
     const shared = { update: this.#update.bind(this), ask: this.ask.bind(this), show: this.#emitUpdates.bind(this) };
     this.#listing = new Listing({ ...options, ...shared, cache: this.#cache });
-    this.#hints = new Hints({ ...options, ...shared });
+    this.#hints = new Hints({ ...options, ...shared, focusFields: (chat) => this.#channels.focusFields(chat) });
     this.#mutations = new Mutations({
       ...options,
       ...shared,
@@ -401,26 +401,29 @@ export class Engine {
       await this.#channels.applyNotices(entries);
       return void (await this.#emitMessages(entries));
     }
-    const { stale, gaps } = await this.#store(entries);
-    if (!(await this.#emitMessages(entries))) return;
-    for (const chat of gaps) this.#options.emit('gap', { chat });
-    for (const place of stale) this.#refetch(place);
+    await this.#store(entries, () => this.#emitMessages(entries));
   }
 
   /**
    * Stores entries from the inbox or from a channel's log, and reports what they changed.
    * @param {Message[]} entries
+   * @param {() => boolean | Promise<boolean>} emitMessages Returns false if the engine stopped first. No `await` may
+   *   separate it from the `pending` event, because a UI would then render a sent message as missing.
    */
-  async #store(entries) {
-    const { changed, ...missing } = await this.#messages.applyEntries(entries);
-    if (this.#isClosed) return missing;
+  async #store(entries, emitMessages) {
+    const own = entries.filter(({ sender }) => sender === this.#options.user);
+    for (const entry of own) this.#mutations.arriving(entry);
+    const { changed, stale, gaps } = await this.#messages.applyEntries(entries);
+    if (this.#isClosed) return;
     this.#optimistic.forget((chat, seq) => this.#cache.has(chat, seq));
-    for (const entry of entries) if (entry.sender === this.#options.user) this.#mutations.arrived(entry);
+    for (const entry of own) this.#mutations.arrived(entry);
     this.#emitUpdates();
     this.#emitChanged(changed);
     if (entries.some(({ chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
     this.#channels.entriesApplied(entries);
-    return missing;
+    if (!(await emitMessages())) return;
+    for (const chat of gaps) this.#options.emit('gap', { chat });
+    for (const place of stale) this.#refetch(place);
   }
 
   /**

@@ -77,7 +77,10 @@ export class Hints {
       this.#activity = activity;
       if (!session.online) return;
       for (const chat of this.#opened) if (!open.includes(chat)) session.sendFrame({ type: 'focus', chat, off: true });
-      for (const chat of open) if (!this.#opened.includes(chat)) session.sendFrame({ type: 'focus', chat });
+      for (const chat of open.filter((one) => !this.#opened.includes(one))) {
+        const fields = this.#options.focusFields(chat);
+        if (fields) session.sendFrame({ type: 'focus', chat, ...fields });
+      }
       this.#opened = open;
       this.#watch();
     });

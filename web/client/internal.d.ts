@@ -278,6 +278,8 @@ export interface DriverOptions {
   act: Act;
 }
 export interface HintsOptions {
+  /** Returns the optional fields of a chat's `focus` frame, or null to send no frame. */
+  focusFields: (chat: string) => { known?: number } | null;
   update: (change: SessionUpdate) => void;
   ask: Ask;
   emit: Emit;
@@ -319,7 +321,7 @@ export interface ChannelsOptions
   ask: Ask;
   fetchPage: (fields: Record<string, Json>) => Promise<Page>;
   /** Stores entries and emits what they changed. */
-  store: (entries: StoredMessage[]) => Promise<{ stale: Iterable<MessageAt>; gaps: Set<string> }>;
+  store: (entries: StoredMessage[], emitMessages: () => boolean) => Promise<void>;
   /** Fetches a message again and emits it as changed. */
   refetch: (place: MessageAt) => void;
   refocus: (chat: string) => void;

@@ -49,6 +49,8 @@ export class Mutations {
   #sending = new Map();
   /** @type {Map<string, ErrorData>} Outbox item ID -> the temporary error that delays it. */
   #delays = new Map();
+  /** @type {WeakSet<Record<string, any>>} The `fields` of the items whose entries are being stored. */
+  #arriving = new WeakSet();
   #lastItem = 0;
   #isSendScheduled = false;
   /** @type {unknown} The timer of a throttled `pending` event. */
@@ -266,12 +268,23 @@ export class Mutations {
   }
 
   /**
+   * Keeps a message pending until arrived(). While its entry is being stored, the cache has it but the application
+   * does not.
+   * @param {Message} entry
+   */
+  arriving({ clientMsgId }) {
+    const item = clientMsgId ? this.#outbox.find(clientMsgId) : undefined;
+    if (item) this.#arriving.add(item.fields);
+  }
+
+  /**
    * Completes a mutation when the inbox entry that it produced arrives, which can happen before the response.
    * @param {Message} entry
    */
   arrived({ chat, seq, messageId, tsMs, clientMsgId }) {
     const item = clientMsgId ? this.#outbox.find(clientMsgId) : undefined;
     if (!item) return;
+    this.#arriving.delete(item.fields);
     this.#finish(item, { type: 'ack', chat, seq, messageId, tsMs, clientMsgId });
     this.#outbox.remove(item);
     this.#notify();
@@ -306,7 +319,7 @@ export class Mutations {
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
     if (type === 'error') return this.#reject(item, errorData(/** @type {any} */ (frame)));
-    const isHere = item.type !== 'send' || cache.has(answer.chat, answer.seq);
+    const isHere = item.type !== 'send' || (cache.has(answer.chat, answer.seq) && !this.#arriving.has(item.fields));
     if (isHere) this.#outbox.remove(item);
     // The item stays in `pending` until its inbox entry arrives.
     else this.#outbox.confirm(item, /** @type {any} */ (answer));

@@ -49,7 +49,8 @@ export class ChannelServer extends Server {
     this.requests.push(frame);
     if (frame.type !== 'focus') return super.take(wire, frame);
     wire.isViewer = !frame.off && !this.removed.has(wire.user);
-    if (wire.isViewer) this.say(wire, this.#head());
+    if (frame.off || frame.known === this.channel.entries.length) return;
+    this.say(wire, wire.isViewer ? this.#head() : { type: 'posts', chat: CHANNEL, ended: true });
   }
   answer(user, frame) {
     if (frame.chat === CHANNEL && this.removed.has(user)) return { type: 'error', name: 'not_found' };

@@ -21,6 +21,8 @@ export class Channels {
   #feeds = new Map();
   /** @type {Map<string, string>} Open chat -> the user's access to it when `focus` was sent. */
   #open = new Map();
+  /** @type {Map<string, {lastSeq: number, ended: boolean}>} Open channel -> its last event on this connection. */
+  #latest = new Map();
 
   /** @param {import('../internal.js').ChannelsOptions} options */
   constructor(options) {
@@ -32,10 +34,11 @@ export class Channels {
 
   /** Handles a new session, which has no live channels yet. */
   begin() {
-    this.lost();
+    for (const id of this.#feeds.keys()) this.#stopLive(id);
     this.#heads.schedule();
   }
   lost() {
+    this.#latest.clear();
     for (const id of this.#feeds.keys()) this.#stopLive(id);
   }
   close() {
@@ -46,11 +49,26 @@ export class Channels {
   setOpen(ids) {
     for (const id of this.#open.keys()) {
       if (ids.includes(id)) continue;
+      this.#latest.delete(id);
       this.#stopLive(id);
       // The user only watched this channel, so its posts are not kept.
       if (this.#access(id) === 'none') this.#background(this.#options.messages.restart(id, 0));
     }
     this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? this.#access(id)]));
+  }
+
+  /**
+   * Returns the optional fields of a chat's `focus` frame, or null to send no frame. Each long poll may start a new
+   * session, and it would return at once if the server repeated an event. After a lost connection, the first event is
+   * needed for its member count.
+   * @param {string} id
+   */
+  focusFields(id) {
+    const latest = this.#latest.get(id);
+    const chat = this.#options.cache.get(id);
+    if (!latest || !chat?.channel) return {};
+    if (latest.ended) return chat.role === 'none' ? null : {};
+    return { known: readsLog(chat) ? chat.head : latest.lastSeq };
   }
 
   /** Returns the user's role in a channel, or '' for any other chat. @param {string} id */
@@ -71,6 +89,7 @@ export class Channels {
     for (const [id, access] of this.#open) {
       if (access === this.#access(id)) continue;
       this.#open.set(id, this.#access(id));
+      this.#latest.delete(id);
       this.#stopLive(id);
       this.#options.refocus(id);
     }
@@ -124,8 +143,9 @@ export class Channels {
   /** @param {import('../protocol.js').Posts} posts */
   applyPosts(posts) {
     const { cache } = this.#options;
-    const { chat: id, memberCount, ended } = posts;
+    const { chat: id, memberCount, lastSeq = 0, ended = false } = posts;
     if (!this.#open.has(id)) return;
+    this.#latest.set(id, { lastSeq, ended });
     if (!cache.get(id)?.channel) {
       // The chat list does not show this channel yet, or the user watches it without having joined.
       if (ended) return;
@@ -195,27 +215,25 @@ export class Channels {
 
   /** @param {string} id */
   #newFeed(id) {
-    const { cache, messages, fetchPage, emitChanged } = this.#options;
+    const { cache, messages, store, fetchPage, emitChanged } = this.#options;
     return new Feed(id, {
       cache,
       fetchPage,
-      apply: (entries) => this.#apply(entries),
+      apply: (entries) => store(entries, () => this.#emitMessages(entries)),
       restart: (chat, head) => this.#restart(chat, head),
       setReactions: async (chat, counts) => emitChanged(await messages.setReactions(chat, counts)),
     });
   }
 
   /** @param {import('../internal.js').StoredMessage[]} entries Consecutive entries of one channel. */
-  async #apply(entries) {
-    const { store, emit, refetch } = this.#options;
-    const { stale, gaps } = await store(entries);
+  #emitMessages(entries) {
+    const { emit } = this.#options;
     // Listeners are not awaited, because a listener may itself wait for this channel's copy by calling history().
     for (const entry of entries.filter((one) => isDisplayed(one) && this.#open.has(one.chat)))
       Promise.resolve(emit('message', toPublicMessage(entry))).then((errors) => {
         if (Array.isArray(errors)) errors.forEach(report);
       });
-    for (const chat of gaps) emit('gap', { chat });
-    for (const place of stale) refetch(place);
+    return true;
   }
 
   /**

@@ -8,7 +8,7 @@ import { readsLog } from './records.js';
 const BEHIND_MAX = 200; // a copy that lacks more entries than this is discarded instead of repaired
 
 export class Feed {
-  /** True while the server sends `posts` events for this channel. */
+  /** True once this session has had a `posts` event for the channel. Until then, sync() asks the server. */
   isLive = false;
   #id;
   #options;
