@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Connection } from '../lib/connection.mjs';
 import { Poller, request } from '../lib/poller.mjs';
+import { decode, ProtobufSocket } from '../lib/protobuf.mjs';
 
 let cluster, chat, bob, cat;
 const sockets = [];
@@ -77,6 +78,33 @@ test('viewers on both edges receive every post once and in order', async () => {
     assert.deepEqual(bodiesOf(client), bodies);
   }
   assert.match(cluster.metrics(), /^parley_router_follows\S* 2$/m);
+});
+
+test('a protobuf viewer receives the same post as a JSON viewer on its edge', async (t) => {
+  const { chat: id } = await call('ann', 'chat.create', { name: 'both', channel: true, members: ['gil', 'hal'] });
+  const binary = await ProtobufSocket.open(cluster.address());
+  t.after(() => binary.destroy());
+  binary.request(2, { 1: cluster.token('gil'), 2: 'phone', 4: 'channels' }); // hello
+  await binary.next(8); // live
+  binary.request(26, { 1: id }); // focus
+  const first = await binary.next(170); // posts
+  assert.deepEqual([String(first[1]), first[2], first[3], first[4]], [id, undefined, 1, 3]);
+  const json = await Promise.all(['edge1', 'edge2'].map((edge, n) => watch(['ann', 'hal'][n], { edge }, id)));
+  const { seq } = await post('grüße', id);
+  const posts = await binary.next(170);
+  const message = decode(posts[2]);
+  assert.deepEqual([posts[3], message[2], String(message[6]), String(message[10])], [seq, seq, 'ann', 'grüße']);
+  for (const client of json) await receives(client, 'grüße');
+});
+
+test('a banned viewer receives no later post, and the others do', async () => {
+  const { chat: id } = await call('ann', 'chat.create', { name: 'ban', channel: true, members: ['ida', 'jon'] });
+  const [ida, jon] = await Promise.all(['ida', 'jon'].map((user) => watch(user, { edge: 'edge1' }, id)));
+  assert.equal((await call('ann', 'chat.ban', { chat: id, user: 'ida' })).type, 'ack');
+  await post('after the ban', id);
+  await receives(jon, 'after the ban');
+  await until('the end of the posts', () => postsOf(ida).at(-1).ended);
+  assert.deepEqual(bodiesOf(ida), []);
 });
 
 test('an outsider can neither watch a channel nor read its summary', async () => {

@@ -1,0 +1,66 @@
+// A minimal protobuf client. Messages are objects keyed by the field numbers of proto/client.proto. Only strings can be
+// sent, and a repeated field is decoded to its last value.
+import assert from 'node:assert/strict';
+import { frame, handshake, OP, Raw } from './ws.mjs';
+
+const varint = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...varint(n >>> 7)]);
+const sized = (bytes) => [...varint(bytes.length), ...bytes];
+const field = (number, bytes) => [...varint((number << 3) | 2), ...sized(bytes)];
+
+class Reader {
+  constructor(bytes) {
+    this.rest = bytes;
+  }
+  take(n) {
+    const taken = this.rest.subarray(0, n);
+    this.rest = this.rest.subarray(n);
+    return taken;
+  }
+  varint() {
+    const [byte] = this.take(1);
+    assert.notEqual(byte, undefined, 'a varint is cut off');
+    return byte < 128 ? byte : byte - 128 + 128 * this.varint();
+  }
+}
+
+// Returns varints as numbers and all other values as Buffers.
+export function decode(bytes) {
+  const fields = {};
+  const reader = new Reader(bytes);
+  while (reader.rest.length > 0) {
+    const tag = reader.varint();
+    const type = tag & 7;
+    fields[tag >> 3] = type === 0 ? reader.varint() : reader.take({ 1: 8, 5: 4 }[type] ?? reader.varint());
+  }
+  return fields;
+}
+
+export class ProtobufSocket extends Raw {
+  #unread = new Reader(Buffer.alloc(0));
+
+  static async open({ host, port }) {
+    const socket = new ProtobufSocket(host, port);
+    socket.send(handshake(`${host}:${port}`, { 'Sec-WebSocket-Protocol': 'parley.v1.protobuf' }));
+    assert.equal((await socket.head()).status, 101);
+    return socket;
+  }
+
+  // Sends the Request whose `body` is the field `number`.
+  request(number, fields) {
+    const body = Object.entries(fields).flatMap(([n, text]) => field(Number(n), Buffer.from(text)));
+    this.send(frame(OP.binary, sized(field(number, body))));
+  }
+
+  // Returns the `body` of the next Event in which it is the field `number`.
+  async next(number) {
+    for (;;) {
+      if (this.#unread.rest.length === 0) {
+        const message = await this.whole();
+        assert.equal(message?.opcode, OP.binary);
+        this.#unread = new Reader(message.payload);
+      }
+      const event = decode(this.#unread.take(this.#unread.varint()));
+      if (event[number]) return decode(event[number]);
+    }
+  }
+}
