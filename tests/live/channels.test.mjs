@@ -1,12 +1,16 @@
 // Tests live delivery of channel posts on a cluster with two shards, two routers and two edges.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { after, before, test } from 'node:test';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { promisify } from 'node:util';
+import { Cluster, parley, until } from '../lib/cluster.mjs';
 import { Connection } from '../lib/connection.mjs';
 import { Poller, request } from '../lib/poller.mjs';
 import { decode, ProtobufSocket } from '../lib/protobuf.mjs';
+import { slotOf } from '../lib/slots.mjs';
 
 let cluster, chat, bob, cat;
 const sockets = [];
@@ -105,6 +109,22 @@ test('a banned viewer receives no later post, and the others do', async () => {
   await receives(jon, 'after the ban');
   await until('the end of the posts', () => postsOf(ida).at(-1).ended);
   assert.deepEqual(bodiesOf(ida), []);
+});
+
+test('viewers miss no post while the channel moves between the shards', async () => {
+  const { chat: id } = await call('ann', 'chat.create', { name: 'moving', channel: true, members: ['kim', 'lou'] });
+  const viewers = await Promise.all([watch('kim', { edge: 'edge1' }, id), watch('lou', { edge: 'edge2' }, id)]);
+  const [, hashKey] = /hash_key = "(\w{32})"/.exec(readFileSync(`${cluster.data}/cluster.conf`, 'utf8'));
+  const slot = slotOf(hashKey, `default/${id}`);
+  const bodies = [];
+  for (const shard of ['0', '1', '0']) {
+    const words = ['cluster', 'move-slots', '--to', shard, '--slots', `${slot}-${slot}`, '--data', cluster.data];
+    bodies.push(`during move ${bodies.length}`, `after move ${bodies.length}`);
+    await Promise.all([promisify(execFile)(parley, words), post(bodies.at(-2), id)]);
+    await post(bodies.at(-1), id);
+    for (const client of viewers) await receives(client, bodies.at(-1));
+  }
+  for (const client of viewers) assert.deepEqual(bodiesOf(client), bodies);
 });
 
 test('an outsider can neither watch a channel nor read its summary', async () => {
