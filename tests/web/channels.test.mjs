@@ -1,7 +1,13 @@
 // A channel in the web app, from its creation to a ban.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bubble, login, pick, say } from './lib.mjs';
+import { bubble, login, openChat, pick, say, until } from './lib.mjs';
+
+// Runs `use` in the page, with the app's client and `argument`.
+async function withClient(page, use, argument) {
+  const client = await page.evaluateHandle(async () => (await import('/app/model.js')).model.client);
+  return client.evaluate(use, argument);
+}
 
 test('a subscriber joins by link, reads live in two tabs, posts in slow mode and is banned', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('bob', 'Bob')]);
@@ -46,5 +52,54 @@ test('a subscriber joins by link, reads live in two tabs, posts in slow mode and
   await ann.click('#invites .danger');
   await ann.locator('#invites li').waitFor({ state: 'detached' });
   assert.deepEqual([...ann.problems, ...bob.problems], []);
+  for (const { context } of people) await context.close();
+});
+
+test('a group is converted, and a subscriber chooses notifications, is muted and is found on the second page', async () => {
+  const people = await Promise.all([login('oda', 'Oda'), login('zed', 'Zed')]);
+  const [oda, zed] = people.map(({ page }) => page);
+  const convert = async () => {
+    await oda.click('#convert');
+    await pick(oda, 'Convert');
+  };
+  const chat = await withClient(oda, async (client) => {
+    const others = Array.from({ length: 200 }, (_, n) => `user${n}`);
+    return (await client.createGroup('Club', ['zed', ...others])).chat;
+  });
+  for (const page of [oda, zed]) {
+    await openChat(page, 'Club');
+    await page.click('#about-group');
+  }
+  await convert();
+  await zed.locator('#chat-detail', { hasText: '202 subscribers' }).waitFor();
+  await zed.selectOption('#notify', 'mentions');
+  await until('the choice is stored', () =>
+    withClient(zed, async (client, id) => (await client.heads([id]))[0].notify === 'mentions', chat),
+  );
+  assert.equal(await zed.inputValue('#notify'), 'mentions');
+
+  for (const page of [oda, zed]) {
+    await page.locator('#members li').last().scrollIntoViewIfNeeded(); // scrolling loads the next page
+    await page.locator('#members li').nth(201).waitFor();
+  }
+  await oda.click('#members [data-user=zed]');
+  await pick(oda, 'Mute in this chat…', '1 hour');
+  await oda.locator('#bans', { hasText: 'Muted' }).waitFor();
+  await say(zed, 'while muted');
+  await zed.locator('.bubble.failed', { hasText: /muted/i }).waitFor();
+  await oda.click('#bans li button');
+  await oda.locator('#bans').waitFor({ state: 'detached' });
+  await say(zed, 'after the mute');
+  await bubble(oda, 'after the mute').waitFor();
+
+  await oda.click('#members [data-user=user99]');
+  await pick(oda, 'Ban…', '1 hour');
+  await oda.locator('#members [data-user=user99]').waitFor({ state: 'detached' });
+
+  await convert();
+  await zed.locator('#chat-detail', { hasText: '201 members' }).waitFor();
+  await say(oda, 'a group again');
+  await bubble(zed, 'a group again').waitFor();
+  assert.deepEqual([...oda.problems, ...zed.problems], []);
   for (const { context } of people) await context.close();
 });

@@ -80,6 +80,7 @@ async function add() {
   set({ isBusy: true });
   try {
     await model.client.addMembers(id, chosen);
+    if (model.client.chat(id)?.channel) model.loadMembers(id); // no entry lists the new subscribers
     chatId = '';
     set({ chosen: [], isBusy: false });
     document.getElementById('add-people')?.focus();

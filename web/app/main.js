@@ -3,6 +3,7 @@
 import { observeImages } from './attachments.js';
 import { startLinks } from './channels/links.js';
 import { startModeration } from './channels/moderation.js';
+import { startSubscribers } from './channels/subscribers.js';
 import { startUnread } from './channels/unread.js';
 import { resizeTextarea, startDrafts } from './composer.js';
 import { startConnection } from './connection.js';
@@ -106,6 +107,7 @@ async function start(login) {
   startFiles();
   startDrafts();
   startModeration();
+  startSubscribers();
   startUnread();
   followUse();
   followKeyboard();

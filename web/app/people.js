@@ -1,6 +1,7 @@
 // Actions on other users: message requests, contacts, blocking, member roles and leaving a chat.
 import { joinBar } from './channels/links.js';
 import { banItems } from './channels/moderation.js';
+import { forgetMember } from './channels/subscribers.js';
 import { model } from './model.js';
 import { openChat, createAndOpen, openPanel } from './open.js';
 import { openMenu, openPrompt } from './popup.js';
@@ -131,7 +132,7 @@ export function openMember(chat, user, at) {
     isAdminOrOwner(chat) &&
       role !== 'owner' && {
         label: chat.channel ? t.removeSubscriber : t.removeMember,
-        run: () => client.removeMembers(chat.id, [user]).catch(showError),
+        run: () => client.removeMembers(chat.id, [user]).then(() => forgetMember(chat.id, user), showError),
         isDanger: true,
       },
     ...(isAdminOrOwner(chat) && role !== 'owner' ? banItems(chat, user, at) : []),

@@ -8,6 +8,7 @@ import { isAdminOrOwner } from '../roles.js';
 import { showError, showToast } from '../text.js';
 import { t } from '../texts.js';
 import { linkTo } from './links.js';
+import { forgetMember } from './subscribers.js';
 
 /**
  * @typedef {import('../../client/index.js').Chat} Chat
@@ -121,6 +122,7 @@ export function banItems({ id }, user, button) {
   const ban = (options) => () =>
     model.client
       .ban(id, user, options)
+      .then(() => options.mute || forgetMember(id, user))
       .then(() => loadBans())
       .catch(showError);
   const periods = (/** @type {boolean} */ mute) =>
