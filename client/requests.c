@@ -87,15 +87,14 @@ bool client_requests_remove(client_requests *q, uint64_t id)
     return false;
 }
 
-bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_t why, bool slow)
+bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_t why, bool chat_only)
 {
     for (client_request *r = q->head; r; r = r->next) {
         if (r->id == id) {
             leave_wire(q, r, REQUEST_DELAYED);
             r->at = due;
-            bool slow_mode = slow && r->lane.kind == CLIENT_LANE_GROUP;
-            r->lane.limited = why == FAULT_RATE_LIMITED && !slow_mode;
-            r->lane.stuck = !r->lane.limited && (r->lane.stuck || slow_mode || why == FAULT_UNAVAILABLE);
+            r->lane.limited = why == FAULT_RATE_LIMITED && !chat_only;
+            r->lane.stuck = !r->lane.limited && (r->lane.stuck || chat_only || why == FAULT_UNAVAILABLE);
             return true;
         }
     }

@@ -26,10 +26,9 @@ uint64_t client_requests_oldest(const client_requests *q, uint64_t from);
 /* Removes request `id` from the queue. Returns false if there is no such request. */
 bool client_requests_remove(client_requests *q, uint64_t id);
 /* Schedules a retry of request `id` at time `due`. `why` is the error code that the request failed with; it determines
- * which later requests must wait for the retry (client/lane.h). `slow` marks a rate limit with a long delay. In a
- * group or channel that is typical of slow mode, so other chats do not wait. Returns false if there is no such request.
- */
-bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_t why, bool slow);
+ * which later requests must wait for the retry (client/lane.h). chat_only marks a rate limit of one chat, such as
+ * slow mode, for which other chats do not wait. Returns false if there is no such request. */
+bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_t why, bool chat_only);
 /* Requeues all requests in flight after a connection loss. Returns their number. */
 size_t client_requests_rewind(client_requests *q);
 

@@ -47,8 +47,8 @@
 #define CLIENT_GAP_RECHECK_MS 5000
 /* If an error asks for a longer retry delay than this, the request fails instead of being retried. */
 #define CLIENT_WAIT_MAX_MS 60000
-/* In a group or channel, a rate limit with a longer retry delay than this (slow mode) holds back only that chat. */
-#define CLIENT_HOLD_MAX_MS 2000
+/* A rate limit with a longer retry delay than this is reported to the handler `slowed`. */
+#define CLIENT_SLOWED_MS 2000
 #define CLIENT_WINDOW 100        /* maximum requests in flight */
 #define CLIENT_REQUESTS_MAX 8192 /* maximum pending requests */
 #define CLIENT_FOCUS_MAX 8       /* maximum open chats; opening another closes the oldest */
@@ -110,7 +110,7 @@ typedef struct client_handler {
     /* Called once for each seq in ChatState.hidden, before `changes`. If that message arrives later, the session
      * delivers it as deleted. */
     void (*hidden)(void *arg, const char *chat, uint64_t seq);
-    /* Called when a rate limit, such as slow mode, delays request `id` by more than CLIENT_HOLD_MAX_MS. */
+    /* Called when a rate limit, such as slow mode, delays request `id` by more than CLIENT_SLOWED_MS. */
     void (*slowed)(void *arg, uint64_t id, const Client__Error *error);
 } client_handler;
 

@@ -50,11 +50,10 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
         /* If the server asks for a very long delay, report the error instead of retrying. */
         again = again && e->after_ms <= CLIENT_WAIT_MAX_MS;
-        bool slow = e->code == FAULT_RATE_LIMITED && e->after_ms > CLIENT_HOLD_MAX_MS;
         mesh_ms due = again ? now + retry_delay(s, e->after_ms) : now;
-        if (again && client_requests_delay(&s->requests, event->id, due, e->code, slow)) {
+        if (again && client_requests_delay(&s->requests, event->id, due, e->code, e->chat_limit[0] != '\0')) {
             s->counts.repeats++;
-            if (slow && s->handler->slowed) {
+            if (e->code == FAULT_RATE_LIMITED && e->after_ms > CLIENT_SLOWED_MS && s->handler->slowed) {
                 s->handler->slowed(s->arg, event->id, e);
             }
             return;

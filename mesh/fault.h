@@ -71,6 +71,7 @@ typedef enum mesh_fault {
 /* denied: the requester is banned from the chat, or the user in Fault.users is, who therefore cannot be added */
 #define FAULT_DETAIL_BANNED "banned"
 #define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */
+#define FAULT_DETAIL_POSTS "posts"     /* rate_limited: the subscribers of the channel exceed store.channel_posts */
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */
 #define FAULT_DETAIL_BANS "bans"       /* invalid: the chat has too many bans */
 #define FAULT_DETAIL_INVITES "invites" /* invalid: the chat has too many invite links */

@@ -300,6 +300,7 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
     }
     req->has_more = page->has_more;
     heads.user = (char *)req->context;
+    heads.readable_only = page->selected;
     begin_list(turn, core, req, &heads);
 }
 
@@ -314,15 +315,17 @@ void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer f
         router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
         return;
     }
-    heads.user = msg->heads->user;
-    heads.readable_only = true;
-    /* The client's list replaces step 1, so this request only describes the requester. */
-    const router_request requester = { .shard = mesh_ring_shard_of(core->ring, msg->key),
-                                       .from = from,
-                                       .from_corr = msg->corr,
-                                       .trace = msg->trace,
-                                       .deadline = turn->now.mono + (msg->ttl_ms != 0 ? msg->ttl_ms : core->ttl_ms) };
-    begin_list(turn, core, &requester, &heads);
+    Mesh__UserChats rows = MESH__USER_CHATS__INIT;
+    rows.user = msg->heads->user;
+    rows.selected = mesh_arena_alloc(turn->arena, heads.n_chats * sizeof *rows.selected);
+    for (; rows.n_selected < heads.n_chats; rows.n_selected++) {
+        rows.selected[rows.n_selected] = heads.chats[rows.n_selected]->chat;
+    }
+    MESH_MSG(ask, USER_CHATS, user_chats, &rows);
+    ask.corr = msg->corr;
+    ask.trace = msg->trace;
+    ask.ttl_ms = msg->ttl_ms;
+    (void)request_rows(turn, core, &ask, from);
 }
 
 /* Returns the summaries of the requested chats, one per chat. Other summaries are counted as malformed. */

@@ -169,7 +169,13 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     fault = fault == FAULT_NONE ? may_write(core, msg) : fault;
     fault = fault == FAULT_NONE && store_former_member_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
     if (fault == FAULT_NONE && store_post_limits_rejects(core->fsm, msg, (uint64_t)core->now.wall)) {
-        fault = FAULT_RATE_LIMITED;
+        static char posts[] = FAULT_DETAIL_POSTS;
+        Mesh__Fault limited = MESH__FAULT__INIT;
+        limited.code = FAULT_RATE_LIMITED;
+        limited.detail = posts;
+        MESH_MSG(response, FAULT, fault, &limited);
+        store_core_response(core, from, msg, msg->corr, &response);
+        return;
     }
     if (fault == FAULT_NONE) {
         mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;

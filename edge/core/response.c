@@ -185,6 +185,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_BANNED, "You are banned from this chat." },
         { FAULT_DETAIL_MUTED, "You are muted in this chat." },
         { FAULT_DETAIL_SLOW, "This chat is in slow mode. Wait before you send another message." },
+        { FAULT_DETAIL_POSTS, "This channel is receiving too many posts. Try again shortly." },
         { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },
         { FAULT_DETAIL_INVITES, "chat: the chat has 100 invite links, which is the limit; revoke one first" },
     };
@@ -213,7 +214,8 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
     } else if (day != NULL) {
         edge_session_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, code, fault->after_ms, day);
     } else if (code == FAULT_RATE_LIMITED && detail[0] != '\0') {
-        edge_session_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, code, fault->after_ms, detail);
+        const char *limit = strcmp(fault->detail, FAULT_DETAIL_SLOW) == 0 ? "slow_mode" : "channel_posts";
+        edge_session_chat_limited(ctx->turn, ctx->core, ctx->session, ctx->id, fault->after_ms, detail, limit);
     } else if (detail[0] != '\0' || fault->place > 0) {
         edge_client_event_refuse(ctx->turn, ctx->core, ctx->session, ctx->id, code, detail, fault->place);
     } else {

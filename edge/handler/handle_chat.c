@@ -97,6 +97,8 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     to.kind = direct ? MESH__CHAT_KIND__CHAT_DIRECT : MESH__CHAT_KIND__CHAT_GROUP;
     to.name = create->name;
     to.channel = create->channel;
+    to.grow = !direct && !create->channel && edge_handle_channels_enabled(ctx->core) &&
+              mesh_conf_int(ctx->core->conf, "edge.grow_groups") != 0;
     to.history = (Mesh__HistoryRule)create->history;
     if (s->name != NULL) {
         to.user_name = s->name;

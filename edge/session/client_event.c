@@ -180,33 +180,33 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
     return to;
 }
 
-bool edge_client_event_ends_chat(const edge_session *s, const Mesh__Entry *entry)
+bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry)
 {
-    bool converts = entry->kind == MESH__ENTRY_KIND__ENTRY_RULES && entry->channel && entry->n_users > 0;
+    bool converts = entry->kind == MESH__ENTRY_KIND__ENTRY_RULES && entry->n_users > 0;
     if (!converts || (s->features & EDGE_FEATURE_CHANNELS) != 0) {
         return false;
     }
-    for (size_t i = 0; i < entry->n_users; i++) {
-        if (strcmp(entry->users[i], s->user) == 0) {
-            return false;
-        }
+    /* A conversion to a channel lists the staff. A conversion to a group lists the former subscribers. */
+    bool listed = false;
+    for (size_t i = 0; i < entry->n_users && !listed; i++) {
+        listed = strcmp(entry->users[i], s->user) == 0;
     }
-    return true;
+    return listed != (bool)entry->channel;
 }
 
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
                                    Client__Message *out)
 {
-    if (!edge_client_event_ends_chat(s, entry)) {
+    if (!edge_client_event_is_membership_change(s, entry)) {
         edge_client_event_message(arena, entry, edge_client_event_form(s, entry), out);
         return;
     }
-    Mesh__Entry removal = *entry;
+    Mesh__Entry change = *entry;
     char *user = s->user;
-    removal.kind = MESH__ENTRY_KIND__ENTRY_REMOVED;
-    removal.n_users = 1;
-    removal.users = &user;
-    edge_client_event_message(arena, &removal, EDGE_FORM_PLAIN, out);
+    change.kind = entry->channel ? MESH__ENTRY_KIND__ENTRY_REMOVED : MESH__ENTRY_KIND__ENTRY_ADDED;
+    change.n_users = 1;
+    change.users = &user;
+    edge_client_event_message(arena, &change, EDGE_FORM_PLAIN, out);
 }
 
 bool edge_client_event_is_listed(const edge_session *s, const Mesh__Summary *chat)
@@ -332,7 +332,7 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->read_count = from->read_count;
     to->others_delivered_seq = from->others_delivered_seq;
     to->others_read_seq = from->others_read_seq;
-    to->mentions = from->mentions;
+    to->mentions = from->subscriber_mentions && (features & EDGE_FEATURE_CHANNELS) == 0 ? 0 : from->mentions;
     to->muted_until_ms = from->muted_until_ms;
     to->pinned = from->pinned;
     to->archived = from->archived;

@@ -19,9 +19,9 @@ edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
-/* Returns true if the entry converts a group to a channel, the user becomes a subscriber, and the client lacks the
- * feature "channels". The chat ends for that client, which receives the entry as the user's removal. */
-bool edge_client_event_ends_chat(const edge_session *s, const Mesh__Entry *entry);
+/* Returns true if the entry is a conversion by which the user starts or stops being a subscriber, and the client lacks
+ * the feature "channels". That client receives the entry as the user's removal or addition. */
+bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry);
 /* Converts the entry to the form that this session receives. */
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
                                    Client__Message *out);

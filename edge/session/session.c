@@ -209,7 +209,7 @@ void edge_session_push(const mesh_turn *turn, edge_core *core, edge_session *s, 
 }
 
 static void put_error(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
-                      uint32_t after_ms, const char *detail)
+                      uint32_t after_ms, const char *detail, const char *chat_limit)
 {
     const mesh_fault_info *cause = mesh_fault_get(fault);
     const mesh_fault_info *shown = cause->code >= FAULT_NOT_OWNER ? mesh_fault_get(FAULT_UNAVAILABLE) : cause;
@@ -217,6 +217,7 @@ static void put_error(const mesh_turn *turn, edge_core *core, edge_session *s, u
     error.code = (uint32_t)shown->code;
     error.name = (char *)(uintptr_t)shown->name;
     error.message = (char *)(uintptr_t)(detail == NULL || detail[0] == '\0' ? shown->message : detail);
+    error.chat_limit = (char *)(uintptr_t)chat_limit;
     error.retry = (Client__Retry)shown->retry;
     error.after_ms = after_ms != 0 ? after_ms : cause->after_ms;
     Client__Event event = CLIENT__EVENT__INIT;
@@ -234,19 +235,25 @@ static void put_error(const mesh_turn *turn, edge_core *core, edge_session *s, u
 void edge_session_error(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                         const char *detail)
 {
-    put_error(turn, core, s, id, fault, 0, detail);
+    put_error(turn, core, s, id, fault, 0, detail, "");
 }
 
 void edge_session_error_after(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                               uint32_t after_ms)
 {
-    put_error(turn, core, s, id, fault, after_ms, NULL);
+    put_error(turn, core, s, id, fault, after_ms, NULL, "");
 }
 
 void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                          uint32_t after_ms, const char *detail)
 {
-    put_error(turn, core, s, id, fault, after_ms, detail);
+    put_error(turn, core, s, id, fault, after_ms, detail, "");
+}
+
+void edge_session_chat_limited(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t after_ms,
+                               const char *detail, const char *chat_limit)
+{
+    put_error(turn, core, s, id, FAULT_RATE_LIMITED, after_ms, detail, chat_limit);
 }
 
 void edge_session_unanswered(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)

@@ -73,6 +73,9 @@ static const mesh_setting settings[] = {
         "Daily quota of new chats per user, in chats per 24 hours. 0 means unlimited."),
     INT("edge.invitations", "100000", 0, 1000000,
         "Daily quota of group invitations per user, in members added per 24 hours. 0 means unlimited."),
+    INT("edge.grow_groups", "0", 0, 1,
+        "1 creates groups with the rule grow on, so that they become channels at 1,000 members. Existing groups keep "
+        "their rule."),
     INT("edge.receipts", "1", 0, 1,
         "1 enables delivery and read receipts, and clears unread badges on all of a user's devices; 0 disables both."),
     { "edge.origins", MESH_SETTING_ORIGINS, "", 0, 0,

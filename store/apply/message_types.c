@@ -105,7 +105,7 @@ static uint32_t append_level(const Mesh__Msg *msg)
 
 static uint32_t chat_create_level(const Mesh__Msg *msg)
 {
-    return msg->chat_create->channel ? STORE_GROUP_LEVEL_CHANNELS : 0;
+    return msg->chat_create->channel || msg->chat_create->grow ? STORE_GROUP_LEVEL_CHANNELS : 0;
 }
 
 static uint32_t chat_edit_level(const Mesh__Msg *msg)

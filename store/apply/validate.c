@@ -172,6 +172,7 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
 static bool check_channel_notice(const Mesh__Marks *m, const char *to)
 {
     return mesh_qid_valid(to) && strcmp(m->to, to) == 0 && mesh_qid_chat_valid(m->chat) &&
+           (m->channel_notice->adder_chat[0] == '\0' || mesh_qid_chat_valid(m->channel_notice->adder_chat)) &&
            m->channel_notice->roster_version > 0 && short_string(m->channel_notice->name, NAME_MAX_BYTES);
 }
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "mesh/conf/conf.h"
+#include "mesh/msg/chat_list.h"
 #include "store/apply/user/account.h"
 #include "store/apply/validate.h"
 #include "store/apply/validate_fields.h"
@@ -194,7 +195,11 @@ bool store_validate_profile(const Mesh__Msg *msg)
 bool store_validate_user_chats(const Mesh__Msg *msg)
 {
     const Mesh__UserChats *m = msg->user_chats;
-    return keyed_user(msg->key, m->user) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+    size_t valid = 0;
+    while (valid < m->n_selected && valid < MESH_CHAT_LIST_MAX && mesh_qid_chat_valid(m->selected[valid])) {
+        valid++;
+    }
+    return valid == m->n_selected && keyed_user(msg->key, m->user) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
 }
 
 bool store_validate_inbox_read(const Mesh__Msg *msg)

@@ -62,10 +62,13 @@ test('an SDK without channels survives notices and conversions', { skip }, async
     'reply',
   ]);
   assert.deepEqual(names(), ['ann', 'converted', 'kept']);
-  assert.equal(bob.chats.find(({ title }) => title === 'converted').role, 'none');
+  const { role, unread, mentions } = bob.chats.find(({ title }) => title === 'converted');
+  assert.deepEqual({ role, unread, mentions }, { role: 'none', unread: 1, mentions: 0 }, 'only "before" is unread');
   assert.deepEqual(problems, []);
 
   await ann.convert(converted, 'group');
   await ann.send({ chat: converted, body: 'a group again' });
   await hears('a group again');
+  await hears('added');
+  assert.equal(bob.chats.find(({ title }) => title === 'converted').role, 'member');
 });

@@ -10,7 +10,9 @@ const keys = {};
 const tokens = {};
 
 before(async () => {
-  server = await startServer({ settings: { CLUSTER_TENANTS: 'default other' } });
+  server = await startServer({
+    settings: { CLUSTER_TENANTS: 'default other', EDGE_GROW_GROUPS: '1', STORE_CHANNEL_POSTS: '1' },
+  });
   for (const tenant of ['default', 'other'])
     keys[tenant] = server.command('key', 'make', tenant, '--rights', 'read,send,manage,as', '--tenant', tenant);
   await server.reload('event=api_keys_read');
@@ -57,7 +59,9 @@ for (const channel of [false, true]) {
     await until('bob has the chat', async () => (await ok('bob', 'chats', {})).chats?.some((c) => c.chat === chat));
 
     const { seq } = await ok('bob', 'send', { chat, body: 'spam' });
-    assert.ok((await fails('rate_limited', /slow mode/, 'bob', 'send', { chat, body: 'more' })).after_ms > 30000);
+    const early = await fails('rate_limited', /slow mode/, 'bob', 'send', { chat, body: 'more' });
+    assert.ok(early.after_ms > 30000);
+    assert.equal(early.chat_limit, 'slow_mode');
 
     await ok('ann', 'chat.ban', { chat, user: 'bob', delete_messages: true });
     assert.deepEqual((await ok('ann', 'chat.bans', { chat })).bans, [{ user: 'bob', by: 'ann' }]);
@@ -74,6 +78,26 @@ for (const channel of [false, true]) {
     assert.ok(!server.log.includes(invite.slice(-32)), 'the secret is not logged');
   });
 }
+
+test('edge.grow_groups turns the rule grow on in new groups that can become channels', async () => {
+  const growOf = async (fields) => {
+    const { chat } = await ok('ann', 'chat.create', { name: 'new', ...fields });
+    return (await ok('ann', 'heads', { chats: [chat] })).chats[0].rules.grow;
+  };
+  assert.equal(await growOf({}), 'on');
+  assert.equal(await growOf({ history: 'from_join' }), undefined);
+  assert.equal(await growOf({ channel: true }), undefined);
+});
+
+test("the error for a channel's post rate names that limit", async () => {
+  const { chat } = await ok('ann', 'chat.create', { name: 'busy', channel: true, members: ['cat'] });
+  await ok('ann', 'chat.rules', { chat, post: 'member' });
+  const error = await until('a rejected post', async () => {
+    const response = await call('cat', 'send', { chat, body: 'hi' });
+    return response.type === 'error' && response;
+  });
+  assert.deepEqual([error.name, error.chat_limit, error.after_ms > 0], ['rate_limited', 'channel_posts', true]);
+});
 
 test('invalid fields are named in the error', async () => {
   const chat = 'g:none';

@@ -107,7 +107,11 @@ test('a group of 1,000 users with the longest IDs receives the longest message',
 test('a channel with the longest name takes 1,000 subscribers with the longest IDs in one request', async () => {
   const members = Array.from({ length: 1000 }, (_, i) => `s${i}`.padEnd(255, 'x'));
   const { chat } = await must(key, 'chat.create', { name: '😀'.repeat(128), channel: true });
-  await must(key, 'chat.add', { chat, members });
+  const admin = 'admin'.padEnd(255, 'x');
+  await must(key, 'chat.add', { chat, members: [admin] });
+  await must(key, 'chat.role', { chat, user: admin, role: 'admin' });
+  await as(admin, 'chat.add', { chat, members });
+  await must(key, 'chat.remove', { chat, members: [admin] });
   const summary = async () => (await as(members[999], 'chats', {})).chats?.[0];
   await server.until('the last subscriber has the channel', async () => (await summary())?.member_count === 1001);
   await must(key, 'chat.remove', { chat, members: members.slice(0, 1) });

@@ -23,7 +23,7 @@ const receives = (client, body) => until(`the post "${body}"`, () => bodiesOf(cl
 // Sends an HTTP request, and repeats it while the cluster is unavailable.
 async function call(user, type, fields) {
   const body = JSON.stringify(
-    ['heads', 'chats', 'chat.notify'].includes(type) ? fields : { client_msg_id: randomUUID(), ...fields },
+    ['heads', 'chats', 'chat.notify', 'settings'].includes(type) ? fields : { client_msg_id: randomUUID(), ...fields },
   );
   let response;
   await until(type, async () => {
@@ -135,6 +135,57 @@ test('an outsider can neither watch a channel nor read its summary', async () =>
     chats.map(({ name, channel, unread }) => ({ name, channel, unread })),
     [{ name: 'news', channel: true, unread: 10 }],
   );
+});
+
+const headOf = async (user, id) => (await call(user, 'heads', { chats: [id] })).chats?.[0];
+
+test('heads has the same counts as the chat list', async () => {
+  for (const channel of [false, true]) {
+    const { chat } = await call('ann', 'chat.create', { name: 'counts', channel, members: ['gil'] });
+    assert.equal((await headOf('gil', chat)).rules.grow, undefined, 'grow is off by default');
+    await post('first', chat);
+    await call('gil', 'send', { chat, body: 'marks the group as read' });
+    await call('ann', 'send', { chat, body: 'for you', mentions: ['gil'] });
+    const listed = await until('the mention', async () =>
+      (await call('gil', 'chats', {})).chats?.find((summary) => summary.chat === chat && summary.mentions === 1),
+    );
+    const { unread, mentions } = await headOf('gil', chat);
+    assert.deepEqual({ unread, mentions }, { unread: listed.unread, mentions: 1 });
+    assert.equal(unread, channel ? 2 : 1);
+  }
+});
+
+test('heads includes an open room, but not for a banned former member', async () => {
+  const { chat } = await call('ann', 'chat.create', { name: 'room', members: ['hal'] });
+  await call('ann', 'chat.convert', { chat, channel: true });
+  await call('ann', 'chat.rules', { chat, read: 'anyone' });
+  await call('ann', 'chat.ban', { chat, user: 'hal' });
+  assert.equal((await headOf('zoe', chat)).name, 'room');
+  assert.equal(await headOf('hal', chat), undefined);
+});
+
+test('a channel to which an unknown user adds a subscriber is a message request', async () => {
+  assert.equal((await call('ida', 'settings', { requests: true })).type, 'done');
+  const ida = await connect('ida', { features: ['channels', 'requests', 'state'] });
+  const isRequest = async (chat) => {
+    await until('the notice', () => ida.frames.some((frame) => frame.notice && frame.chat === chat));
+    const id = ida.frames.length;
+    ida.send({ type: 'heads', id, chats: [chat] });
+    return (await until('the summary', () => ida.frames.find((frame) => frame.id === id))).chats[0].request ?? false;
+  };
+  const create = async (user, members) => (await call(user, 'chat.create', { name: 'n', channel: true, members })).chat;
+  assert.equal(await isRequest(await create('zoe', ['ida'])), true);
+  const later = await create('zoe', []);
+  await call('zoe', 'chat.add', { chat: later, members: ['ida'] });
+  assert.equal(await isRequest(later), true);
+
+  await call('ida', 'send', { to: 'ann', body: 'hello' });
+  await until('the direct message', () => ida.frames.some((frame) => frame.body === 'hello'));
+  assert.equal(await isRequest(await create('ann', ['ida'])), false);
+  const open = await create('zoe', []);
+  await call('zoe', 'chat.rules', { chat: open, join: 'anyone' });
+  await call('ida', 'chat.join', { chat: open });
+  assert.equal(await isRequest(open), false);
 });
 
 test('invalid channel requests name the field', async () => {

@@ -109,15 +109,6 @@ export class ChatCache {
     return [...this.#chats.values()].filter((chat) => chat.outdated && chat.channel).map(({ id }) => id);
   }
   /**
-   * Returns true if a chat limits how often its members can post.
-   * @param {string} id
-   */
-  hasRateLimit(id) {
-    const chat = this.#chats.get(id);
-    return Boolean(chat?.channel || chat?.rules?.slowS);
-  }
-
-  /**
    * Replaces the cached chat with a copy and returns the copy, which the caller may modify.
    * @param {string} id
    */

@@ -122,8 +122,7 @@ export class Engine {
     this.#listing.set(listing);
     this.#cache.load(await rows.range('c/', 'c0'), me);
     this.#mutations.load(await rows.range('o/', 'o0'));
-    const hasOwnLimit = (/** @type {Frame} */ { type, chat }) => type === 'send' && this.#cache.hasRateLimit(chat);
-    const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor, hasOwnLimit });
+    const session = new Session({ user, device, name, random, wall: clock.wall, attempt, cursor });
     this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
     this.#update((session, now) => session.connect(now));
     this.#buildIndex();

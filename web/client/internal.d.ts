@@ -266,8 +266,6 @@ export interface SessionOptions {
   attempt?: number;
   cursor?: Cursor | null;
   features?: string[];
-  /** Returns true if the request's chat has its own rate limit. */
-  hasOwnLimit?: (frame: Frame) => boolean;
 }
 export interface DriverOptions {
   url: string;

@@ -255,14 +255,16 @@ export class Mutations {
    * @param {number} key
    * @param {Frame} frame
    */
-  delayed(key, { name, message = name, code = 0, afterMs = 0 }) {
+  delayed(key, { name, message = name, code = 0, afterMs = 0, chatLimit }) {
     const id = this.#sending.get(key);
     const last = id && this.#delays.get(id);
-    if (!id || (last && last.name === name && (last.afterMs ?? 0) >= afterMs)) return;
-    this.#delays.set(id, { name, message, code, afterMs });
-    this.#notify();
+    if (!id) return;
+    if (!last || last.name !== name || (last.afterMs ?? 0) < afterMs) {
+      this.#delays.set(id, { name, message, code, afterMs });
+      this.#notify();
+    }
     const item = this.#outbox.find(id);
-    if (name !== 'rate_limited' || item?.type !== 'send' || !this.#options.cache.hasRateLimit(item.fields.chat)) return;
+    if (!chatLimit || item?.type !== 'send') return;
     this.#outbox.slow(item);
     this.#scheduleSend();
   }

@@ -27,8 +27,6 @@ export class Requests {
   #backoff;
   #pausedUntil = 0;
   frameBytes = 512 * 1024; // maximum frame size, until `welcome` reports the actual limit
-  /** Returns true if a request is subject to its chat's rate limit, such as slow mode, which delays no other request. */
-  hasOwnLimit = (/** @type {Frame} */ _frame) => false;
   #rate = Infinity; // allowed rate, in ordinary messages per millisecond
   #burst = 0;
   #refilledAt = 0; // time at which the server's token bucket is full again
@@ -156,7 +154,7 @@ export class Requests {
     request.sent = false;
     request.at = now + least + this.#backoff(request.tries);
     if (retry !== 'reauth') this.#act({ do: 'delayed', key: request.key, frame: { ...frame, afterMs: least } });
-    const isLimited = frame.name === 'rate_limited' && !this.hasOwnLimit(request.frame);
+    const isLimited = frame.name === 'rate_limited' && !frame.chatLimit; // a chat's limit delays no other request
     const isPause = (frame.name === 'busy' || isLimited) && least <= PAUSE_MS;
     if (isPause) this.#pausedUntil = now + least;
     return retry === 'reauth' ? request : undefined;

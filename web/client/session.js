@@ -103,9 +103,7 @@ export class Session {
     attempt = 0,
     cursor = null,
     features = ['state', 'edits', 'requests', 'channels'],
-    hasOwnLimit,
   }) {
-    if (hasOwnLimit) this.#requests.hasOwnLimit = hasOwnLimit;
     this.#features = features;
     this.#user = user;
     this.#device = device;

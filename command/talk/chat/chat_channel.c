@@ -98,7 +98,9 @@ void talk_channel_on_posts(void *arg, const Client__Posts *posts)
 void talk_channel_on_slowed(void *arg, uint64_t id, const Client__Error *error)
 {
     (void)id;
-    talk_chat_print(arg, "(slow mode or a rate limit: retrying in about %u s)", error->after_ms / 1000 + 1);
+    talk_chat_print(arg, "(%s: retrying in about %u s)",
+                    strcmp(error->chat_limit, "slow_mode") == 0 ? "slow mode" : "rate limit",
+                    error->after_ms / 1000 + 1);
 }
 
 void talk_channel_on_hidden(void *arg, const char *id, uint64_t seq)

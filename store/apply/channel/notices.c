@@ -12,6 +12,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/user/blocks.h"
 
 /* Once a log entry has queued this many bytes of notices, further ones omit the channel's name. With the longest IDs
  * and name, the notices of one request would otherwise exceed MESH_MSG_MAX. Danger: this value affects how log entries
@@ -116,12 +117,17 @@ static void close_channel(const channel *c)
 
 /* ---- membership ---- */
 
-void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row, bool own)
+void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row,
+                          const char *by)
 {
     channel c = open_channel(fsm, chat);
     c.queue->roster_version++;
     Mesh__ChannelNotice notice = describe(&c, MESH__NOTICE_REASON__NOTICE_ROSTER);
-    notice.own = own;
+    notice.own = strcmp(by, user) == 0;
+    mesh_qid adder_chat;
+    if (!notice.own) {
+        notice.adder_chat = store_blocks_direct_chat(user, by, &adder_chat);
+    }
     /* The entry that ends a membership may not be appended yet. An inbox rejects a notice that is older than it. */
     const store_member *former = store_chat_member(chat, user);
     if (former != NULL) {

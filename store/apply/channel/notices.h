@@ -16,10 +16,10 @@
  * proto/README.md. */
 #define STORE_NOTICES_STEP_MAX 500
 
-/* Saves the row of a new subscriber and sends a roster notice. `own` is true if the user joined on their own
- * request. */
+/* Saves the row of a new subscriber and sends a roster notice. `by` is the user who made the request, or empty
+ * if a member becomes a subscriber. */
 void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row,
-                          bool own);
+                          const char *by);
 
 /* Call before deleting a subscriber's row. If the user becomes a member (`promoted`), no notice is sent, because the
  * user's inbox receives the entry that announces the change. */

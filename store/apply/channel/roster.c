@@ -10,10 +10,10 @@
 #include "store/apply/common/webhook_queue.h"
 
 /* Stores a new subscriber. Every way of becoming a subscriber ends here. */
-static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row, bool own)
+static void insert(store_fsm *fsm, store_chat *chat, const char *user, Store__SubscriberRow *row, const char *by)
 {
     chat->subscribers++;
-    store_notices_joined(fsm, chat, user, row, own);
+    store_notices_joined(fsm, chat, user, row, by);
 }
 
 static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
@@ -58,14 +58,14 @@ static uint64_t take_cooldown(store_fsm *fsm, const store_chat *chat, const char
     return ((const Store__CooldownRow *)row)->posted_ms;
 }
 
-void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, bool own)
+void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, const char *by)
 {
     Store__SubscriberRow row = STORE__SUBSCRIBER_ROW__INIT;
     row.name = (char *)(uintptr_t)name;
     row.read_seq = chat->head_seq;
     row.read_count = chat->head_count;
     row.posted_ms = take_cooldown(fsm, chat, user);
-    insert(fsm, chat, user, &row, own);
+    insert(fsm, chat, user, &row, by);
     store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_JOINED, user, chat->head_seq, "");
 }
 
@@ -86,7 +86,7 @@ void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member,
     row.read_count = member->read_count;
     store_chat_part(chat, member, seq);
     store_chat_save_member(chat, member, fsm->rows);
-    insert(fsm, chat, member->user, &row, false);
+    insert(fsm, chat, member->user, &row, "");
 }
 
 bool store_roster_may_promote(const store_chat *chat, char *const *users, size_t n)

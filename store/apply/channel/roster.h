@@ -14,8 +14,8 @@
 #define STORE_REMOVALS_MAX 1000 /* rows kept in a channel's removal log */
 
 /* Subscribes a user who is neither a subscriber nor a current member. Earlier posts are not unread. `name` is the
- * user's display name, and may be empty. `own` is true if the user joins on their own request. */
-void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, bool own);
+ * user's display name, and may be empty. `by` is the user who made the request. */
+void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, const char *by);
 
 /* Unsubscribes a subscriber, and records that in the removal log. */
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user);

@@ -339,7 +339,7 @@ static void change_subscribers(store_fsm *fsm, const edit *e)
     for (size_t i = 0; i < e->n_subscribers; i++) {
         if (request->op == MESH__EDIT_OP__EDIT_ADD) {
             bool own = strcmp(e->subscribers[i], request->user) == 0;
-            store_roster_add(fsm, e->chat, e->subscribers[i], own ? request->user_name : empty, own);
+            store_roster_add(fsm, e->chat, e->subscribers[i], own ? request->user_name : empty, request->user);
         } else {
             store_roster_remove(fsm, e->chat, e->subscribers[i]);
         }

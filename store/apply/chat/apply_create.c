@@ -33,6 +33,9 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
         store_direct_chat_add_member(fsm, chat, users[i], role, direct ? blocks[i] : 0);
     }
     chat->channel = create->channel;
+    if (create->grow && !direct && store_chat_is_open(chat)) {
+        chat->grow = MESH__SWITCH__SWITCH_ON;
+    }
     chat->required_role[STORE_POST] = create->channel ? MESH__ROLE__ROLE_ADMIN : MESH__ROLE__ROLE_NONE;
     Mesh__Entry *entry =
         store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_CREATED, create->user, create->user_name, create->client_msg_id);
@@ -42,7 +45,7 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     entry->chat_kind = create->kind;
     store_entry_append(fsm, chat, entry);
     for (size_t i = n_members; i < n; i++) {
-        store_roster_add(fsm, chat, users[i], empty, false);
+        store_roster_add(fsm, chat, users[i], empty, create->user);
     }
     store_chat_save(chat, fsm->rows);
     entry->name = mesh_arena_strdup(fsm->arena, chat->name);
@@ -137,6 +140,7 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     const Mesh__ChatCreate *create = msg->chat_create;
     Mesh__ChatCreate content = *create;
     content.user_name = empty;
+    content.grow = false; /* a retry may pass through an edge with another setting */
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
     if (store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
         return;

@@ -74,7 +74,7 @@ static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__
     const char *user = send->user;
     mesh_fault fault = store_notice_budget_spent(fsm) ? FAULT_BUSY : store_chat_quota_check(fsm, user, &user, 1, true);
     if (fault == FAULT_NONE) {
-        store_roster_add(fsm, chat, user, send->user_name, true);
+        store_roster_add(fsm, chat, user, send->user_name, user);
         store_chat_save(chat, fsm->rows);
     }
     return fault;

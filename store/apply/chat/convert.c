@@ -90,6 +90,9 @@ static mesh_fault to_group(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     for (size_t i = 0; i < n; i++) {
         store_roster_promote(fsm, chat, users[i], MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1);
     }
+    /* The edge shows the entry as an addition to the older clients of these users. */
+    entry->users = users;
+    entry->n_users = n;
     chat->channel = false;
     chat->read_access = MESH__ACCESS__ACCESS_NONE;
     append_rules(fsm, chat, entry);

@@ -382,3 +382,8 @@ bool store_entry_user_has_chat(const Store__UserChatRow *row)
 {
     return row->last_seq > 0 || row->roster_version > 0;
 }
+
+bool store_entry_user_is_subscriber(const Store__UserChatRow *row)
+{
+    return row->roster_version > 0 && row->news_seq >= row->last_seq;
+}

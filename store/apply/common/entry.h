@@ -99,5 +99,7 @@ MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, cons
 
 /* Returns true if the chat is in the user's list, because the inbox has received an entry or a channel notice of it. */
 bool store_entry_user_has_chat(const Store__UserChatRow *row);
+/* Returns true if the inbox has received a channel notice of the chat, and no newer entry. */
+bool store_entry_user_is_subscriber(const Store__UserChatRow *row);
 
 #endif

@@ -51,6 +51,7 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
         copy->channel_notice = mesh_arena_alloc(fsm->arena, sizeof *copy->channel_notice);
         *copy->channel_notice = *marks->channel_notice;
         copy->channel_notice->name = mesh_arena_strdup(fsm->arena, marks->channel_notice->name);
+        copy->channel_notice->adder_chat = mesh_arena_strdup(fsm->arena, marks->channel_notice->adder_chat);
     }
     fsm->notices[fsm->n_notices++] = copy;
     fsm->notice_bytes += mesh_wire_size(copy);

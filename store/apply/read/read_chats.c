@@ -148,9 +148,36 @@ static void read_next_chat(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCh
     answer->user_chat_page = page;
 }
 
+/* Responds with the user's rows for the chats that a client has selected. */
+static void read_selected(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, Mesh__Msg *answer)
+{
+    store_user *user;
+    Mesh__UserChatPage *page = mesh_arena_alloc(arena, sizeof *page);
+    mesh__user_chat_page__init(page);
+    page->selected = true;
+    page->chats = mesh_arena_alloc(arena, ask->n_selected * sizeof *page->chats);
+    bool ok = store_users_get(fsm->users, ask->user, &user) == MESH_OK;
+    for (; ok && page->n_chats < ask->n_selected; page->n_chats++) {
+        Mesh__HeadAsk *chat = page->chats[page->n_chats] = mesh_arena_alloc(arena, sizeof *chat);
+        mesh__head_ask__init(chat);
+        chat->chat = mesh_arena_strdup(arena, ask->selected[page->n_chats]);
+        ok = fill_ask(fsm, arena, user, chat);
+    }
+    if (!ok) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_USER_CHAT_PAGE;
+    answer->user_chat_page = page;
+}
+
 void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__UserChats *ask = msg->user_chats;
+    if (ask->n_selected > 0) {
+        read_selected(fsm, arena, ask, answer);
+        return;
+    }
     if (ask->by_id) {
         read_next_chat(fsm, arena, ask, answer);
         return;

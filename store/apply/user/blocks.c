@@ -87,16 +87,24 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
 
 /* ---- message requests ---- */
 
-static bool is_stranger(store_fsm *fsm, const store_user *user, const char *person)
+char *store_blocks_direct_chat(const char *user, const char *person, mesh_qid *chat)
+{
+    chat->s[0] = '\0';
+    if (strncmp(user, person, strcspn(user, "/") + 1) == 0) { /* users of different tenants have no direct chat */
+        mesh_id_direct(user, person, chat);
+    }
+    return chat->s;
+}
+
+/* Returns true if the other user of this direct chat is unknown to the user, or if `direct` is empty. */
+static bool is_stranger(store_fsm *fsm, const store_user *user, const char *direct)
 {
     Store__UserChatRow row;
     store_key key;
-    mesh_qid chat;
-    if (strncmp(user->id, person, strcspn(user->id, "/") + 1) != 0) {
-        return true; /* users of different tenants have no direct chat */
+    if (direct[0] == '\0') {
+        return true;
     }
-    mesh_id_direct(user->id, person, &chat);
-    store_key_user_chat(&key, user->slot, user->id, chat.s);
+    store_key_user_chat(&key, user->slot, user->id, direct);
     if (store_entry_user_chat(fsm, fsm->arena, &key, false, &row) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return false;
@@ -105,14 +113,15 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
 }
 
 /* Handles a chat that another user has added this user to, and marks it as a message request if needed. */
-static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
+static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *adder_chat,
+                Store__UserChatRow *position)
 {
     const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
     set_standing(fsm, user, position, STORE_STANDING_ASKED);
     if (item != NULL && item->row.settings->requests && !is_odd(position->request) &&
-        is_stranger(fsm, user, entry->sender)) {
-        notify_request(fsm, user, entry->chat, ++position->request);
-        update_feed(fsm, user, entry->chat, true, false);
+        is_stranger(fsm, user, adder_chat)) {
+        notify_request(fsm, user, chat, ++position->request);
+        update_feed(fsm, user, chat, true, false);
     }
 }
 
@@ -167,7 +176,10 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     } else if (own) {
         answer(fsm, user, entry->chat, position, STORE_STANDING_ANSWERED);
     } else if (is_new_member(position) || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
-        ask(fsm, user, entry, position);
+        mesh_qid direct;
+        ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct), position);
+    } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
+        notify_request(fsm, user, entry->chat, position->request); /* a chat records requests only for its members */
     }
 }
 
@@ -182,7 +194,8 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
     if (notice->own) {
         answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
     } else if (joins) {
-        set_standing(fsm, user, position, STORE_STANDING_ASKED);
+        /* adder_chat is empty if a later notice overtook the first one. The sender then counts as unknown. */
+        ask(fsm, user, chat, notice->adder_chat, position);
     }
     if (joins) {
         notify_name(fsm, user, chat);

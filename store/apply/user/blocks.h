@@ -27,6 +27,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
 /* Like store_blocks_on_entry, for a channel notice. Call it before the notice is recorded in `position`. */
 void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, const Mesh__ChannelNotice *notice,
                             Store__UserChatRow *position);
+/* Sets *chat to the ID of the direct chat of two users, or to "" if they cannot have one. Returns chat->s. */
+char *store_blocks_direct_chat(const char *user, const char *person, mesh_qid *chat);
 /* Returns true if the user has written a message in this direct chat. */
 bool store_blocks_has_written(const Store__UserChatRow *position);
 /* Returns true if the notice reports that the user left a direct chat, but earlier entries of that chat have not

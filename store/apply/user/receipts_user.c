@@ -40,6 +40,9 @@ static void set_mentions(store_state_item *item, const Store__UserChatRow *posit
 {
     item->changed = item->changed || item->row.chat->mentions != position->n_mentions;
     item->row.chat->mentions = (uint32_t)position->n_mentions;
+    bool subscriber = position->n_mentions > 0 && store_entry_user_is_subscriber(position);
+    item->changed = item->changed || (bool)item->row.chat->subscriber_mentions != subscriber;
+    item->row.chat->subscriber_mentions = subscriber;
 }
 
 void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *chat,

@@ -20,7 +20,13 @@ export class ChannelServer extends Server {
   }
   store(user, frame) {
     if (frame.chat === CHANNEL && frame.body === 'too early' && this.world.time < this.slowUntil)
-      return { type: 'error', name: 'rate_limited', retry: 'same', after_ms: this.slowUntil - this.world.time };
+      return {
+        type: 'error',
+        name: 'rate_limited',
+        retry: 'same',
+        chat_limit: 'slow_mode',
+        after_ms: this.slowUntil - this.world.time,
+      };
     const ack = super.store(user, frame);
     if (frame.chat === CHANNEL && !ack.dup) this.broadcast({ messages: [this.channel.entries.at(-1)] });
     return ack;

@@ -280,12 +280,24 @@ TEST_WITH(slow_mode_delays_only_its_own_chat, setup, client_teardown)
     uint64_t id;
     assert_int_equal(client_session_send(f->s, CHAT, NULL, NULL, "first", &id), MESH_OK);
     take(f);
-    client_steps_error(f, id, FAULT_RATE_LIMITED, CLIENT__RETRY__RETRY_SAME, 30000);
+    client_steps_slow_mode(f, id, 1000);
     assert_int_equal(client_session_send(f->s, CHAT, NULL, NULL, "second", NULL), MESH_OK);
     assert_int_equal(client_session_send(f->s, "g:other", NULL, NULL, "third", NULL), MESH_OK);
     take(f);
     assert_int_equal(f->n_requests, 1);
     assert_string_equal(f->requests[0]->send->body, "third");
+}
+
+TEST_WITH(a_long_rate_limit_of_the_user_delays_all_chats, setup, client_teardown)
+{
+    fixture *f = *state;
+    uint64_t id;
+    assert_int_equal(client_session_send(f->s, CHAT, NULL, NULL, "first", &id), MESH_OK);
+    take(f);
+    client_steps_error(f, id, FAULT_RATE_LIMITED, CLIENT__RETRY__RETRY_SAME, 30000);
+    assert_int_equal(client_session_send(f->s, "g:other", NULL, NULL, "second", NULL), MESH_OK);
+    take(f);
+    assert_int_equal(f->n_requests, 0);
 }
 
 static void hide(fixture *f, uint64_t *seqs, size_t n)

@@ -83,8 +83,8 @@ TEST_WITH(slow_mode_prints_the_delay, terminal_setup_tty, terminal_teardown)
 {
     terminal *d = *state;
     terminal_open_with_a_message(d);
-    client_steps_error(&d->f, terminal_type(d, "hi")->id, FAULT_RATE_LIMITED, CLIENT__RETRY__RETRY_SAME, 9500);
-    assert_recorded(&d->f, "(slow mode or a rate limit: retrying in about 10 s)\n");
+    client_steps_slow_mode(&d->f, terminal_type(d, "hi")->id, 9500);
+    assert_recorded(&d->f, "(slow mode: retrying in about 10 s)\n");
 }
 
 TEST_WITH(hidden_messages_are_shown_as_deleted, terminal_setup_pipe, terminal_teardown)
