@@ -19,6 +19,7 @@ static const struct {
     { "one_to_one_of_bare", figure_ratio },
     { "messages_per_fsync", figure_fsyncs },
     { "group_deliveries", figure_group },
+    { "channel", figure_channel },
     { "receipts_one_to_one", figure_receipts },
     { "receipts_group", figure_group_receipts },
     { "connect_storm", figure_storm },
@@ -62,7 +63,7 @@ static bool is_wanted(const char *list, const char *figure)
 static int usage(void)
 {
     fprintf(stderr, "usage: bench [--build DIR] [--only NAME,...] [--seconds N] [--quick] [--pairs N] [--window N] "
-                    "[--json-clients] [--dir DIR] [--out FILE]\nfigures:");
+                    "[--subscribers N] [--parts NAME,...] [--json-clients] [--dir DIR] [--out FILE]\nfigures:");
     for (size_t i = 0; i < FIGURES; i++) {
         fprintf(stderr, " %s", figures[i].name);
     }
@@ -76,7 +77,8 @@ int main(int argc, char **argv)
                                                   { "seconds", 1, 0, 's' },      { "quick", 0, 0, 'q' },
                                                   { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },
                                                   { "out", 1, 0, 'f' },          { "dir", 1, 0, 'd' },
-                                                  { "json-clients", 0, 0, 'j' }, { 0 } };
+                                                  { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' },
+ { "parts", 1, 0, 'a' }, { 0 } };
     bench_options options = { .build = "build/release", .dir = "/tmp", .seconds = 0, .pairs = 100, .window = 8 };
     const char *only = NULL, *out = "build/bench.json";
     for (int o; (o = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {
@@ -101,6 +103,12 @@ int main(int argc, char **argv)
             break;
         case 'w':
             options.window = (unsigned)atoi(optarg);
+            break;
+        case 'u':
+            options.subscribers = (unsigned)atoi(optarg);
+            break;
+        case 'a':
+            options.parts = optarg;
             break;
         case 'd':
             options.dir = optarg;

@@ -16,6 +16,8 @@ typedef struct bench_options {
     bool quick;
     bool json_clients;      /* WebSocket clients use JSON instead of protobuf */
     unsigned pairs, window; /* for the 1:1 saturation load */
+    unsigned subscribers;   /* of the large channel; 0 for the default */
+    const char *parts;      /* comma-separated parts of the channel benchmark; NULL for all */
     const char *command;    /* the command line, recorded with the results */
 } bench_options;
 
@@ -82,6 +84,8 @@ uint64_t cluster_counted(const cluster *c, const char *metric); /* the sum over 
 void cluster_print_stores(const cluster *c);                    /* prints each store's log entries, batches and syncs */
 uint64_t cluster_elections(const cluster *c);                   /* number of elections won, over all shards */
 uint64_t cluster_rss(const cluster *c, const char *role);       /* bytes, sum over the role's processes */
+/* Returns a field of /proc/PID/status, such as "RssAnon:", in bytes and summed over the role's processes. */
+uint64_t cluster_memory(const cluster *c, const char *role, const char *field);
 double cluster_cpu(const cluster *c, const char *role);         /* CPU seconds used so far */
 
 /* ---- cluster_threads.c ---- */
@@ -99,6 +103,7 @@ typedef struct cluster_threads {
 } cluster_threads;
 
 cluster_threads cluster_threads_counted(const cluster *c, const char *role); /* sum over the role's processes */
+double cluster_cpu_exact(const cluster *c, const char *role); /* like cluster_cpu, but not rounded to clock ticks */
 
 /* ---- result.c ---- */
 
@@ -140,5 +145,10 @@ void figure_tls(const bench_options *options);         /* run_tls.c */
 void figure_logins(const bench_options *options);      /* run_logins.c */
 void figure_hooks(const bench_options *options);       /* run_webhooks.c */
 void figure_before(const bench_options *options);      /* run_moderation.c */
+void figure_channel(const bench_options *options); /* run_channel.c */
+void channel_cost(const bench_options *options); /* run_channel_cost.c */
+
+/* Returns the deliveries per second in a group of 100, on a new cluster (run_many.c). */
+double group_delivery_rate(const bench_options *options, bool reads, double seconds);
 
 #endif

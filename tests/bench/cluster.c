@@ -265,6 +265,11 @@ driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients)
 
 uint64_t cluster_rss(const cluster *c, const char *role)
 {
+    return cluster_memory(c, role, "VmRSS:");
+}
+
+uint64_t cluster_memory(const cluster *c, const char *role, const char *field)
+{
     uint64_t sum = 0;
     for (unsigned i = 0; i < c->n; i++) {
         char path[64], line[256];
@@ -272,7 +277,7 @@ uint64_t cluster_rss(const cluster *c, const char *role)
         (void)snprintf(path, sizeof path, "/proc/%d/status", (int)c->nodes[i].pid);
         FILE *f = strcmp(c->nodes[i].role, role) == 0 ? fopen(path, "re") : NULL;
         while (f != NULL && fgets(line, sizeof line, f) != NULL) {
-            if (sscanf(line, "VmRSS: %llu kB", &kib) == 1) {
+            if (strncmp(line, field, strlen(field)) == 0 && sscanf(line + strlen(field), "%llu", &kib) == 1) {
                 sum += kib * 1024;
             }
         }

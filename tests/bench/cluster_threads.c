@@ -64,3 +64,9 @@ cluster_threads cluster_threads_counted(const cluster *c, const char *role)
     }
     return sum;
 }
+
+double cluster_cpu_exact(const cluster *c, const char *role)
+{
+    cluster_threads t = cluster_threads_counted(c, role);
+    return t.cpu[CLUSTER_LOOP] + t.cpu[CLUSTER_ZMQ] + t.cpu[CLUSTER_OTHER];
+}

@@ -131,8 +131,7 @@ static void make_group(group *g)
     driver_request(g->d, driver_get(g->d, 0), &request);
 }
 
-/* Returns the deliveries per second in a group of 100. */
-static double measure_group(const bench_options *options, bool reads, double seconds)
+double group_delivery_rate(const bench_options *options, bool reads, double seconds)
 {
     static const driver_handler handler = { .sent = on_sent, .message = on_message, .turn = on_turn };
     cluster c;
@@ -166,7 +165,7 @@ static double measure_group(const bench_options *options, bool reads, double sec
 
 void figure_group(const bench_options *options)
 {
-    double rate = measure_group(options, false, options->quick ? 4 : 20);
+    double rate = group_delivery_rate(options, false, options->quick ? 4 : 20);
     result_put("group_deliveries", rate, "deliveries/s in a group of 100");
 }
 
@@ -175,7 +174,7 @@ void figure_group_receipts(const bench_options *options)
     double rates[2] = { 0, 0 };
     for (int i = 0; i < 4; i++) {
         setenv("PARLEY_EDGE_RECEIPTS", i % 2 == 0 ? "0" : "1", 1);
-        rates[i % 2] += measure_group(options, true, options->quick ? 4 : 15) / 2;
+        rates[i % 2] += group_delivery_rate(options, true, options->quick ? 4 : 15) / 2;
     }
     unsetenv("PARLEY_EDGE_RECEIPTS");
     result_put("receipts_group", rates[1], "deliveries/s in a group of 100 with read receipts");

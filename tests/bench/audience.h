@@ -1,0 +1,42 @@
+/* A group or channel with one poster and many viewers. User 0 owns the chat and posts. The other users are members or
+ * subscribers, and the first of them can connect as viewers. The run aborts if a viewer misses a post. */
+#ifndef TESTS_BENCH_AUDIENCE_H
+#define TESTS_BENCH_AUDIENCE_H
+
+#include <stdatomic.h>
+
+#include "command/load/histogram.h"
+#include "tests/bench/bench.h"
+
+typedef struct audience {
+    const cluster *c;
+    driver *d;
+    const char *prefix; /* of the user IDs; borrowed */
+    char chat[80];
+    bool channel;
+    unsigned size;              /* users in the chat, without the owner */
+    unsigned viewers, watching; /* viewers that are connected, and that have received their first `posts` event */
+    uint64_t *seq;              /* by client: the last post that it has received */
+    uint64_t since_us;          /* when the viewers connected; older posts are not counted */
+    unsigned unanswered;        /* the owner's requests in flight */
+    uint64_t posts, deliveries, missing;
+    load_histogram latency; /* from sending a post until a viewer has decoded it */
+    atomic_bool stop;       /* ends audience_listen */
+} audience;
+
+/* Creates the chat with `size` users besides the owner. At most `viewers` of them can watch it later. */
+void audience_open(audience *a, const cluster *c, const char *prefix, bool channel, unsigned size, unsigned viewers);
+void audience_close(audience *a);
+void audience_grow(audience *a, unsigned size);     /* adds users until the chat has `size` */
+void audience_watch(audience *a, unsigned viewers); /* connects the viewers; call it once */
+/* Waits until no notification pass is due, the outbox is empty and the store has finished its background work. */
+void audience_settle(audience *a);
+
+/* Sends n posts, `per_s` per second, and returns when every viewer has all of them and n / per_s seconds are over. */
+void audience_post(audience *a, unsigned n, double per_s);
+/* Posts as fast as the viewers receive, with `window` posts in flight. Returns the deliveries per second. */
+double audience_flood(audience *a, unsigned window, double seconds);
+/* Receives events until `seconds` are over or a->stop is set. */
+void audience_listen(audience *a, double seconds);
+
+#endif
