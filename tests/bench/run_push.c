@@ -149,7 +149,7 @@ static bool write_on(void *arg, uint64_t now)
     for (unsigned i = 0; i < PAIRS && now >= w->pause_us; i++) {
         phone_name name = phones_name(i);
         if (w->to == AWAKE) {
-            (void)snprintf(name.s, sizeof name.s, "%s", driver_get(w->d, PAIRS + i)->user);
+            (void)snprintf(name.s, sizeof name.s, "%.23s", driver_get(w->d, PAIRS + i)->user);
         } else if (w->to == ABSENT) {
             (void)snprintf(name.s, sizeof name.s, "nobody%u", i);
         }
