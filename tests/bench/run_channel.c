@@ -9,6 +9,7 @@
 #include "tests/bench/audience.h"
 #include "tests/bench/load.h"
 
+#define PARTS "pass,latency,cpu,deliveries,memory,cost"
 #define SMALL_CHANNEL 1000
 #define DIRECT_PER_S 1000 /* 1:1 messages */
 #define DIRECT_PAIRS 100
@@ -217,8 +218,25 @@ static void measure_large_channel(const bench_options *options)
     cluster_stop(&c);
 }
 
+static bool parts_are_known(const char *list)
+{
+    for (const char *at = list; at != NULL; at = strchr(at, ',')) {
+        char part[32];
+        at += *at == ',' ? 1 : 0;
+        (void)snprintf(part, sizeof part, ",%.*s,", (int)strcspn(at, ","), at);
+        if (strstr("," PARTS ",", part) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void figure_channel(const bench_options *options)
 {
+    if (!parts_are_known(options->parts)) {
+        fprintf(stderr, "bench: --parts %s names an unknown part; the parts are " PARTS "\n", options->parts);
+        exit(2);
+    }
     if (options->parts == NULL || strcmp(options->parts, "cost") != 0) {
         measure_large_channel(options);
     }
