@@ -10,10 +10,10 @@
 #include "mesh/clock.h"
 #include "mesh/num.h"
 
-#define BATCH 1000           /* the most users that one request can add */
-#define BACKLOG_MAX 10000    /* adding pauses while the outbox has more items */
-#define TIMEOUT_US 60000000  /* for any one step */
-#define QUIET_CORES 0.05     /* a store that uses less CPU has no background work */
+#define BATCH 1000          /* the most users that one request can add */
+#define BACKLOG_MAX 10000   /* adding pauses while the outbox has more items */
+#define TIMEOUT_US 60000000 /* for any one step */
+#define QUIET_CORES 0.05    /* a store that uses less CPU has no background work */
 #define SETTLE_STEP_S 0.2
 
 /* One call of audience_post or audience_flood. */
@@ -82,7 +82,8 @@ static void on_closed(void *arg, driver_conn *c, const char *why)
 static void post(posting *p)
 {
     char body[65];
-    (void)snprintf(body, sizeof body, "%016" PRIx64 " and some text, to make a line of sixty-four....", mesh_clock_us());
+    (void)snprintf(body, sizeof body, "%016" PRIx64 " and some text, to make a line of sixty-four....",
+                   mesh_clock_us());
     driver_send(p->a->d, driver_get(p->a->d, 0), p->a->chat, NULL, body);
     p->sent++;
     p->a->posts++;

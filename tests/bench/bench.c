@@ -73,12 +73,11 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option long_options[] = { { "build", 1, 0, 'b' },        { "only", 1, 0, 'o' },
-                                                  { "seconds", 1, 0, 's' },      { "quick", 0, 0, 'q' },
-                                                  { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },
-                                                  { "out", 1, 0, 'f' },          { "dir", 1, 0, 'd' },
-                                                  { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' },
- { "parts", 1, 0, 'a' }, { 0 } };
+    static const struct option long_options[] = {
+        { "build", 1, 0, 'b' },        { "only", 1, 0, 'o' },        { "seconds", 1, 0, 's' }, { "quick", 0, 0, 'q' },
+        { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },      { "out", 1, 0, 'f' },     { "dir", 1, 0, 'd' },
+        { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' }, { "parts", 1, 0, 'a' },   { 0 }
+    };
     bench_options options = { .build = "build/release", .dir = "/tmp", .seconds = 0, .pairs = 100, .window = 8 };
     const char *only = NULL, *out = "build/bench.json";
     for (int o; (o = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {

@@ -86,7 +86,7 @@ uint64_t cluster_elections(const cluster *c);                   /* number of ele
 uint64_t cluster_rss(const cluster *c, const char *role);       /* bytes, sum over the role's processes */
 /* Returns a field of /proc/PID/status, such as "RssAnon:", in bytes and summed over the role's processes. */
 uint64_t cluster_memory(const cluster *c, const char *role, const char *field);
-double cluster_cpu(const cluster *c, const char *role);         /* CPU seconds used so far */
+double cluster_cpu(const cluster *c, const char *role); /* CPU seconds used so far */
 
 /* ---- cluster_threads.c ---- */
 
@@ -145,8 +145,8 @@ void figure_tls(const bench_options *options);         /* run_tls.c */
 void figure_logins(const bench_options *options);      /* run_logins.c */
 void figure_hooks(const bench_options *options);       /* run_webhooks.c */
 void figure_before(const bench_options *options);      /* run_moderation.c */
-void figure_channel(const bench_options *options); /* run_channel.c */
-void channel_cost(const bench_options *options); /* run_channel_cost.c */
+void figure_channel(const bench_options *options);     /* run_channel.c */
+void channel_cost(const bench_options *options);       /* run_channel_cost.c */
 
 /* Returns the deliveries per second in a group of 100, on a new cluster (run_many.c). */
 double group_delivery_rate(const bench_options *options, bool reads, double seconds);

@@ -102,7 +102,8 @@ static void measure_pass(audience *a, double baseline_s)
     result_put("channel_pass_p99", load_latency(&l, 99), "ms for 1:1 messages during a pass");
     result_put("channel_pass_p99_ratio", load_latency(&l, 99) / p99, "times the p99 without a pass");
     result_put("channel_pass_duration", with.seconds, "s");
-    result_put("channel_pass_cpu", (with.store_cpu - without.store_cpu * with.seconds / without.seconds) / a->size * 1e6,
+    result_put("channel_pass_cpu",
+               (with.store_cpu - without.store_cpu * with.seconds / without.seconds) / a->size * 1e6,
                "us of store CPU per notice");
     load_fini(&l);
     driver_destroy(&d);
