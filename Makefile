@@ -70,6 +70,7 @@ $(B)/%.o: %.c | $(PROTO_H)
 	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 $(B)/command/operator/cmd_console.o: command/operator/console.html
+$(B)/command/size/costs.o: command/size/costs.json
 
 $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 	@rm -f $@

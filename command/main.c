@@ -38,6 +38,7 @@
     ROW("chat", cmd_chat_run, "run the terminal chat client")                                                          \
     ROW("replay", cmd_replay_run, "replay IRC logs through a cluster and verify every delivery")                       \
     ROW("load", cmd_load_run, "load-test a cluster: measure throughput and latency, and verify every delivery")        \
+    ROW("size", cmd_size_run, "calculate the nodes, machines, memory, disk and network that a workload needs")         \
     ROW("version", main_version, "print the version")                                                                  \
     ROW("help", main_help, "list the commands, or show the options of COMMAND")
 

@@ -9,7 +9,7 @@ $(B)/tests/bench/bare: $(BARE_O) $(B)/mesh/buf.o $(B)/mesh/alloc.o $(B)/mesh/clo
 $(B)/tests/bench/bench: $(BENCH_O) $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
-build-bench: $(B)/tests/bench/bench $(B)/tests/bench/bare
+build-bench: $(B)/tests/capacity/capacity.o $(B)/tests/bench/bench $(B)/tests/bench/bare
 
 bench: $(B)/parley $(B)/tests/bench/bench $(B)/tests/bench/bare
 	$(B)/tests/bench/bench --build $(B) $(BENCH_ARGS)
@@ -18,4 +18,15 @@ bench: $(B)/parley $(B)/tests/bench/bench $(B)/tests/bench/bare
 bench-peers: $(B)/parley
 	PARLEY=$(B)/parley node scripts/peers/bench.mjs $(PEERS_ARGS)
 
-.PHONY: bench bench-peers build-bench
+$(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libparley.a
+	$(LINK) $(LDLIBS)
+
+# Produce the figures of docs/operations/capacity-planning.md. SIZE_ARGS=--update also writes them to that page, and
+# makes the measured costs the defaults of `parley size`.
+size-measure size-validate: size-%: $(B)/parley
+	PARLEY=$(B)/parley node scripts/size/run.mjs $* $(SIZE_ARGS)
+
+size-simulate: $(B)/tests/capacity/capacity
+	node scripts/size/run.mjs simulate $< $(SIZE_ARGS)
+
+.PHONY: size-measure size-validate size-simulate bench bench-peers build-bench

@@ -1,7 +1,7 @@
 // Tests `parley help` and bash completion, which gets its candidates from the binary.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -33,6 +33,20 @@ test('help COMMAND prints the same as COMMAND --help, for every command', () => 
     [command('help', 'nonsense').status, command('help', 'nonsense').stderr],
     [2, "parley: unknown command 'nonsense' (run `parley help` for a list)\n"],
   );
+});
+
+test('size reads back the costs that it prints, and names an unusable costs file', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'parley-help-'));
+  const costs = join(dir, 'costs.json');
+  const size = (...words) => command('size', '--users', '50e6', '--json', ...words);
+  assert.match(size('--costs', costs).stderr, /costs\.json: No such file/);
+  writeFileSync(costs, command('size', '--print-costs').stdout);
+  assert.equal(JSON.parse(size('--costs', costs).stdout).sockets, 12.5e6);
+  assert.equal(size('--costs', costs).stdout, size().stdout);
+  writeFileSync(costs, '{}');
+  assert.equal(size('--costs', costs).status, 2);
+  assert.deepEqual(completions('size', '--us'), ['--users']);
+  rmSync(dir, { recursive: true });
 });
 
 test('Tab completes commands, subcommands, options and node names', () => {

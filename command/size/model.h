@@ -1,0 +1,42 @@
+/* Calculates the nodes, machines, memory, disk and network that a workload needs. Performs no I/O. */
+#ifndef SIZE_MODEL_H
+#define SIZE_MODEL_H
+
+#include "command/size/costs.h"
+
+#define SIZE_DAY_S 86400.0
+
+/* The workload and the hardware. Counts are doubles because all arithmetic on them is approximate. */
+typedef struct size_input {
+    double users, messages;  /* daily users; messages that each sends per day */
+    double peak;             /* the peak rate as a multiple of the mean rate */
+    double online;           /* connections at the peak per 100 users */
+    double recipients, body; /* recipients and bytes of a message */
+    double days;             /* length of the history */
+    double rate, stored;     /* if not 0, these replace the peak rate and the number of stored messages */
+    double replicas;
+    double edges, routers, shards; /* if not 0, these replace the calculated counts */
+    double utilization;            /* percentage of each CPU and connection limit that the peak may use */
+    double edge_sockets, router_sockets, shard_gb;
+    double machine_cores, machine_memory_gb, machine_disk_gb;
+} size_input;
+
+/* The totals of all nodes of one role. */
+typedef struct size_tier {
+    double nodes, cores, memory_bytes, network_bytes_s;
+    double for_cpu, for_capacity; /* nodes needed for the message rate; for the connections, or a leader's data */
+} size_tier;
+
+typedef struct size_plan {
+    double mean_rate, peak_rate, delivery_rate, sockets, stored;
+    double message_bytes, copy_bytes, disk_bytes; /* one message; one copy of all data; all copies */
+    size_tier tiers[SIZE_ROLES], total;
+    double machines, for_cores, for_memory, for_disk;
+} size_plan;
+
+/* Returns the cores that a node uses at this rate. It interpolates between the measured points, because larger batches
+ * make a message cheaper under load. Beyond the last point, the cost per message stays that of the last point. */
+double size_model_cores(const size_role_costs *costs, double rate);
+size_plan size_model_plan(const size_input *in, const size_costs *costs);
+
+#endif

@@ -1,0 +1,126 @@
+#include "command/size/print.h"
+
+#include <stdio.h>
+
+#include "mesh/conf/conf.h"
+#include "mesh/id.h"
+
+#define AMOUNT_MAX 32
+
+/* Writes three significant digits and a decimal prefix to `text`, and returns it. */
+static const char *scaled(char text[AMOUNT_MAX], double value, const char *unit)
+{
+    static const char *const prefixes[] = { "", "k", "M", "G", "T", "P", "E" };
+    size_t i = 0;
+    for (; value >= 999.5 && i + 1 < sizeof prefixes / sizeof *prefixes; i++) {
+        value /= 1000;
+    }
+    (void)snprintf(text, AMOUNT_MAX, "%.3g%s%s%s", value, unit[0] != '\0' ? " " : "", prefixes[i], unit);
+    return text;
+}
+
+#define AMOUNT(value, unit) scaled((char[AMOUNT_MAX]){ 0 }, value, unit)
+#define COUNT(value) AMOUNT(value, "")
+#define BYTES(value) AMOUNT(value, "B")
+
+static void put_workload(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    mesh_buf_printf(out, "mean rate  %s users x %g messages / 86400 s = %s messages/s\n", COUNT(in->users),
+                    in->messages, COUNT(p->mean_rate));
+    if (in->rate > 0) {
+        mesh_buf_printf(out, "peak rate  %s messages/s (--rate)", COUNT(p->peak_rate));
+    } else {
+        mesh_buf_printf(out, "peak rate  %s x %g = %s messages/s", COUNT(p->mean_rate), in->peak, COUNT(p->peak_rate));
+    }
+    mesh_buf_printf(out, "; x %g recipients = %s deliveries/s\n", in->recipients, COUNT(p->delivery_rate));
+    mesh_buf_printf(out, "sockets    %s users x %g%% = %s\n", COUNT(in->users), in->online, COUNT(p->sockets));
+    if (in->stored > 0) {
+        mesh_buf_printf(out, "history    %s messages (--stored)\n", COUNT(p->stored));
+    } else {
+        mesh_buf_printf(out, "history    %s messages a day x %g days = %s messages\n", COUNT(in->users * in->messages),
+                        in->days, COUNT(p->stored));
+    }
+    mesh_buf_printf(out, "disk       %s messages x %s + %s users x %s = %s; x %g replicas = %s\n", COUNT(p->stored),
+                    BYTES(p->message_bytes), COUNT(in->users), BYTES(costs->disk_user_bytes), BYTES(p->copy_bytes),
+                    in->replicas, BYTES(p->disk_bytes));
+}
+
+static void put_counts(const size_input *in, const size_plan *p, mesh_buf *out)
+{
+    const char *const names[] = { "edges", "routers", "shards" };
+    const double fixed[] = { in->edges, in->routers, in->shards }, sockets[] = { in->edge_sockets, in->router_sockets };
+    mesh_buf_puts(out, "\n");
+    for (size_role r = SIZE_EDGE; r <= SIZE_LEADER; r++) {
+        const size_tier *t = &p->tiers[r];
+        mesh_buf_printf(out, "%-10s %.0f%s: %.0f for CPU at %g%% of a core each, %.0f for ", names[r], t->nodes,
+                        fixed[r] > 0 ? " (fixed)" : "", t->for_cpu, in->utilization, t->for_capacity);
+        if (r == SIZE_LEADER) {
+            mesh_buf_printf(out, "data at %s each\n", BYTES(in->shard_gb * 1e9));
+        } else {
+            mesh_buf_printf(out, "sockets at %g%% of %s each\n", in->utilization, COUNT(sockets[r]));
+        }
+    }
+    mesh_buf_printf(out, "machines   %.0f: %.0f for CPU, %.0f for memory, %.0f for disk, %g to separate the replicas\n",
+                    p->machines, p->for_cores, p->for_memory, p->for_disk, in->replicas);
+    mesh_buf_printf(out, "           each uses at most %g%% of %g cores, %s of memory and %s of disk\n",
+                    in->utilization, in->machine_cores, BYTES(in->machine_memory_gb * 1e9),
+                    BYTES(in->machine_disk_gb * 1e9));
+}
+
+static void put_tier(const char *name, const size_tier *t, mesh_buf *out)
+{
+    mesh_buf_printf(out, "%-10s %7.0f %9.1f %10s %17s\n", name, t->nodes, t->cores, BYTES(t->memory_bytes),
+                    AMOUNT(t->network_bytes_s * 8, "bit/s"));
+}
+
+static void put_warnings(const size_plan *p, mesh_buf *out)
+{
+    if (p->total.nodes > MESH_NODES_MAX) {
+        mesh_buf_printf(out, "warning    The plan has %.0f nodes, but a cluster can have at most %d.\n", p->total.nodes,
+                        MESH_NODES_MAX);
+    }
+    if (p->tiers[SIZE_LEADER].nodes > MESH_SLOTS) {
+        mesh_buf_printf(out, "warning    The plan has more shards than the %d slots; raise --shard-gb.\n", MESH_SLOTS);
+    }
+    for (size_role r = SIZE_EDGE; r <= SIZE_LEADER; r++) {
+        const size_tier *t = &p->tiers[r];
+        if (t->nodes < t->for_cpu || t->nodes < t->for_capacity) {
+            mesh_buf_printf(out, "warning    The fixed number of %ss is too small for this workload.\n",
+                            r == SIZE_LEADER ? "shard" : size_costs_roles[r]);
+        } else if (t->cores > t->nodes) {
+            mesh_buf_printf(out, "warning    With its links to other nodes, each %s needs %.1f cores.\n",
+                            size_costs_roles[r], t->cores / t->nodes);
+        }
+    }
+}
+
+void size_print_text(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    put_workload(in, costs, p, out);
+    put_counts(in, p, out);
+    mesh_buf_printf(out, "\n%-10s %7s %9s %10s %17s\n", "at peak", "nodes", "cores", "memory", "network in+out");
+    for (size_role r = 0; r < SIZE_ROLES; r++) {
+        put_tier(size_costs_roles[r], &p->tiers[r], out);
+    }
+    put_tier("total", &p->total, out);
+    mesh_buf_printf(out, "\ncosts      %s\n", costs->source);
+    put_warnings(p, out);
+}
+
+static void put_json_tier(const char *name, const size_tier *t, mesh_buf *out)
+{
+    mesh_buf_printf(out, ",\"%s\":{\"nodes\":%.0f,\"cores\":%.6g,\"memory_bytes\":%.0f,\"network_bytes_per_s\":%.0f}",
+                    name, t->nodes, t->cores, t->memory_bytes, t->network_bytes_s);
+}
+
+void size_print_json(const size_plan *p, mesh_buf *out)
+{
+    mesh_buf_printf(out, "{\"peak_messages_per_s\":%.6g,\"sockets\":%.0f,\"disk_bytes\":%.0f,\"machines\":%.0f",
+                    p->peak_rate, p->sockets, p->disk_bytes, p->machines);
+    mesh_buf_printf(out, ",\"exceeds_node_limit\":%s", p->total.nodes > MESH_NODES_MAX ? "true" : "false");
+    for (size_role r = 0; r < SIZE_ROLES; r++) {
+        put_json_tier(size_costs_roles[r], &p->tiers[r], out);
+    }
+    put_json_tier("total", &p->total, out);
+    mesh_buf_puts(out, "}\n");
+}

@@ -1,0 +1,168 @@
+// Runs `parley load` against a new cluster with one process per node, and measures what each role uses.
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { environment, freePort, now, parley, run, sleep, tempDir, until } from '../../tests/lib/cluster.mjs';
+
+export const ROLES = ['edge', 'router', 'leader', 'follower'];
+const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, LOG_LEVEL: 'error' };
+const WARM_UP_MS = 1500;
+const IDLE_MS = 2000;
+
+/**
+ * @typedef {{edges: number, routers: number, shards: number, replicas: number}} Shape
+ * @typedef {Shape & {users: number, rate: number, seconds: number, heartbeatMs?: number, idle?: boolean}} Trial
+ *   With a rate of 0 the users only stay connected. `idle` also measures the cluster before the users connect.
+ * @typedef {{name: string, role: string, shard: string, child: any}} ClusterNode
+ * @typedef {{cores: number, memory: number, network: number}} Usage Memory is in bytes, network in bytes per second.
+ */
+
+/** @type {(values: number[]) => number} */
+export const sum = (values) => values.reduce((total, value) => total + value, 0);
+/** @type {(...words: any[]) => string} */
+export const command = (...words) => execFileSync(parley, words.map(String), { encoding: 'utf8', stdio: 'pipe' });
+/** @type {(object: object) => string[]} */
+export const flags = (object) => Object.entries(object).flatMap(([name, value]) => [`--${name}`, String(value)]);
+/** @type {(shape: Shape) => Shape} */
+export const shapeOf = ({ edges, routers, shards, replicas }) => ({ edges, routers, shards, replicas });
+
+/** @type {(pid: number) => number} */
+function cpuSeconds(pid) {
+  const nanoseconds = (task) => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10);
+  return sum(readdirSync(`/proc/${pid}/task`).map(nanoseconds)) / 1e9;
+}
+
+/** @type {(pid: number) => number} Excludes the program's code and the page cache, which nodes share. */
+const memoryBytes = (pid) => 1024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]);
+
+/** @type {(nodes: ClusterNode[]) => {at: number, bytes: number[]}} TCP payload that each node sent and received. */
+function traffic(nodes) {
+  const at = now();
+  const sockets = execFileSync('ss', ['-tinpHO'], { encoding: 'utf8', maxBuffer: 2 ** 28 }).split('\n');
+  const bytesOf = (line) => sum([...line.matchAll(/bytes_(?:sent|received):(\d+)/g)].map((match) => Number(match[1])));
+  return {
+    at,
+    bytes: nodes.map(({ child }) => sum(sockets.filter((s) => s.includes(`pid=${child.pid},`)).map(bytesOf))),
+  };
+}
+
+/**
+ * Returns the total usage of each role during the next `ms`. The busiest store of a shard counts as its leader.
+ * @type {(nodes: ClusterNode[], ms: number) => Promise<Record<string, Usage>>}
+ */
+async function observe(nodes, ms) {
+  const before = traffic(nodes);
+  const start = now();
+  const cpu = nodes.map(({ child }) => cpuSeconds(child.pid));
+  await sleep(ms - 2 * (start - before.at)); // leaves time to read the traffic again
+  const cores = nodes.map(({ child }, i) => ((cpuSeconds(child.pid) - cpu[i]) * 1000) / (now() - start));
+  const after = traffic(nodes);
+  const usage = Object.fromEntries(ROLES.map((role) => [role, { cores: 0, memory: 0, network: 0 }]));
+  for (const [i, { role, shard, child }] of nodes.entries()) {
+    const follows = nodes.some((other, j) => other.role === 'store' && other.shard === shard && cores[j] > cores[i]);
+    if (after.bytes[i] < before.bytes[i]) throw new Error('the host is too busy: connections closed too early');
+    const total = usage[role !== 'store' ? role : follows ? 'follower' : 'leader'];
+    total.cores += cores[i];
+    total.memory += memoryBytes(child.pid);
+    total.network += ((after.bytes[i] - before.bytes[i]) * 1000) / (after.at - before.at);
+  }
+  return usage;
+}
+
+/** @type {(shape: Shape) => Promise<{data: string, nodes: ClusterNode[]}>} */
+async function create(shape) {
+  const data = join(tempDir('size'), 'data');
+  const port = await freePort(shape.routers + shape.shards * shape.replicas);
+  command('init', ...flags({ data, port, ...shapeOf(shape) }));
+  const rows = command('config', 'nodes', join(data, 'cluster.conf')).trim().split('\n');
+  const nodes = rows
+    .map((row) => row.split(/\s+/))
+    .map(([name, role, , shard]) => ({ name, role, shard, child: null }));
+  return { data, nodes: nodes.filter(({ role }) => role !== 'operator') };
+}
+
+/** @type {(data: string, nodes: ClusterNode[], settings?: object) => void} */
+function start(data, nodes, settings) {
+  for (const node of nodes) {
+    const words = flags({ conf: join(data, 'cluster.conf'), keys: join(data, 'keys'), node: node.name, data });
+    const env = environment({ ...SETTINGS, ...settings });
+    node.child = run(parley, [node.role, ...words], { env, stdio: 'ignore' });
+  }
+}
+
+/** @type {(nodes: ClusterNode[]) => Promise<unknown>} */
+const kill = (nodes) => Promise.all(nodes.map(({ child }) => child.kill('SIGKILL') && child.ended));
+
+/** @type {(dir: string, suffix: string) => number} */
+function fileBytes(dir, suffix) {
+  const bytesOf = (entry) => {
+    const path = join(dir, entry.name);
+    if (entry.isDirectory()) return fileBytes(path, suffix);
+    return entry.name.endsWith(suffix) ? (statSync(path, { throwIfNoEntry: false })?.size ?? 0) : 0;
+  };
+  return sum(readdirSync(dir, { withFileTypes: true }).map(bytesOf));
+}
+
+/**
+ * Returns the size of one copy of the data in LevelDB's tables. After a short run a store's files consist mostly of
+ * logs, whose size is bounded. A restored backup has only the rows that remain, and opening it compresses them.
+ * @type {(shape: Shape, backup: string) => Promise<number>}
+ */
+async function retainedBytes(shape, backup) {
+  const { data, nodes } = await create({ ...shape, replicas: 1 });
+  const stores = nodes.filter(({ role }) => role === 'store');
+  command('restore', backup, '--data', data);
+  start(data, stores);
+  await until('the stores to write their tables', () => fileBytes(data, '.log') < 4096 * stores.length, 10000);
+  await kill(stores);
+  return fileBytes(data, '.ldb');
+}
+
+/**
+ * Runs one trial. It fails unless every message was acknowledged and delivered at the planned rate.
+ * @param {Trial} trial
+ */
+export async function runTrial(trial) {
+  const { users, rate, seconds, heartbeatMs } = trial;
+  const { data, nodes } = await create(trial);
+  start(data, nodes, heartbeatMs ? { EDGE_HEARTBEAT_MS: heartbeatMs } : {});
+  command('wait', '--data', data);
+  await until('a healthy cluster', () => isGreen(data));
+  const empty = trial.idle ? await observe(nodes, IDLE_MS) : null;
+
+  const startAt = Math.ceil(Date.now() / 1000 + 1 + users / 1500);
+  const options = flags({ data, users, rate, duration: `${seconds}s`, 'start-at': startAt, 'max-errors': 0 });
+  const scenario = rate > 0 ? ['direct', '--receipts'] : ['idle'];
+  const load = run(parley, ['load', ...scenario, ...options, '--json', '--quiet'], { stdio: 'pipe' });
+  const output = Promise.all([text(load.stdout), text(load.stderr)]);
+  await sleep(startAt * 1000 + WARM_UP_MS - Date.now());
+  const usage = await observe(nodes, seconds * 1000 - WARM_UP_MS - 700);
+  const [json, errors] = await output;
+  if (!json) throw new Error(`parley load failed: ${errors}`);
+  const result = JSON.parse(json);
+  if (!result.passed) throw new Error(`parley load failed: ${result.failures.join('; ')}`);
+  if (result.started_ms > startAt * 1000 + WARM_UP_MS || result.messages_per_s < 0.9 * rate)
+    throw new Error(`the host is too busy for ${users} users and ${rate} messages/s`);
+
+  const backup = join(data, 'backup');
+  if (rate > 0) command('backup', '--data', data, '--to', backup);
+  await kill(nodes);
+  const disk = existsSync(backup) ? await retainedBytes(trial, backup) : 0;
+  rmSync(data, { recursive: true });
+  const { acknowledged: messages, body_bytes: bodyBytes } = result.counts;
+  console.error(
+    `${users} users, ${rate} messages/s: ${ROLES.map((r) => `${r} ${usage[r].cores.toFixed(3)}`).join(', ')} cores`,
+  );
+  return { ...trial, empty, usage, messages, bodyBytes, disk };
+}
+
+/** @type {(data: string) => boolean} */
+function isGreen(data) {
+  try {
+    return command('cluster', 'status', '--data', data).includes('green');
+  } catch (error) {
+    if (error.status === 1) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,155 @@
+/* Tests the arithmetic, the costs file and the options of `parley size`. */
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "command/size/options.h"
+#include "command/size/print.h"
+#include "tests/fixtures/test.h"
+
+#define assert_near(value, expected) assert_true(fabs((value) / (expected)-1) < 1e-5)
+
+static const size_role_costs role = { .points = { { 100, 0.1 }, { 1000, 0.2 } },
+                                      .n_points = 2,
+                                      .link_cores = 0.001,
+                                      .base_bytes = 1e6,
+                                      .socket_bytes = 1000,
+                                      .message_bytes = 100,
+                                      .buffer_bytes = 1e8,
+                                      .network_bytes = 500 };
+
+static size_costs round_costs(void)
+{
+    return (size_costs){
+        .roles = { role, role, role, role }, .body_bytes = 80, .disk_message_bytes = 200, .disk_user_bytes = 1000
+    };
+}
+
+static bool parse(const char *line, size_options *o)
+{
+    char text[256], *argv[32] = { "size" };
+    int argc = 1, code;
+    snprintf(text, sizeof text, "%s", line);
+    for (char *rest, *word = strtok_r(text, " ", &rest); word != NULL; word = strtok_r(NULL, " ", &rest)) {
+        argv[argc++] = word;
+    }
+    return size_options_parse(o, argc, argv, &code);
+}
+
+static size_plan plan_for(const char *line)
+{
+    size_options o;
+    const size_costs costs = round_costs();
+    assert_true(parse(line, &o));
+    return size_model_plan(&o.input, &costs);
+}
+
+static bool prints(const char *line, const char *expected)
+{
+    size_options o;
+    mesh_buf out = { 0 };
+    const size_costs costs = round_costs();
+    assert_true(parse(line, &o));
+    const size_plan p = size_model_plan(&o.input, &costs);
+    size_print_text(&o.input, &costs, &p, &out);
+    *mesh_buf_grow(&out, 1) = 0;
+    bool found = strstr((const char *)out.data, expected) != NULL;
+    mesh_buf_fini(&out);
+    return found;
+}
+
+TEST(cpu_is_interpolated_and_gains_nothing_beyond_the_last_point)
+{
+    assert_near(size_model_cores(&role, 50), 0.05);
+    assert_near(size_model_cores(&role, 550), 0.15);
+    assert_near(size_model_cores(&role, 4000), 0.8);
+}
+
+TEST(cpu_does_not_fall_as_the_rate_rises)
+{
+    const size_role_costs starved = { .points = { { 100, 0.2 }, { 1000, 0.1 } }, .n_points = 2 };
+    assert_near(size_model_cores(&starved, 1000), 0.2);
+    assert_near(size_model_cores(&starved, 2000), 0.4);
+}
+
+TEST(each_count_follows_its_tighter_limit)
+{
+    const size_plan p = plan_for("--users 50e6 --days 1825");
+    assert_near(p.peak_rate, 115740.74);
+    assert_near(p.tiers[SIZE_EDGE].nodes, 209);   /* 12.5 million sockets at 60,000 each */
+    assert_near(p.tiers[SIZE_ROUTER].nodes, 39);  /* 3,000 messages a second each */
+    assert_near(p.tiers[SIZE_LEADER].nodes, 731); /* 730.05 TB */
+    assert_near(p.tiers[SIZE_FOLLOWER].nodes, 1462);
+    assert_near(p.disk_bytes, 3 * 730.05e12);
+    assert_near(p.machines, 229);
+    assert_near(plan_for("--users 50e6 --days 1 --recipients 2").tiers[SIZE_LEADER].nodes, 78);
+}
+
+TEST(every_follower_has_the_whole_load_of_its_shard)
+{
+    const size_plan p = plan_for("--users 4000 --rate 2000 --stored 1e4 --shards 2 --replicas 5 --routers 3");
+    const size_tier *t = &p.tiers[SIZE_FOLLOWER];
+    assert_near(t->cores, 8 * (0.2 + 7 * 0.001));
+    assert_near(t->memory_bytes, 8 * (1e6 + 500 * 1000 + 5000 * 100));
+    assert_near(t->network_bytes_s, 8 * 1000 * 500.0);
+}
+
+TEST(memory_stops_growing_when_the_buffers_are_full)
+{
+    assert_near(plan_for("--users 4 --stored 1e9 --shards 1").tiers[SIZE_LEADER].memory_bytes, 1e6 + 1000 + 1e8);
+}
+
+TEST(longer_bodies_need_more_disk)
+{
+    assert_near(plan_for("--users 1 --stored 1000 --size 180 --replicas 1").disk_bytes, 1000 * 300.0 + 1000);
+}
+
+TEST(small_replicated_cluster_survives_the_loss_of_a_machine)
+{
+    const size_plan p = plan_for("--users 100");
+    assert_near(p.total.nodes, 2 + 2 + 3);
+    assert_near(p.machines, 3);
+    assert_near(plan_for("--users 100 --replicas 1").total.nodes, 3);
+}
+
+TEST(output_shows_the_arithmetic_and_warns_of_limits)
+{
+    assert_true(prints("--users 50e6", "50M users x 25% = 12.5M"));
+    assert_true(prints("--users 50e6", "a cluster can have at most"));
+    assert_true(prints("--users 50e6 --shard-gb 10", "more shards than the 4096 slots"));
+    assert_true(prints("--users 50e6 --shard-gb 100", "each router needs"));
+    assert_true(prints("--users 1e6 --edges 1", "number of edges is too small"));
+    assert_false(prints("--users 1e6", "warning"));
+}
+
+TEST(invalid_options_are_rejected)
+{
+    static const char *const lines[] = { "",           "--users 0",   "--users nan",           "--users 1e99",
+                                         "--users 5k", "--users 1.5", "--users 9 --replicas 2" };
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        size_options o;
+        assert_false(parse(lines[i], &o));
+    }
+}
+
+TEST(invalid_costs_are_rejected_with_the_reason)
+{
+#define HEAD "{\"format\":1,\"source\":\"\",\"edge\":{\"cpu\":"
+    static const char *const cases[][2] = {
+        { "", "invalid JSON" },
+        { "{\"format\":2,\"source\":\"\"}", "not a costs file" },
+        { HEAD "[]}}", "edge.cpu must list" },
+        { HEAD "[{\"rate\":5,\"cores\":-1}]}}", "edge.cores must be a number" },
+        { HEAD "[{\"rate\":5,\"cores\":1},{\"rate\":5,\"cores\":1}]}}", "ascending" },
+        { HEAD "[{\"rate\":5,\"cores\":1}]}}", "edge.link_cores must be a number" },
+    };
+    size_costs costs;
+    char error[SIZE_ERROR_MAX];
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_false(
+            size_costs_parse((mesh_slice){ (const uint8_t *)cases[i][0], strlen(cases[i][0]) }, &costs, error));
+        assert_non_null(strstr(error, cases[i][1]));
+    }
+    assert_true(size_costs_parse(size_costs_default(), &costs, error));
+    assert_true(costs.disk_message_bytes > costs.body_bytes);
+}
