@@ -10,6 +10,9 @@ const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, LOG_LEVEL: 'error' };
 const WARM_UP_MS = 1500;
 const IDLE_MS = 2000;
 
+/** The host did not sustain the load of a trial. */
+export class Overloaded extends Error {}
+
 /**
  * @typedef {{edges: number, routers: number, shards: number, replicas: number}} Shape
  * @typedef {Shape & {users: number, rate: number, seconds: number, heartbeatMs?: number, idle?: boolean}} Trial
@@ -61,7 +64,7 @@ async function observe(nodes, ms) {
   const usage = Object.fromEntries(ROLES.map((role) => [role, { cores: 0, memory: 0, network: 0 }]));
   for (const [i, { role, shard, child }] of nodes.entries()) {
     const follows = nodes.some((other, j) => other.role === 'store' && other.shard === shard && cores[j] > cores[i]);
-    if (after.bytes[i] < before.bytes[i]) throw new Error('the host is too busy: connections closed too early');
+    if (after.bytes[i] < before.bytes[i]) throw new Overloaded('the host is too busy: connections closed too early');
     const total = usage[role !== 'store' ? role : follows ? 'follower' : 'leader'];
     total.cores += cores[i];
     total.memory += memoryBytes(child.pid);
@@ -132,7 +135,7 @@ export async function runTrial(trial) {
   const empty = trial.idle ? await observe(nodes, IDLE_MS) : null;
 
   const startAt = Math.ceil(Date.now() / 1000 + 1 + users / 1500);
-  const options = flags({ data, users, rate, duration: `${seconds}s`, 'start-at': startAt, 'max-errors': 0 });
+  const options = flags({ data, users, rate, duration: `${seconds}s`, 'start-at': startAt });
   const scenario = rate > 0 ? ['direct', '--receipts'] : ['idle'];
   const load = run(parley, ['load', ...scenario, ...options, '--json', '--quiet'], { stdio: 'pipe' });
   const output = Promise.all([text(load.stdout), text(load.stderr)]);
@@ -142,8 +145,8 @@ export async function runTrial(trial) {
   if (!json) throw new Error(`parley load failed: ${errors}`);
   const result = JSON.parse(json);
   if (!result.passed) throw new Error(`parley load failed: ${result.failures.join('; ')}`);
-  if (result.started_ms > startAt * 1000 + WARM_UP_MS || result.messages_per_s < 0.9 * rate)
-    throw new Error(`the host is too busy for ${users} users and ${rate} messages/s`);
+  if (result.counts.errors > 0 || result.started_ms > startAt * 1000 + WARM_UP_MS || result.messages_per_s < 0.9 * rate)
+    throw new Overloaded(`the host is too busy for ${users} users and ${rate} messages/s`);
 
   const backup = join(data, 'backup');
   if (rate > 0) command('backup', '--data', data, '--to', backup);

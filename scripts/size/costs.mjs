@@ -1,11 +1,12 @@
 // Measures the unit costs of `parley size`.
 import { cpus } from 'node:os';
-import { command, ROLES, runTrial } from './cluster.mjs';
+import { command, Overloaded, ROLES, runTrial } from './cluster.mjs';
 
 const SHAPE = { edges: 2, routers: 2, shards: 3, replicas: 3 };
 const NODES = { edge: 2, router: 2, leader: 3, follower: 6 };
 const LINKS = { edge: 2, router: 11, leader: 4, follower: 4 };
 const RATES = [100, 400, 1200, 3000, 6000];
+const RATES_MIN = 3; // a small host may not sustain the rest
 const USERS = 1000;
 const BODY_BYTES = 80; // the default of `parley load`
 const SECONDS = 10;
@@ -64,8 +65,15 @@ export async function measureCosts(scale) {
     idle: true,
   });
   const trials = [];
-  for (const rate of RATES)
-    trials.push(await runTrial({ ...SHAPE, users: USERS, rate: Math.ceil(rate * scale), seconds: SECONDS }));
+  for (const rate of RATES.map((base) => Math.ceil(base * scale))) {
+    try {
+      trials.push(await runTrial({ ...SHAPE, users: USERS, rate, seconds: SECONDS }));
+    } catch (error) {
+      if (!(error instanceof Overloaded) || trials.length < RATES_MIN) throw error;
+      console.error(`The costs omit ${rate} messages/s and higher rates: ${error.message}`);
+      break;
+    }
+  }
   const [first, last] = [trials[0], trials.at(-1)];
   const messageBytes = (last.disk - first.disk) / (last.messages - first.messages);
   return {
