@@ -28,11 +28,7 @@ function roleCosts(role, idle, trials) {
   const last = trials.at(-1);
   const perSocket = (key) => Math.max(0, idle.usage[role][key] - empty[key]) / copies / IDLE_USERS;
   const socketCores = (perSocket('cores') * HEARTBEAT_MS) / setting('heartbeat_ms');
-  // Memory grows once when traffic starts, and then with each message.
-  const [first] = trials;
-  const growth = Math.max(0, last.usage[role].memory - first.usage[role].memory) / copies;
-  const messageBytes = growth / (last.messages - first.messages);
-  const base = first.usage[role].memory / copies - USERS * perSocket('memory') - messageBytes * first.messages;
+  const growth = (last.usage[role].memory - empty.memory) / copies - USERS * perSocket('memory');
   // LevelDB has a block cache and two write buffers. Other nodes keep nothing per message, so their buffers are full.
   const storeBuffers = 2 ** 20 * (setting('block_cache_mib') + 2 * setting('write_buffer_mib'));
   const isStore = role === 'leader' || role === 'follower';
@@ -43,9 +39,9 @@ function roleCosts(role, idle, trials) {
     })),
     link_cores: rounded(empty.cores / nodes / LINKS[role]),
     socket_cores: rounded(socketCores),
-    base_bytes: rounded(base / parts),
+    base_bytes: rounded(empty.memory / nodes),
     socket_bytes: rounded(perSocket('memory')),
-    message_bytes: rounded(messageBytes),
+    message_bytes: rounded(growth / last.messages),
     buffer_bytes: rounded(isStore ? storeBuffers + 1024 * setting('log_trail_kib') : growth / parts),
     network_bytes: rounded(last.usage[role].network / copies / last.rate),
   };
