@@ -27,12 +27,12 @@ void edge_timezones_open(edge_timezones *zones, const char *path)
     }
     *mesh_buf_grow(&zones->text, 1) = 0;
     zones->names = mesh_table_new(NULL);
-    for (char *line = (char *)zones->text.data, *end; *line != '\0'; line = end) {
-        end = line + strcspn(line, "\n");
-        end += *end == '\n' ? 1 : 0;
-        if (end[-1] == '\n') {
-            end[-1] = '\0';
-        }
+    char *text = (char *)zones->text.data, *text_end = text + strlen(text);
+    for (char *line = text, *end; line < text_end; line = end + 1) {
+        /* With strcspn or strchr, ASan would measure the rest of the file for every line. */
+        end = memchr(line, '\n', (size_t)(text_end - line));
+        end = end != NULL ? end : text_end;
+        *end = '\0';
         char *name = name_in(line);
         if (name != NULL && mesh_table_get(zones->names, mesh_table_str(name)) == NULL) {
             mesh_table_put(zones->names, mesh_table_str(name), name);
