@@ -5,9 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Avoids strcspn and strchr, because ASan would measure the rest of the text for every line. */
 static const char *line_end(const char *line)
 {
-    return line + strcspn(line, "\n");
+    while (*line != '\0' && *line != '\n') {
+        line++;
+    }
+    return line;
 }
 
 bool cmd_metrics_next(const char **text_p, const char *name, cmd_sample *out)
