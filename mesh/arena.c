@@ -75,8 +75,8 @@ void mesh_arena_reset(mesh_arena *arena)
             block_free(b);
             continue;
         }
+        ASAN_POISON_MEMORY_REGION(b->data, b->used); /* the rest of the block is still poisoned */
         b->used = 0;
-        ASAN_POISON_MEMORY_REGION(b->data, b->size);
         link = &b->next;
     }
     arena->current = arena->first;
