@@ -13,8 +13,9 @@ CFLAGS_asan := -O1 $(DEBUG) -fsanitize=address,undefined -fno-sanitize-recover=a
 CFLAGS_tsan := -O1 -g -fsanitize=thread
 CFLAGS_fuzz := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
-# gold links the test programs about three times as fast as the default linker.
-LDFLAGS_asan := -fsanitize=address,undefined $(if $(shell command -v ld.gold),-fuse-ld=gold)
+# gold links the test programs about three times as fast as the default linker. -no-pie halves that time, because the
+# sanitizers' metadata then needs no relocations.
+LDFLAGS_asan := -fsanitize=address,undefined -no-pie $(if $(shell command -v ld.gold),-fuse-ld=gold)
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=address,undefined
 CPPFLAGS := -std=c11 -D_GNU_SOURCE -I. -I$(B)/proto $(shell pkg-config --cflags $(PKGS))

@@ -39,7 +39,7 @@ $(B)/libparley/libparley.a: $(B)/libparley/parley.o
 
 $(B)/lib/$(LIBPARLEY_SO): $(B)/libparley/parley.o libparley/libparley.map
 	@mkdir -p $(@D)
-	$(call show,LD) $(CC) -shared $(filter-out -pie,$(LDFLAGS_$(MODE))) $(if $(filter asan,$(MODE)),,-Wl$(,)--no-undefined) \
+	$(call show,LD) $(CC) -shared $(filter-out -pie -no-pie,$(LDFLAGS_$(MODE))) $(if $(filter asan,$(MODE)),,-Wl$(,)--no-undefined) \
 	    -Wl,-soname,$(LIBPARLEY_SO) -Wl,--version-script=libparley/libparley.map -o $@ $< $(shell pkg-config --libs $(LIBPARLEY_PKGS)) $(LIBPARLEY_LIBS)
 
 install-lib: libparley
