@@ -30,6 +30,19 @@ number() { # FILE NAME: prints the value of a numeric #define
 define() { # FILE NAME VALUE
     grep -qE "^#define $2 " "$1" || die "$1 has no #define $2"
     sed -i -E "s|^#define $2 .*|#define $2 $3|" "$1"
+    touch_users "$2"
+}
+
+# Most files that include mesh/version.h use none of the patched macros. This marks only the files that use MACRO as
+# modified, directly or through another macro of that header. Comments do not count as uses.
+touch_users() { # MACRO
+    local file derived
+    while read -r file; do
+        if grep -qw "$1" <(cpp -fpreprocessed -dD -P -w "$file"); then touch "$file"; fi
+    done < <(grep -rlw --include='*.[ch]' "$1" "${source[@]}" | grep -vx mesh/version.h)
+    while read -r derived; do
+        touch_users "$derived"
+    done < <(cpp -fpreprocessed -dD -P -w mesh/version.h | sed -nE "s/^#define (\w+)\b.*\b$1\b.*/\1/p")
 }
 
 build() { # MODE: builds in the current directory, and prints only on failure
@@ -97,6 +110,7 @@ variant() { # NAME BUILD_DIR
         ;;
     esac
     define mesh/version.h MESH_VERSION "\"$1\""
+    touch -r "$root/mesh/version.h" mesh/version.h # `define` has marked the files to recompile
     build "$mode"
     echo "$sum" >built
     echo "$dir/build/$mode/parley"
