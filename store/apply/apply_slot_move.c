@@ -43,6 +43,7 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
         s->state = STORE_SLOT_LEAVING;
+        fsm->any_slot_left = true;
         s->shard = m->shard;
         s->move++;
         store_slot_save(fsm, slot);

@@ -30,6 +30,7 @@ static mesh_err load_row(store_fsm *fsm, mesh_slot slot, mesh_slice value)
         return MESH_CORRUPT;
     }
     s->state = (store_slot_state)row->state;
+    fsm->any_slot_left = fsm->any_slot_left || s->state == STORE_SLOT_LEAVING;
     s->shard = row->shard;
     s->move = row->move;
     s->mapped = row->mapped;
@@ -74,7 +75,7 @@ void store_slot_save(store_fsm *fsm, mesh_slot slot)
 
 mesh_slot store_slot_leaving(const store_fsm *fsm)
 {
-    mesh_slot slot = 0;
+    mesh_slot slot = fsm->any_slot_left ? 0 : MESH_SLOTS;
     while (slot < MESH_SLOTS && fsm->slots[slot].state != STORE_SLOT_LEAVING) {
         slot++;
     }

@@ -123,7 +123,8 @@ typedef struct store_fsm {
     uint64_t purge_index; /* index of the last log entry that deleted text, or 0; see store/purge.h */
     uint32_t level;       /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
-    store_slot *slots; /* indexed by slot */
+    store_slot *slots;  /* indexed by slot */
+    bool any_slot_left; /* a slot is or was leaving; until then, store_slot_leaving need not search */
     /* per slot: the `era` that its inboxes brought from another shard; 0 to use this shard's */
     uint64_t eras[MESH_SLOTS];
     store_webhook hooks[MESH_HOOKS_MAX];
