@@ -61,7 +61,7 @@ static folded fold(const sim_client *c, const char *chat, uint64_t seq)
     folded f = { 0 };
     for (size_t i = 0; i < c->n_got; i++) {
         const Client__Message *m = c->got[i].message;
-        if (strcmp(m->chat, chat) != 0) {
+        if ((m->seq != seq && m->ref_seq != seq) || strcmp(m->chat, chat) != 0) {
             continue;
         }
         if (m->seq == seq) { /* a copy of the message restarts the fold, because its changes are redelivered after it */
