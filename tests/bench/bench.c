@@ -13,6 +13,11 @@ static const struct {
     const char *name;
     void (*run)(const bench_options *options);
 } figures[] = {
+    { "main_direct", figure_main_direct },
+    { "main_group", figure_main_group },
+    { "main_cluster", figure_main_cluster },
+    { "main_paced", figure_main_paced },
+    { "main_idle", figure_main_idle },
     { "one_to_one_throughput", figure_one_to_one },
     { "one_to_one_latency", figure_latency },
     { "paced", figure_paced },
@@ -119,6 +124,7 @@ int main(int argc, char **argv)
             return usage();
         }
     }
+    options.main_seconds = options.seconds > 0 ? options.seconds : options.quick ? 4 : 20;
     if (options.seconds <= 0) {
         options.seconds = options.quick ? 5 : 120;
     }

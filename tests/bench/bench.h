@@ -13,6 +13,7 @@ typedef struct bench_options {
     const char *build; /* directory with the binaries */
     const char *dir;   /* parent directory for cluster data */
     double seconds;    /* duration of the sustained run */
+    double main_seconds; /* duration of each run of the main figures */
     bool quick;
     bool json_clients;      /* WebSocket clients use JSON instead of protobuf */
     unsigned pairs, window; /* for the 1:1 saturation load */
@@ -115,6 +116,11 @@ void result_command(const char *command);
 
 /* ---- benchmarks ---- */
 
+void figure_main_direct(const bench_options *options); /* run_main.c */
+void figure_main_group(const bench_options *options);
+void figure_main_cluster(const bench_options *options);
+void figure_main_paced(const bench_options *options);
+void figure_main_idle(const bench_options *options);
 void figure_one_to_one(const bench_options *options); /* run_pairs.c */
 void figure_latency(const bench_options *options);
 void figure_ratio(const bench_options *options);

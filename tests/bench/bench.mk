@@ -14,6 +14,11 @@ build-bench: $(B)/tests/capacity/capacity.o $(B)/tests/bench/bench $(B)/tests/be
 bench: $(B)/parley $(B)/tests/bench/bench $(B)/tests/bench/bare
 	$(B)/tests/bench/bench --build $(B) $(BENCH_ARGS)
 
+# Compares the main figures of this tree with those of the commit or build directory BASE. COMPARE_ARGS passes options
+# to the script.
+bench-compare: $(B)/parley $(B)/tests/bench/bench
+	+node scripts/bench/compare.mjs --base '$(BASE)' --new $(B) --bench $(B)/tests/bench/bench $(COMPARE_ARGS)
+
 # Compares parley with ejabberd (docs/operations/comparison.md). PEERS_ARGS passes options to the script.
 bench-peers: $(B)/parley
 	PARLEY=$(B)/parley node scripts/peers/bench.mjs $(PEERS_ARGS)
@@ -29,4 +34,4 @@ size-measure size-validate: size-%: $(B)/parley
 size-simulate: $(B)/tests/capacity/capacity
 	node scripts/size/run.mjs simulate $< $(SIZE_ARGS)
 
-.PHONY: size-measure size-validate size-simulate bench bench-peers build-bench
+.PHONY: size-measure size-validate size-simulate bench bench-compare bench-peers build-bench

@@ -1,0 +1,41 @@
+// The main figures (tests/bench/run_main.c), and the statistics that compare.mjs and report.mjs print for them.
+import { formatNumber } from '../lib/svg_plot.mjs';
+
+/** @typedef {{ base: number[], new: number[] }} Rounds The values of one result, with one item per round. */
+
+/** The benchmarks, without their prefix `main_`. */
+export const BENCHMARKS = ['direct', 'group', 'cluster', 'paced', 'idle'];
+
+/** The label and the unit of each result. */
+export const FIGURES = {
+  main_direct: ['1:1 messages, 200 users with 4 in flight per sender', 'messages/s'],
+  main_direct_cpu: ['CPU of all nodes per 1:1 message at that load', 'µs'],
+  main_group: ['Group of 100, all online', 'deliveries/s'],
+  main_cluster: ['1:1 messages with 2 shards of 3 replicas and 2 routers', 'messages/s'],
+  main_cluster_cpu: ['CPU of all nodes per message in that cluster', 'µs'],
+  main_paced_cpu: ['CPU of all nodes at 1,000 messages/s', 'cores'],
+  main_paced_p50: ['Delivery latency at 1,000 messages/s, p50', 'ms'],
+  main_paced_p99: ['Delivery latency at 1,000 messages/s, p99', 'ms'],
+  main_idle: ['Memory (RSS) of all nodes per idle connection', 'bytes'],
+};
+
+/** @type {(values: number[]) => number} */
+export function median(values) {
+  const sorted = [...values].sort((a, b) => a - b);
+  return (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
+}
+
+/**
+ * Formats the median, followed by the range if there are several values.
+ * @param {number[]} values
+ */
+export function withRange(values) {
+  const range = ` (${formatNumber(Math.min(...values))}–${formatNumber(Math.max(...values))})`;
+  return formatNumber(median(values)) + (values.length > 1 ? range : '');
+}
+
+/**
+ * Returns new / base for each round. The two runs of a round are adjacent in time, so slow drift cancels out.
+ * @param {Rounds} rounds
+ */
+export const ratios = (rounds) => rounds.new.map((value, i) => value / rounds.base[i]);
