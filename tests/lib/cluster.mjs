@@ -8,7 +8,11 @@ import { createServer, connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
+import { setFlagsFromString } from 'node:v8';
 import './ending.mjs';
+
+// fetch() parses HTTP in WebAssembly. Optimizing that parser takes longer than all the parsing in a test.
+setFlagsFromString('--liftoff-only');
 
 export const parley = resolve(process.env.PARLEY ?? 'build/asan/parley');
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
