@@ -1,6 +1,7 @@
 // Fixtures for the browser tests. Starts one `parley serve` and one Chromium per test file, and provides helpers that
 // log users in and drive the UI. The PARLEY environment variable selects the server binary.
 import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
 import { parley, tempDir, until } from '../lib/cluster.mjs';
@@ -12,6 +13,12 @@ export const data = tempDir('web');
 let server;
 export let browser, base;
 const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages twice as fast, but has no notifications
+// Full Chromium loads two hidden pages for the address bar of each window. Only the last --disable-features counts, so
+// this one repeats Playwright's list.
+const { chromiumSwitches } = createRequire(import.meta.url)(
+  './node_modules/playwright-core/lib/server/chromium/chromiumSwitches.js',
+);
+const disabledFeatures = chromiumSwitches.find((flag) => flag.startsWith('--disable-features='));
 export const launching = {
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
   args: [
@@ -21,6 +28,7 @@ export const launching = {
     '--disable-background-networking',
     '--disable-component-update',
     '--disable-sync',
+    `${disabledFeatures},WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI`,
   ],
 };
 
