@@ -146,7 +146,7 @@ upgrade: $(B)/parley
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 
 check: check-build
-	$(RUN) build/asan scripts unit random corpus lint background:simulation nodes
+	$(RUN) build/asan lint background:simulation scripts unit random corpus nodes
 
 check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
