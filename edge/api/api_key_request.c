@@ -63,6 +63,8 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     s->features = EDGE_FEATURES_ALL;
     s->rights = key->rights;
     s->by_key = true;
+    mesh_qid own;
+    s->key_user = mesh_qid_make(key->tenant, key->user, &own) == MESH_OK ? mesh_strdup(own.s) : NULL;
     s->web->as_other = strcmp(user, key->user) != 0;
     /* The latest possible issue time, so that revoking the user's tokens never affects an API key. */
     s->issued_ms = INT64_MAX;

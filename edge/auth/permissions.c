@@ -17,6 +17,7 @@ static const struct {
     { "users", EDGE_RIGHT_USERS, EDGE_RIGHT_USERS | EDGE_RIGHT_ACCOUNT },
     { "export", EDGE_RIGHT_EXPORT, EDGE_RIGHT_EXPORT },
     { "erase", EDGE_RIGHT_ERASE, EDGE_RIGHT_ERASE },
+    { "admin", EDGE_RIGHT_ADMIN, EDGE_RIGHT_ADMIN },
 };
 #define N_WORDS (sizeof words / sizeof *words)
 

@@ -19,10 +19,11 @@ typedef enum edge_right {
     EDGE_RIGHT_USERS = 1 << 6,  /* API keys only: create users and revoke their tokens */
     EDGE_RIGHT_EXPORT = 1 << 7, /* API keys only: export a user's data */
     EDGE_RIGHT_ERASE = 1 << 8,  /* API keys only: erase a user's data */
+    EDGE_RIGHT_ADMIN = 1 << 10, /* API keys only: act on every chat of the tenant without being a member */
     EDGE_RIGHT_ACCOUNT = 1 << 9 /* change the password, log out, delete the account; API keys get it with `users` */
 } edge_right;
 
-#define EDGE_PERMISSIONS_ALL "read,send,manage,import,as,users,export,erase"
+#define EDGE_PERMISSIONS_ALL "read,send,manage,import,as,users,export,erase,admin"
 #define EDGE_RIGHTS_USER (EDGE_RIGHT_READ | EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE | EDGE_RIGHT_OWN | EDGE_RIGHT_ACCOUNT)
 #define EDGE_RIGHTS_READ_ONLY (EDGE_RIGHT_READ | EDGE_RIGHT_OWN)
 

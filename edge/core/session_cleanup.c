@@ -63,6 +63,7 @@ void edge_session_cleanup(edge_core *core, edge_session *s)
     }
     edge_session_drop_token(core, s);
     free(s->user);
+    free(s->key_user);
     free(s->device);
     free(s->name);
     edge_export_drop(s);

@@ -153,6 +153,7 @@ struct edge_session {
     unsigned features; /* edge_feature bits */
     unsigned rights;   /* edge_right bits (edge/auth/permissions.h) */
     bool by_key;       /* authenticated with an API key */
+    char *key_user;    /* the own user of the API key, with its tenant; NULL for a user token */
     bool app_claim;    /* the token has the claim `app` and is signed with the token key */
 
     bool has_cursor; /* the inbox position is known, from the client's hello or the router's response */

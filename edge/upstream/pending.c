@@ -14,6 +14,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
 
 bool edge_pending_is_read(Mesh__Msg__BodyCase answer)
 {
@@ -80,8 +81,22 @@ static void start_waiting(const mesh_turn *turn, edge_core *core, edge_request *
     }
 }
 
+/* Describes the session's API key to the store. Returns NULL for a user token. */
+static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_core *core, const edge_session *s)
+{
+    if (s->key_user == NULL || mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_CHANNELS) {
+        return NULL;
+    }
+    Mesh__ApiKey *key = mesh_arena_alloc(turn->arena, sizeof *key);
+    mesh__api_key__init(key);
+    key->user = s->key_user;
+    key->admin = (s->rights & EDGE_RIGHT_ADMIN) != 0;
+    return key;
+}
+
 static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__Msg *msg, const char *key)
 {
+    msg->api_key = api_key_of(turn, core, r->session);
     msg->corr = r->corr;
     msg->ttl_ms = (uint32_t)ttl_of(core, r);
     edge_pending_stamp(core, msg, key);

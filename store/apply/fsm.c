@@ -21,6 +21,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/message_types.h"
+#include "store/apply/model/admin.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/slot_rows.h"
@@ -108,8 +109,10 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         fsm->quotas = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL;
         fsm->quota_fault = NULL;
         fsm->registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
+        store_admin_begin(fsm, msg);
         type->apply(fsm, msg, answer);
         store_former_member_limit_ack(fsm, msg, answer);
+        fsm->api_key = NULL;
         mark_channel(fsm, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
             (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
@@ -235,7 +238,9 @@ void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uin
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
     fsm->read_ms = now_ms;
     if (store_fsm_owns(fsm, fsm->slot)) {
+        store_admin_begin(fsm, msg);
         store_message_type_of(msg)->read(fsm, arena, msg, answer);
+        fsm->api_key = NULL;
     } else {
         store_entry_respond_elsewhere(arena, answer);
     }

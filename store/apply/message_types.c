@@ -356,6 +356,9 @@ mesh_fault store_message_type_check_content(const Mesh__Msg *msg)
 
 uint32_t store_message_type_level(const Mesh__Msg *msg)
 {
+    if (msg->api_key != NULL) {
+        return STORE_GROUP_LEVEL_CHANNELS;
+    }
     if (msg->begin != NULL && msg->begin->apps_known) {
         return STORE_GROUP_LEVEL_APPS;
     }

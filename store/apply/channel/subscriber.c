@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/apply/common/bans.h"
+#include "store/apply/model/admin.h"
 
 Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
@@ -62,10 +63,17 @@ store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const s
     return member;
 }
 
+store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                                const char *user)
+{
+    store_member *admin = store_admin_member(fsm, arena, chat, user);
+    return admin != NULL ? admin : store_subscriber_lookup(fsm, arena, chat, user);
+}
+
 store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                              const char *user)
 {
-    store_member *member = store_subscriber_lookup(fsm, arena, chat, user);
+    store_member *member = store_subscriber_lookup_requester(fsm, arena, chat, user);
     if ((member != NULL && store_member_present(member)) || !chat->channel ||
         chat->read_access != MESH__ACCESS__ACCESS_ANYONE ||
         store_bans_get(fsm, chat, user, fsm->read_ms) == STORE_BAN_BANNED) {

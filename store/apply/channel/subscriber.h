@@ -20,7 +20,12 @@ void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *u
  * been in the chat since its first entry. It must not be saved with store_chat_save_member. */
 store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 
-/* Like store_subscriber_lookup, for requests that only read. If anyone may read the channel, a user who is not in it
+/* Returns the record whose rights the sender of the current request has. With admin access, it is the temporary owner
+ * of store_admin_member. Otherwise it is the result of store_subscriber_lookup. */
+store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
+                                                const char *user);
+
+/* Like store_subscriber_lookup_requester, for requests that only read. If anyone may read the channel, a user who is not in it
  * gets a temporary record with ROLE_NONE, unless the user is banned. Danger: the result depends on fsm->read_ms, so
  * log entry handlers must not call this function. */
 store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,

@@ -48,6 +48,7 @@ typedef struct store_member {
     uint32_t name_version;    /* version of the profile name; 0 if the name came from the member's own entries */
     bool app;                 /* the member is an API key's user, for whom no `undelivered` webhook event is sent */
     bool subscriber;          /* a temporary record without a member row; see store/apply/channel/subscriber.h */
+    bool admin;               /* a temporary record for admin access; see store/apply/model/admin.h */
     uint64_t posted_ms;       /* time of the member's last message in slow mode */
     /* Number of membership periods. It is 0 if the user blocked the peer before the direct chat was created, and so
      * was never a member. */

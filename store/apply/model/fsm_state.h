@@ -138,6 +138,7 @@ typedef struct store_fsm {
     mesh_arena *arena;
     uint64_t stamp;
     uint64_t trace;                 /* trace ID of the current message */
+    const Mesh__ApiKey *api_key;    /* the API key of the current message or read; NULL unless it is of the same tenant */
     Mesh__RoomCheck quota_check;    /* how to check the chat limits of users on other shards */
     bool registered_only;           /* the current message may only add registered users to a chat */
     const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */

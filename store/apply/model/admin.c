@@ -1,0 +1,39 @@
+/* Decides whether a request has admin access to a chat. */
+#include "store/apply/model/admin.h"
+
+#include <string.h>
+
+static bool is_of_tenant(const Mesh__ApiKey *key, const char *id)
+{
+    return strncmp(key->user, id, strcspn(key->user, "/") + 1) == 0;
+}
+
+void store_admin_begin(store_fsm *fsm, const Mesh__Msg *msg)
+{
+    const Mesh__ApiKey *key = msg->api_key;
+    fsm->api_key = key != NULL && mesh_qid_valid(key->user) && is_of_tenant(key, msg->key) ? key : NULL;
+}
+
+bool store_admin_allows(const store_fsm *fsm, const char *chat_id, const char *user)
+{
+    const Mesh__ApiKey *key = fsm->api_key;
+    return key != NULL && key->admin && strcmp(key->user, user) == 0 && is_of_tenant(key, chat_id);
+}
+
+store_member *store_admin_member(const store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
+{
+    if (!store_admin_allows(fsm, chat->id, user)) {
+        return NULL;
+    }
+    const store_member *own = store_chat_member(chat, user);
+    size_t size = strlen(user) + 1;
+    store_member *member = mesh_arena_alloc(arena, sizeof *member + size);
+    memcpy(member->user, user, size);
+    member->admin = member->app = true;
+    member->role = MESH__ROLE__ROLE_OWNER;
+    member->read_seq = own != NULL ? own->read_seq : 0;
+    member->read_count = own != NULL ? own->read_count : chat->head_count;
+    member->spans = mesh_arena_alloc(arena, sizeof *member->spans);
+    member->spans[member->n_spans++] = (store_span){ 1, 0 };
+    return member;
+}

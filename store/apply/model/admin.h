@@ -1,0 +1,22 @@
+/* Admin access: an API key with the `admin` permission acts on every chat of its tenant without being a member
+ * (docs/internals/admin-access.md).
+ *
+ * The edge only reports which API key authenticated a request (Msg.api_key). The store grants admin access if the key
+ * has the permission, belongs to the chat's tenant, and acts as its own user. */
+#ifndef STORE_ADMIN_H
+#define STORE_ADMIN_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Sets fsm->api_key for the message that is about to be handled. */
+void store_admin_begin(store_fsm *fsm, const Mesh__Msg *msg);
+
+/* Returns true if `user` sent the current request with admin access to the chat `chat_id`. The chat need not exist. */
+bool store_admin_allows(const store_fsm *fsm, const char *chat_id, const char *user);
+
+/* Returns NULL if `user` has no admin access to the chat. Otherwise returns a temporary record in arena that has
+ * `admin` set. It describes an owner who has been in the chat since its first entry, and must not be saved. Handlers
+ * get it through store_subscriber_lookup_requester. */
+store_member *store_admin_member(const store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
+
+#endif
