@@ -101,6 +101,9 @@ $(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/simulator/k
 $(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $(B)/libparley.a
 	$(LINK) -lcmocka $(LDLIBS)
 
+# This test counts allocations.
+$(B)/tests/simulation/test_costs: private LDLIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+
 # A stub store that assigns jobs to a push node, for tests/push.
 $(B)/tests/push/stand: $(B)/tests/push/stand.o $(B)/libparley.a
 	$(LINK) $(LDLIBS)

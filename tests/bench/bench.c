@@ -49,15 +49,18 @@ static const struct {
     { "logins", figure_logins },
     { "hooks", figure_hooks },
     { "before", figure_before },
+    { "fill_store", figure_fill_store },
+    { "full_store", figure_full_store },
 };
 #define FIGURES (sizeof figures / sizeof *figures)
 
-/* Returns true if the comma-separated list selects this benchmark. A NULL list selects all benchmarks. An item matches
- * if it starts with the benchmark's name, so the name of a result also selects its benchmark. */
+/* Returns true if the comma-separated list selects this benchmark. An item matches if it starts with the
+ * benchmark's name, so the name of a result also selects its benchmark. A NULL list selects all benchmarks except those
+ * that leave a full store on the disk. */
 static bool is_wanted(const char *list, const char *figure)
 {
     size_t size = strlen(figure);
-    bool wanted = list == NULL;
+    bool wanted = list == NULL && strcmp(figure, "fill_store") != 0 && strcmp(figure, "full_store") != 0;
     for (const char *at = list; !wanted && at != NULL; at = strchr(at, ',')) {
         at += *at == ',' ? 1 : 0;
         wanted = strncmp(at, figure, size) == 0;
@@ -68,7 +71,7 @@ static bool is_wanted(const char *list, const char *figure)
 static int usage(void)
 {
     fprintf(stderr, "usage: bench [--build DIR] [--only NAME,...] [--seconds N] [--quick] [--pairs N] [--window N] "
-                    "[--subscribers N] [--parts NAME,...] [--json-clients] [--dir DIR] [--out FILE]\nfigures:");
+                    "[--subscribers N] [--parts NAME,...] [--stored N] [--stored-dir DIR] [--json-clients] [--dir DIR] [--out FILE]\nfigures:");
     for (size_t i = 0; i < FIGURES; i++) {
         fprintf(stderr, " %s", figures[i].name);
     }
@@ -81,9 +84,9 @@ int main(int argc, char **argv)
     static const struct option long_options[] = {
         { "build", 1, 0, 'b' },        { "only", 1, 0, 'o' },        { "seconds", 1, 0, 's' }, { "quick", 0, 0, 'q' },
         { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },      { "out", 1, 0, 'f' },     { "dir", 1, 0, 'd' },
-        { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' }, { "parts", 1, 0, 'a' },   { 0 }
+        { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' }, { "parts", 1, 0, 'a' },   { "stored", 1, 0, 'n' }, { "stored-dir", 1, 0, 'k' }, { 0 }
     };
-    bench_options options = { .build = "build/release", .dir = "/tmp", .seconds = 0, .pairs = 100, .window = 8 };
+    bench_options options = { .build = "build/release", .dir = "/tmp", .seconds = 0, .pairs = 100, .window = 8, .stored = 20000000, .stored_dir = "build/full-store" };
     const char *only = NULL, *out = "build/bench.json";
     for (int o; (o = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {
         switch (o) {
@@ -113,6 +116,12 @@ int main(int argc, char **argv)
             break;
         case 'a':
             options.parts = optarg;
+            break;
+        case 'n':
+            options.stored = strtoull(optarg, NULL, 10);
+            break;
+        case 'k':
+            options.stored_dir = optarg;
             break;
         case 'd':
             options.dir = optarg;

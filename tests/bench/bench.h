@@ -19,6 +19,8 @@ typedef struct bench_options {
     unsigned pairs, window; /* for the 1:1 saturation load */
     unsigned subscribers;   /* of the large channel; 0 for the default */
     const char *parts;      /* comma-separated parts of the channel benchmark; NULL for all */
+    uint64_t stored; /* number of messages in the full store */
+    const char *stored_dir; /* directory of the cluster with the full store; it is kept */
     const char *command;    /* the command line, recorded with the results */
 } bench_options;
 
@@ -29,6 +31,7 @@ typedef struct cluster_plan {
     uint16_t hook_port;   /* port of the event webhook on 127.0.0.1; 0 for none */
     uint16_t before_port; /* moderation webhook port; 0 for none. Do not combine with hook_port */
     bool api_key;         /* create api.key in the cluster directory, with the permissions `send` and `as` */
+    const char *kept_dir; /* if set, the cluster is created or reopened there, and cluster_stop does not remove it */
 } cluster_plan;
 
 typedef struct cluster_node {
@@ -58,6 +61,9 @@ driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients);
 void cluster_kill(cluster *c, unsigned node); /* kill -9; waits for the process to exit */
 void cluster_wipe(cluster *c, unsigned node); /* removes the directory of a stopped store */
 void cluster_run(cluster *c, unsigned node);  /* starts a stopped node */
+/* Read and write a number that is saved in the directory of a kept cluster. A missing number reads as 0. */
+uint64_t cluster_note_read(const char *kept_dir, const char *name);
+void cluster_note_write(const char *kept_dir, const char *name, uint64_t value);
 
 /* ---- cluster_stats.c ---- */
 
@@ -121,6 +127,8 @@ void figure_main_group(const bench_options *options);
 void figure_main_cluster(const bench_options *options);
 void figure_main_paced(const bench_options *options);
 void figure_main_idle(const bench_options *options);
+void figure_fill_store(const bench_options *options); /* run_full_store.c */
+void figure_full_store(const bench_options *options);
 void figure_one_to_one(const bench_options *options); /* run_pairs.c */
 void figure_latency(const bench_options *options);
 void figure_ratio(const bench_options *options);
@@ -153,6 +161,9 @@ void figure_hooks(const bench_options *options);       /* run_webhooks.c */
 void figure_before(const bench_options *options);      /* run_moderation.c */
 void figure_channel(const bench_options *options);     /* run_channel.c */
 void channel_cost(const bench_options *options);       /* run_channel_cost.c */
+
+/* Stores at least this many new 1:1 messages. Only the stores of the cluster may be running (run_store.c). */
+void store_alone_fill(const cluster *c, uint64_t messages);
 
 /* Returns the deliveries per second in a group of 100, on a new cluster (run_many.c). */
 double group_delivery_rate(const bench_options *options, bool reads, double seconds);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -157,20 +158,65 @@ static void add_key(const cluster *c)
     shell(command);
 }
 
+uint64_t cluster_note_read(const char *kept_dir, const char *name)
+{
+    char path[128], line[32];
+    (void)snprintf(path, sizeof path, "%s/%s", kept_dir, name);
+    FILE *f = fopen(path, "re");
+    if (f == NULL) {
+        return 0;
+    }
+    uint64_t value = fgets(line, sizeof line, f) != NULL ? strtoull(line, NULL, 10) : 0;
+    (void)fclose(f);
+    return value;
+}
+
+void cluster_note_write(const char *kept_dir, const char *name, uint64_t value)
+{
+    char path[128];
+    (void)snprintf(path, sizeof path, "%s/%s", kept_dir, name);
+    FILE *f = fopen(path, "we");
+    if (f == NULL || fprintf(f, "%llu\n", (unsigned long long)value) < 0 || fclose(f) != 0) {
+        die(path);
+    }
+}
+
+/* Sets c->dir to the parent of the data directory. Returns true if a kept cluster already exists there. */
+static bool choose_dir(cluster *c)
+{
+    const char *kept = c->plan.kept_dir;
+    size_t room = sizeof c->dir - strlen("/d");
+    int n = kept != NULL ? snprintf(c->dir, room, "%s", kept)
+                         : snprintf(c->dir, room, "%s/parley-bench-XXXXXX", c->options->dir);
+    if (n >= (int)room) {
+        die("the path of the cluster directory is too long");
+    }
+    uint16_t port = kept != NULL ? (uint16_t)cluster_note_read(kept, "port") : 0;
+    if (port != 0) {
+        c->port = port;
+        return true;
+    }
+    if (kept != NULL ? mkdir(kept, 0700) != 0 : mkdtemp(c->dir) == NULL) {
+        die("cannot create the cluster directory; it must not exist yet, and its parent must exist");
+    }
+    return false;
+}
+
 static void init(cluster *c)
 {
     char command[512];
-    size_t room = sizeof c->dir - strlen("/d");
-    int n = snprintf(c->dir, room, "%s/parley-bench-XXXXXX", c->options->dir);
-    if (n >= (int)room || mkdtemp(c->dir) == NULL) {
-        die("cannot create the cluster directory");
-    }
+    bool exists = choose_dir(c);
     (void)snprintf(command, sizeof command,
                    "%s/parley init --data %s/d --edges %u --routers %u --shards %u --replicas %u --push %u --port %u "
                    ">/dev/null",
                    c->options->build, c->dir, c->plan.edges, c->plan.routers, c->plan.shards, c->plan.replicas,
                    c->plan.push, c->port);
-    shell(command);
+    if (!exists) {
+        shell(command);
+    }
+    if (c->plan.kept_dir != NULL) {
+        cluster_note_write(c->plan.kept_dir, "port", c->port);
+    }
     (void)snprintf(c->dir + strlen(c->dir), 3, "/d");
     if (c->plan.hook_port != 0) {
         add_hook(c, c->plan.hook_port, "events = message");
@@ -244,7 +290,7 @@ void cluster_stop(cluster *c)
         }
     }
     char command[128];
-    if (getenv("BENCH_KEEP") == NULL) {
+    if (getenv("BENCH_KEEP") == NULL && c->plan.kept_dir == NULL) {
         c->dir[strlen(c->dir) - 2] = '\0';
         (void)snprintf(command, sizeof command, "rm -rf %s", c->dir);
         shell(command);

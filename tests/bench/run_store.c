@@ -10,12 +10,14 @@
 #include "mesh/rand.h"
 #include "tests/bench/bench.h"
 
-#define PAIRS_MAX 512
+#define PAIRS_MAX 2000
 #define LEASE_MS 500
 #define LEASE_CORR 1
 #define SEND_CORR 2 /* first correlation ID of sends */
 #define LIMIT_MS 30000
 #define WARM_MS 2000
+#define FILL_PAUSE_MS 50 /* after a rejected message */
+#define FILL_RUN 16      /* consecutive messages per chat */
 
 typedef struct alone {
     mesh_loop *loop;
@@ -28,6 +30,10 @@ typedef struct alone {
     uint64_t sent, answered, delivered, counted_from;
     mesh_ms next_lease, begun, counting, end; /* times in ms; each is 0 until its phase of the run starts */
     mesh_ms counted_ms;
+    uint64_t fill;        /* number of messages to store; 0 for a timed run */
+    mesh_ms paused_until; /* a fill waits for an overloaded store */
+    mesh_ms limit;        /* the run fails at this time */
+    mesh_rand rand;
 } alone;
 
 static void die(const char *what)
@@ -51,11 +57,17 @@ static void put_lease(alone *a, mesh_time now)
 
 static void put_send(alone *a)
 {
-    static uint8_t body[] = "sixty-four bytes of text, as one line of a lively room may be...";
+    uint8_t body[] = "sixty-four bytes of text, as one line of a lively room may be...";
     static char type[] = "text/plain";
-    unsigned i = (unsigned)(a->sent % a->pairs);
+    unsigned i = (unsigned)(a->sent / (a->fill > 0 ? FILL_RUN : 1) % a->pairs);
     char id[32];
     (void)snprintf(id, sizeof id, "m%llu", (unsigned long long)a->sent++);
+    if (a->fill > 0) { /* unique IDs across fills, and texts that do not compress to nothing */
+        (void)snprintf(id, sizeof id, "%016llx", (unsigned long long)mesh_rand_next(&a->rand));
+        for (size_t k = 0; k < sizeof body - 1; k++) {
+            body[k] = (uint8_t)('a' + mesh_rand_below(&a->rand, 26));
+        }
+    }
     Mesh__Send send = MESH__SEND__INIT;
     send.user = a->users[2 * i].s;
     send.peer = a->users[2 * i + 1].s;
@@ -101,6 +113,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         a->epoch = msg->ring->n_routers > 0 && msg->ring->epoch > a->epoch ? msg->ring->epoch : a->epoch;
         break;
     case MESH__MSG__BODY_SENT:
+        a->limit = a->fill > 0 ? now.mono + LIMIT_MS : a->limit;
         a->answered++;
         a->waiting--;
         break;
@@ -108,7 +121,10 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         on_deliver(a, from, msg->deliver);
         break;
     case MESH__MSG__BODY_FAULT:
-        if (msg->corr >= SEND_CORR) {
+        if (msg->corr >= SEND_CORR && a->fill > 0) { /* a new message takes its place */
+            a->waiting--;
+            a->paused_until = now.mono + FILL_PAUSE_MS;
+        } else if (msg->corr >= SEND_CORR) {
             fprintf(stderr, "bench: fault %u %s\n", msg->fault->code, msg->fault->detail);
             die("refused");
         }
@@ -155,9 +171,19 @@ static void drive(alone *a, mesh_ms now, mesh_ms seconds_ms)
     }
 }
 
+static void drive_fill(alone *a, mesh_ms now)
+{
+    while (now >= a->paused_until && a->waiting < a->pairs && a->answered + a->waiting < a->fill) {
+        put_send(a);
+    }
+    if (a->answered >= a->fill) {
+        mesh_loop_stop(a->loop);
+    }
+}
+
 typedef struct turning {
     alone a;
-    mesh_ms seconds_ms, limit;
+    mesh_ms seconds_ms;
 } turning;
 
 static mesh_ms turn(void *arg, mesh_time now)
@@ -165,13 +191,15 @@ static mesh_ms turn(void *arg, mesh_time now)
     turning *t = arg;
     alone *a = &t->a;
     bool more = mesh_link_receive(a->link, now);
-    if (now.mono >= t->limit) {
+    if (now.mono >= a->limit) {
         die("timed out");
     }
     if (a->leader != MESH_NO_PEER && now.mono >= a->next_lease) {
         put_lease(a, now);
     }
-    if (a->epoch > 0) {
+    if (a->epoch > 0 && a->fill > 0) {
+        drive_fill(a, now.mono);
+    } else if (a->epoch > 0) {
         drive(a, now.mono, t->seconds_ms);
     }
     mesh_link_send(a->link, a->out, now);
@@ -188,16 +216,20 @@ static void name_all(alone *a)
     }
 }
 
-static double run(const cluster *c, const bench_options *options, mesh_ms seconds_ms)
+/* Runs for seconds_ms, or until `fill` messages are stored if that is not 0. The result is valid until the next run. */
+static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill)
 {
     static const mesh_link_handler handler = { on_message, on_up, on_down, NULL };
     static turning t;
-    t = (turning){ .seconds_ms = seconds_ms, .limit = mesh_clock_now().mono + LIMIT_MS + seconds_ms };
+    t = (turning){ .seconds_ms = seconds_ms };
     alone *a = &t.a;
+    a->limit = mesh_clock_now().mono + LIMIT_MS + seconds_ms;
+    a->fill = fill;
+    a->rand = (mesh_rand){ mesh_rand_seed() };
     a->boot = mesh_rand_seed();
     a->leader = MESH_NO_PEER;
-    a->pairs = options->pairs < PAIRS_MAX ? options->pairs : PAIRS_MAX;
-    a->window = options->window;
+    a->pairs = pairs < PAIRS_MAX ? pairs : PAIRS_MAX;
+    a->window = c->options->window;
     name_all(a);
     char path[128], keys[128];
     (void)snprintf(path, sizeof path, "%s/cluster.conf", c->dir);
@@ -222,6 +254,17 @@ static double run(const cluster *c, const bench_options *options, mesh_ms second
     mesh_out_destroy(&a->out);
     mesh_link_teardown();
     mesh_conf_destroy(&conf);
+    return a;
+}
+
+void store_alone_fill(const cluster *c, uint64_t messages)
+{
+    (void)run(c, PAIRS_MAX, 0, messages);
+}
+
+static double measure(const cluster *c, mesh_ms seconds_ms)
+{
+    const alone *a = run(c, c->options->pairs, seconds_ms, 0);
     printf("    %u replicas: %llu messages acked, %llu delivered\n", c->plan.replicas, (unsigned long long)a->answered,
            (unsigned long long)a->delivered);
     return (double)a->counted_from / ((double)a->counted_ms / 1e3);
@@ -241,7 +284,7 @@ void figure_store_alone(const bench_options *options)
         const cluster_plan plan = { .edges = 1, .routers = 1, .shards = 1, .replicas = i % 2 == 0 ? 1 : 3 };
         cluster c;
         cluster_start_stores(&c, options, &plan);
-        rate[i % 2] += run(&c, options, options->quick ? 4000 : 15000) / 2;
+        rate[i % 2] += measure(&c, options->quick ? 4000 : 15000) / 2;
         print_counts(&c);
         cluster_stop(&c);
     }

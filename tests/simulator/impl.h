@@ -189,6 +189,8 @@ struct sim {
     struct sim_invariants *invariants;
     struct sim_backup *backup; /* NULL without a backup */
     mesh_ms restored;          /* time of the last restore, or 0 */
+    uint64_t node_messages, node_bytes; /* received by all nodes */
+    bool in_core;                       /* a core is handling an input or running its turn */
     sim_pushes push;
     sim_hooks hook;
     mesh_arena *arena;       /* holds the decoded frame that is being delivered to a node */

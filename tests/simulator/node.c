@@ -284,7 +284,9 @@ static void turn(sim *s, void *arg, uint64_t tag)
         return;
     }
     sim_node_take_inputs(n);
+    s->in_core = true;
     mesh_ms next = core_turn(n);
+    s->in_core = false;
     if (n->edge) {
         sim_socket_flush(n, sim_time(s));
     }

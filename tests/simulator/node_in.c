@@ -41,6 +41,9 @@ static void take_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg, mesh
         return;
     }
     sim_invariants_message(n, from, msg);
+    n->s->node_messages++;
+    n->s->node_bytes += packed.size;
+    n->s->in_core = true;
     if (n->role == MESH_OPERATOR) {
         sim_operator_message(n, from, msg);
     } else if (n->role == MESH_PUSH) {
@@ -52,6 +55,7 @@ static void take_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg, mesh
     } else if (n->store) {
         store_core_message(n->store, from, msg, packed, now, n->out);
     }
+    n->s->in_core = false;
 }
 
 static void take_frame(sim_node *n, mesh_peer from, mesh_slice frame)

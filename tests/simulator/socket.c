@@ -150,7 +150,9 @@ void sim_socket_input(sim_node *edge, sim_input *in, mesh_time now)
         break;
     case IN_BYTES:
         if (k->opened) {
+            edge->s->in_core = true;
             edge_core_input(edge->edge, k->session, mesh_buf_slice(&in->bytes), now, edge->out);
+            edge->s->in_core = false;
         }
         break;
     case IN_CLOSED:

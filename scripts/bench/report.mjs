@@ -1,0 +1,110 @@
+#!/usr/bin/env node
+// Writes benchmark results into the tables of the performance page and the README, and draws the page's plot. Run it
+// from the repository root. A row of the page names its result. A row whose result is in neither file keeps its value.
+//
+// usage: report.mjs [FILE...]        (default: build/bench.json and build/bench-compare.json, if they exist)
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { barChart, formatNumber, svg } from '../lib/svg_plot.mjs';
+import { FIGURES, median, withRange } from './figures.mjs';
+
+const PAGE = 'docs/operations/performance.md';
+const PLOT = 'docs/images/performance.svg';
+const PLOT_BLOCK = /(<!-- bench-plot: start -->\n).*?(<!-- bench-plot: end -->)/s;
+const ROW = /^(\| [^|]+ \| `(\w+)` \| )([^|]+)( \|.*)$/gm;
+const NUMBER = /\d[\d,]*(?:\.\d+)?/;
+
+// Each bar is a label and a result. A bar is omitted while its result has not been measured.
+const CHARTS = [
+  { title: '1:1 throughput', unit: 'messages/s', bars: { '1 store': 'main_direct', '2 × 3 stores': 'main_cluster' } },
+  {
+    title: 'CPU per 1:1 message',
+    unit: 'µs',
+    bars: { '1 store': 'main_direct_cpu', '2 × 3 stores': 'main_cluster_cpu' },
+  },
+  { title: 'Delivery latency at 1,000/s', unit: 'ms', bars: { p50: 'main_paced_p50', p99: 'main_paced_p99' } },
+  { title: 'Failover, median', unit: 's', bars: { 'store leader': 'leader_kill_p50', router: 'router_kill_p50' } },
+];
+
+// The start of a row in the README, its result, and the text after the value.
+const README_ROWS = [
+  ['Durable 1:1 messages', 'main_direct', 'per second'],
+  ['Deliveries in a group of 100', 'main_group', 'per second'],
+  ['Latency from send to delivery', 'main_paced_p50', 'ms'],
+  ['Memory per idle connection', 'main_idle', 'bytes'],
+  ['Failover after the leader', 'leader_kill_p50', 's'],
+  ['Failover after a router', 'router_kill_p50', 's'],
+];
+
+/**
+ * Returns the values of each result, one per round. Later files take precedence.
+ * @param {string[]} files written by `make bench` or `make bench-compare`
+ * @returns {Record<string, number[]>}
+ */
+function load(files) {
+  if (files.length === 0) throw new Error('there are no results: run `make bench` or `make bench-compare` first');
+  const entries = files.flatMap((file) => {
+    const json = JSON.parse(readFileSync(file, 'utf8'));
+    return Object.entries(json.results ?? json).map(([name, result]) => [name, result.new ?? [result.value]]);
+  });
+  const invalid = entries.find(([, values]) => values.length === 0 || !values.every(Number.isFinite));
+  if (invalid) throw new Error(`${invalid[0]} is not a benchmark result`);
+  return Object.fromEntries(entries);
+}
+
+/**
+ * Returns the new text of a value cell.
+ * @param {Record<string, number[]>} results
+ * @param {string} name
+ * @param {string} cell the current text, which supplies the unit of an ordinary result
+ */
+function format(results, name, cell) {
+  const value = withRange(results[name]);
+  if (FIGURES[name]) return `${value} ${FIGURES[name][1]}`;
+  if (name === 'full_store_of_empty') return `${value} with ${withRange(results.full_store_messages)} messages`;
+  if (cell.match(new RegExp(NUMBER, 'g'))?.length === 1) return cell.replace(NUMBER, value);
+  console.error(`${name} is now ${value}: update its row by hand, because the row does not have exactly one number`);
+  return cell;
+}
+
+/**
+ * Draws the values that the page shows, so that the plot always agrees with the tables.
+ * @param {string} page
+ */
+function plot(page) {
+  const shown = new Map([...page.matchAll(ROW)].map(([, , name, cell]) => [name, cell.match(NUMBER)?.[0]]));
+  const charts = CHARTS.flatMap(({ title, unit, bars }) => {
+    const labels = Object.keys(bars).filter((label) => shown.get(bars[label]));
+    const values = labels.map((label) => Number(shown.get(bars[label]).replaceAll(',', '')));
+    return labels.length > 0 ? [barChart({ title, unit, labels, series: [{ name: 'parley', values }] })] : [];
+  });
+  return svg(charts);
+}
+
+/** @param {Record<string, number[]>} results */
+function publish(results) {
+  const kept = [];
+  const page = readFileSync(PAGE, 'utf8').replace(ROW, (row, start, name, cell, end) => {
+    if (results[name]) return start + format(results, name, cell) + end;
+    kept.push(name);
+    return row;
+  });
+  let readme = readFileSync('README.md', 'utf8');
+  for (const [label, name, unit] of README_ROWS) {
+    const row = new RegExp(`^(\\| ${label}[^|]*\\| )[^|]+\\|$`, 'm');
+    if (!row.test(readme)) throw new Error(`README.md has no row that starts with "${label}"`);
+    if (results[name]) readme = readme.replace(row, `$1${formatNumber(median(results[name]))} ${unit} |`);
+  }
+  const image = '![Bar charts of the main figures](../images/performance.svg)';
+  writeFileSync(PLOT, plot(page));
+  writeFileSync(PAGE, page.replace(PLOT_BLOCK, `$1\n${image}\n\n$2`));
+  writeFileSync('README.md', readme);
+  console.log(`updated ${PAGE}, ${PLOT} and README.md\nrows without a new result: ${kept.join(', ') || 'none'}`);
+}
+
+try {
+  const defaults = ['build/bench.json', 'build/bench-compare.json'].filter((file) => existsSync(file));
+  publish(load(process.argv.length > 2 ? process.argv.slice(2) : defaults));
+} catch (error) {
+  console.error(`report.mjs: ${error.message}`);
+  process.exitCode = 1;
+}

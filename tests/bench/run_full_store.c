@@ -1,0 +1,102 @@
+/* Compares the 1:1 throughput of a store that holds many messages with that of an empty store. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "mesh/num.h"
+#include "tests/bench/bench.h"
+#include "tests/bench/load.h"
+
+#define PAIRS 100
+#define WINDOW 4
+#define ROUNDS 2
+#define FILL_STEP 1000000 /* an interrupted fill resumes at a multiple of this */
+#define IDLE_CORES 0.1    /* a store that uses less CPU has finished its compactions */
+#define IDLE_WAIT_S 600
+
+static cluster_plan plan_at(const char *kept_dir)
+{
+    return (cluster_plan){ .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .kept_dir = kept_dir };
+}
+
+static void wait_for_compactions(const cluster *c)
+{
+    for (int i = 0; i < IDLE_WAIT_S; i++) {
+        double cpu = cluster_cpu_exact(c, "store");
+        (void)sleep(1);
+        if (cluster_cpu_exact(c, "store") - cpu < IDLE_CORES) {
+            return;
+        }
+    }
+    printf("    the store is still busy after %d s\n", IDLE_WAIT_S);
+}
+
+/* Adds the messages that the kept cluster lacks. Returns the number of messages that all fills have stored. */
+static uint64_t fill(const bench_options *options)
+{
+    const cluster_plan plan = plan_at(options->stored_dir);
+    uint64_t stored = cluster_note_read(plan.kept_dir, "messages");
+    if (stored >= options->stored) {
+        return stored;
+    }
+    cluster c;
+    cluster_start_stores(&c, options, &plan);
+    while (stored < options->stored) {
+        uint64_t step = mesh_min(options->stored - stored, FILL_STEP);
+        time_t begin = time(NULL);
+        store_alone_fill(&c, step);
+        stored += step;
+        cluster_note_write(plan.kept_dir, "messages", stored);
+        printf("    %llu messages stored in %s; the last step took %.0f s\n", (unsigned long long)stored, plan.kept_dir,
+               difftime(time(NULL), begin));
+        (void)fflush(stdout);
+    }
+    wait_for_compactions(&c);
+    cluster_stop(&c);
+    return stored;
+}
+
+static double measure(const bench_options *options, const char *kept_dir)
+{
+    const cluster_plan plan = plan_at(kept_dir);
+    cluster c;
+    load l;
+    /* The load verifies the messages from the first one on, so it needs users that no earlier run has used. */
+    char prefix[16];
+    (void)snprintf(prefix, sizeof prefix, "%06x-", (unsigned)(mesh_rand_seed() & 0xffffff));
+    cluster_start_as(&c, options, &plan);
+    driver *d = load_driver(&c, prefix, PAIRS);
+    load_init(&l, d, PAIRS, WINDOW);
+    load_warm_up(&l, 1);
+    double rate = load_rate(&l, options->main_seconds);
+    printf("    %s store: %.0f messages/s\n", kept_dir != NULL ? "full" : "empty", rate);
+    load_settle(&l);
+    load_fini(&l);
+    driver_destroy(&d);
+    cluster_stop(&c);
+    return rate;
+}
+
+void figure_fill_store(const bench_options *options)
+{
+    (void)fill(options);
+}
+
+void figure_full_store(const bench_options *options)
+{
+    uint64_t stored = fill(options);
+    double empty = 0, full = 0;
+    for (int round = 0; round < ROUNDS; round++) {
+        for (int turn = 0; turn < 2; turn++) {
+            if (turn == round % 2) {
+                empty += measure(options, NULL) / ROUNDS;
+            } else {
+                full += measure(options, options->stored_dir) / ROUNDS;
+            }
+        }
+    }
+    result_put("full_store_messages", (double)stored, "messages");
+    result_put("full_store_throughput", full, "messages/s");
+    result_put("full_store_of_empty", full / empty, "ratio");
+}

@@ -1,0 +1,51 @@
+// Tests scripts/bench with a stub benchmark and on copies of the pages. The results here are invented.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { test } from 'node:test';
+import { tempDir } from '../lib/cluster.mjs';
+
+const PAGE = 'docs/operations/performance.md';
+const dir = tempDir('bench');
+for (const page of ['README.md', PAGE]) cpSync(page, join(dir, page));
+for (const folder of ['docs/images', 'a', 'b']) mkdirSync(join(dir, folder));
+const read = (path) => readFileSync(join(dir, path), 'utf8');
+const write = (path, text) => writeFileSync(join(dir, path), text, { mode: 0o755 });
+const run = (script, ...args) =>
+  spawnSync('node', [resolve('scripts/bench', script), ...args], { cwd: dir, encoding: 'utf8' });
+
+test('the comparison alternates the order of the builds and prints the ratio of each round', () => {
+  // The stub reports 100 times the number of runs so far.
+  write(
+    'stub',
+    `#!/bin/sh\necho "$2" >>order\nfor out; do :; done\necho '{"main_direct": {"value": '$(wc -l <order)'00}}' >"$out"\n`,
+  );
+  for (const build of ['a', 'b']) write(`${build}/parley`, '');
+  const { stdout } = run('compare.mjs', '--base', 'a', '--new', 'b', '--bench', './stub', '--only', 'direct');
+  assert.equal(read('order').replaceAll('\n', ''), 'abbaab');
+  assert.match(stdout, /400 \(100–500\) +300 \(200–600\) +1\.2 \(0\.75–2\)/);
+  assert.deepEqual(JSON.parse(read('build/bench-compare.json')).results.main_direct.new, [200, 300, 600]);
+  assert.match(run('compare.mjs', '--base', 'a', '--only', 'unknown').stderr, /usage/);
+});
+
+test('the report replaces the measured values and keeps all others', () => {
+  const row = (name) => read(PAGE).match(new RegExp(`\`${name}\` \\| ([^|]+) \\|`))[1];
+  const before = row('router_kill_p50');
+  const results = { leader_kill_p50: 0.123, full_store_of_empty: 0.9, full_store_messages: 5000 };
+  write('1.json', JSON.stringify(results, (key, value) => (key in results ? { value } : value)));
+  write('2.json', JSON.stringify({ results: { main_direct: { base: [1, 1, 1], new: [9000, 1000, 2000] } } }));
+  for (let i = 0; i < 2; i++) assert.equal(run('report.mjs', '1.json', '2.json').status, 0);
+  assert.equal(row('main_direct'), '2,000 (1,000–9,000) messages/s');
+  assert.equal(row('leader_kill_p50'), '0.123 s');
+  assert.equal(row('full_store_of_empty'), '0.9 with 5,000 messages');
+  assert.equal(row('router_kill_p50'), before);
+  assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
+  assert.match(read('README.md'), /Durable 1:1 messages \| 2,000 per second \|/);
+  assert.match(read('docs/images/performance.svg'), />2,000</);
+});
+
+test('each result appears once on the performance page', () => {
+  const names = [...read(PAGE).matchAll(/^\| [^|]+ \| `(\w+)`/gm)].map(([, name]) => name);
+  assert.deepEqual(names, [...new Set(names)]);
+});

@@ -1,0 +1,196 @@
+/* Budgets for the work that one message causes. The counts are deterministic, so a change that makes the hot path more
+ * expensive fails here, however noisy the machine is. */
+#include <jansson.h>
+
+#include "scenario.h"
+#include "tests/simulator/impl.h"
+
+#define MESSAGES 600
+#define USERS 20
+#define INTERVAL_MS 2
+#define DRAIN_MS 1500 /* long enough for all acks and background flushes */
+#define MARGIN 1.06   /* of a new budget over the count, because unrelated changes shift the simulated timing */
+#define STALE 1.25    /* a budget that exceeds its count by more than this no longer protects it */
+
+enum { NODE_MESSAGES, NODE_BYTES, ROWS, ROW_BYTES, FSYNCS, ALLOCATIONS, COUNTS };
+static const char *const count_names[COUNTS] = { "node messages", "node bytes", "rows",
+                                                 "row bytes",     "fsyncs",     "allocations" };
+
+typedef enum workload { DIRECT, GROUP, CROSS_SHARD, WORKLOADS } workload;
+static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS_SHARD" };
+
+/* The budgets per message, summed over all nodes, in the order of count_names. */
+static const double budgets[WORKLOADS][COUNTS] = {
+    [DIRECT] = { 16.44, 1869, 16.74, 1689, 0.99, 103 },
+    [GROUP] = { 20.72, 2776, 78.07, 6599, 1.12, 181 },
+    [CROSS_SHARD] = { 34.70, 4992, 72.32, 7686, 5.97, 288 },
+};
+
+/* ---- allocations: the Makefile links this program with --wrap for these functions ---- */
+
+static const sim *counted;
+static uint64_t allocations;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker requires these names */
+void *__real_malloc(size_t size);
+void *__real_calloc(size_t n, size_t size);
+void *__real_realloc(void *old, size_t size);
+
+void *__wrap_malloc(size_t size)
+{
+    allocations += counted != NULL && counted->in_core;
+    return __real_malloc(size);
+}
+
+void *__wrap_calloc(size_t n, size_t size)
+{
+    allocations += counted != NULL && counted->in_core;
+    return __real_calloc(n, size);
+}
+
+void *__wrap_realloc(void *old, size_t size)
+{
+    allocations += counted != NULL && counted->in_core;
+    return __real_realloc(old, size);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+
+/* ---- workloads ---- */
+
+typedef struct chat_load {
+    sim *s;
+    sim_client *users[USERS];
+    const char *group; /* NULL for direct chats, in which user 2i writes to user 2i + 1 */
+} chat_load;
+
+/* With two shards, the users of a pair are on different shards. One inbox is then always remote from the chat. */
+static void connect_users(chat_load *l, unsigned shards)
+{
+    for (unsigned i = 0, number = 100; i < USERS; i++) {
+        char qid[32];
+        do {
+            snprintf(qid, sizeof qid, "default/u%u", number++);
+        } while (sim_shard(l->s, qid) != i % shards);
+        l->users[i] = sim_client_new(l->s, strchr(qid, '/') + 1, "phone");
+        l->users[i]->codec = EDGE_JSON;
+        l->users[i]->ack_ms = 20;
+        sim_hello(l->users[i], i % 2 == 0 ? "edge1" : "edge2");
+        WITHIN(l->s, 1000, sim_live(l->users[i]));
+    }
+}
+
+static void create_group(chat_load *l)
+{
+    char members[USERS * 8] = "";
+    for (size_t i = 1, at = 0; i < USERS; i++) {
+        at += (size_t)snprintf(members + at, sizeof members - at, "%s%.6s", i > 1 ? " " : "", l->users[i]->user);
+    }
+    l->group = scenario_acked(l->s, sim_create(l->users[0], "a group", members, false), 1000)->chat;
+}
+
+/* Sends the messages and returns the number of entries that the clients received. */
+static size_t send_messages(const chat_load *l, unsigned n)
+{
+    static const char text[] = "sixty-four bytes of text, as one line of a lively room may be...";
+    size_t received = 0;
+    for (unsigned i = 0; i < USERS; i++) {
+        received -= l->users[i]->n_got;
+    }
+    for (unsigned i = 0; i < n; i++) {
+        unsigned from = 2 * i % USERS;
+        if (l->group != NULL) {
+            sim_post(l->users[from], l->group, text);
+        } else {
+            sim_send(l->users[from], l->users[from + 1]->user, text);
+        }
+        sim_run(l->s, INTERVAL_MS);
+    }
+    sim_run(l->s, DRAIN_MS);
+    for (unsigned i = 0; i < USERS; i++) {
+        received += l->users[i]->n_got;
+    }
+    return received;
+}
+
+static void read_counts(const sim *s, uint64_t counts[COUNTS])
+{
+    counts[NODE_MESSAGES] = s->node_messages;
+    counts[NODE_BYTES] = s->node_bytes;
+    counts[ALLOCATIONS] = allocations;
+    counts[ROWS] = counts[ROW_BYTES] = counts[FSYNCS] = 0;
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        if (s->nodes[i].kv != NULL) {
+            store_kv_counts kv = store_kv_counted(s->nodes[i].kv);
+            counts[ROWS] += kv.rows;
+            counts[ROW_BYTES] += kv.row_bytes;
+            counts[FSYNCS] += kv.syncs;
+        }
+    }
+}
+
+static void measure(workload w, double per_message[COUNTS])
+{
+    sim_conf conf = { .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .seed = 1, .no_readers = true };
+    if (w == CROSS_SHARD) {
+        conf.routers = conf.shards = 2;
+        conf.replicas = 3;
+    }
+    chat_load l = { .s = sim_new(conf) };
+    connect_users(&l, conf.shards);
+    if (w == GROUP) {
+        create_group(&l);
+    }
+    (void)send_messages(&l, USERS); /* creates the chats and fills the caches */
+    uint64_t before[COUNTS], after[COUNTS];
+    json_set_alloc_funcs(__wrap_malloc, free); /* --wrap does not reach into shared libraries */
+    counted = l.s;
+    read_counts(l.s, before);
+    size_t received = send_messages(&l, MESSAGES);
+    read_counts(l.s, after);
+    counted = NULL;
+    assert_int_equal(received, MESSAGES * (w == GROUP ? USERS : 2));
+    assert_string_equal(sim_violations(l.s), "");
+    sim_destroy(&l.s);
+    for (int i = 0; i < COUNTS; i++) {
+        per_message[i] = (double)(after[i] - before[i]) / MESSAGES;
+    }
+}
+
+static void check_budget(workload w)
+{
+    double counts[COUNTS];
+    bool ok = true;
+    measure(w, counts);
+    for (int i = 0; i < COUNTS; i++) {
+        if (counts[i] > budgets[w][i] || counts[i] * STALE < budgets[w][i]) {
+            print_error("%s: %.2f %s per message, but the budget is %.2f\n", workload_names[w], counts[i],
+                        count_names[i], budgets[w][i]);
+            ok = false;
+        }
+    }
+    if (ok) {
+        return;
+    }
+    print_error("If a count rose, remove the new work or justify it with `make bench-compare`. To accept a higher or a "
+                "lower count, put this row into `budgets` in " __FILE__ ":\n    [%s] = {",
+                workload_names[w]);
+    for (int i = 0; i < COUNTS; i++) {
+        print_error(" %.*f%s", counts[i] < 100 ? 2 : 0, counts[i] * MARGIN, i + 1 < COUNTS ? "," : " },\n");
+    }
+    fail();
+}
+
+TEST(direct_message_stays_within_its_budget)
+{
+    check_budget(DIRECT);
+}
+
+TEST(group_message_stays_within_its_budget)
+{
+    check_budget(GROUP);
+}
+
+TEST(replicated_cross_shard_message_stays_within_its_budget)
+{
+    check_budget(CROSS_SHARD);
+}
