@@ -71,7 +71,8 @@ static bool is_wanted(const char *list, const char *figure)
 static int usage(void)
 {
     fprintf(stderr, "usage: bench [--build DIR] [--only NAME,...] [--seconds N] [--quick] [--pairs N] [--window N] "
-                    "[--subscribers N] [--parts NAME,...] [--stored N] [--stored-dir DIR] [--json-clients] [--dir DIR] [--out FILE]\nfigures:");
+                    "[--subscribers N] [--parts NAME,...] [--stored N] [--stored-dir DIR] [--json-clients] [--dir DIR] "
+                    "[--out FILE]\nfigures:");
     for (size_t i = 0; i < FIGURES; i++) {
         fprintf(stderr, " %s", figures[i].name);
     }
@@ -81,12 +82,20 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option long_options[] = {
-        { "build", 1, 0, 'b' },        { "only", 1, 0, 'o' },        { "seconds", 1, 0, 's' }, { "quick", 0, 0, 'q' },
-        { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },      { "out", 1, 0, 'f' },     { "dir", 1, 0, 'd' },
-        { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' }, { "parts", 1, 0, 'a' },   { "stored", 1, 0, 'n' }, { "stored-dir", 1, 0, 'k' }, { 0 }
-    };
-    bench_options options = { .build = "build/release", .dir = "/tmp", .seconds = 0, .pairs = 100, .window = 8, .stored = 20000000, .stored_dir = "build/full-store" };
+    static const struct option long_options[] = { { "build", 1, 0, 'b' },        { "only", 1, 0, 'o' },
+                                                  { "seconds", 1, 0, 's' },      { "quick", 0, 0, 'q' },
+                                                  { "pairs", 1, 0, 'p' },        { "window", 1, 0, 'w' },
+                                                  { "out", 1, 0, 'f' },          { "dir", 1, 0, 'd' },
+                                                  { "json-clients", 0, 0, 'j' }, { "subscribers", 1, 0, 'u' },
+                                                  { "parts", 1, 0, 'a' },        { "stored", 1, 0, 'n' },
+                                                  { "stored-dir", 1, 0, 'k' },   { 0 } };
+    bench_options options = { .build = "build/release",
+                              .dir = "/tmp",
+                              .seconds = 0,
+                              .pairs = 100,
+                              .window = 8,
+                              .stored = 20000000,
+                              .stored_dir = "build/full-store" };
     const char *only = NULL, *out = "build/bench.json";
     for (int o; (o = getopt_long(argc, argv, "", long_options, NULL)) != -1;) {
         switch (o) {

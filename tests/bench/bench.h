@@ -10,16 +10,16 @@
 #define BENCH_NODES 16
 
 typedef struct bench_options {
-    const char *build; /* directory with the binaries */
-    const char *dir;   /* parent directory for cluster data */
-    double seconds;    /* duration of the sustained run */
+    const char *build;   /* directory with the binaries */
+    const char *dir;     /* parent directory for cluster data */
+    double seconds;      /* duration of the sustained run */
     double main_seconds; /* duration of each run of the main figures */
     bool quick;
     bool json_clients;      /* WebSocket clients use JSON instead of protobuf */
     unsigned pairs, window; /* for the 1:1 saturation load */
     unsigned subscribers;   /* of the large channel; 0 for the default */
     const char *parts;      /* comma-separated parts of the channel benchmark; NULL for all */
-    uint64_t stored; /* number of messages in the full store */
+    uint64_t stored;        /* number of messages in the full store */
     const char *stored_dir; /* directory of the cluster with the full store; it is kept */
     const char *command;    /* the command line, recorded with the results */
 } bench_options;

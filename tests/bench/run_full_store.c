@@ -45,7 +45,12 @@ static uint64_t fill(const bench_options *options)
     while (stored < options->stored) {
         uint64_t step = mesh_min(options->stored - stored, FILL_STEP);
         time_t begin = time(NULL);
+        uint64_t before = cluster_store_counted(&c).messages;
         store_alone_fill(&c, step);
+        if (cluster_store_counted(&c).messages - before < step) {
+            fprintf(stderr, "bench: the store acknowledged more messages than it stored\n");
+            exit(1);
+        }
         stored += step;
         cluster_note_write(plan.kept_dir, "messages", stored);
         printf("    %llu messages stored in %s; the last step took %.0f s\n", (unsigned long long)stored, plan.kept_dir,

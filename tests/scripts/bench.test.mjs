@@ -29,11 +29,24 @@ test('the comparison alternates the order of the builds and prints the ratio of 
   assert.match(run('compare.mjs', '--base', 'a', '--only', 'unknown').stderr, /usage/);
 });
 
+test('the comparison builds a commit once and then reuses the build', () => {
+  write('Makefile', 'build/release/parley:\n\tmkdir -p build/release && touch $@\n');
+  const git = (...args) => spawnSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', ...args], { cwd: dir });
+  for (const args of [['init'], ['add', 'Makefile'], ['commit', '-m', 'base']]) assert.equal(git(...args).status, 0);
+  const compare = () => run('compare.mjs', '--base', 'HEAD', '--new', 'b', '--bench', './stub', '--only', 'direct');
+  assert.match(compare().stderr, /building HEAD/);
+  assert.match(read('order'), /^build\/compare\/[0-9a-f]+\/build\/release$/m);
+  assert.doesNotMatch(compare().stderr, /building|compare\.mjs/);
+});
+
 test('the report replaces the measured values and keeps all others', () => {
   const row = (name) => read(PAGE).match(new RegExp(`\`${name}\` \\| ([^|]+) \\|`))[1];
   const before = row('router_kill_p50');
   const results = { leader_kill_p50: 0.123, full_store_of_empty: 0.9, full_store_messages: 5000 };
-  write('1.json', JSON.stringify(results, (key, value) => (key in results ? { value } : value)));
+  write(
+    '1.json',
+    JSON.stringify(results, (key, value) => (key in results ? { value } : value)),
+  );
   write('2.json', JSON.stringify({ results: { main_direct: { base: [1, 1, 1], new: [9000, 1000, 2000] } } }));
   for (let i = 0; i < 2; i++) assert.equal(run('report.mjs', '1.json', '2.json').status, 0);
   assert.equal(row('main_direct'), '2,000 (1,000–9,000) messages/s');

@@ -187,8 +187,8 @@ struct sim {
     sim_late *lates;
     struct sim_operator *op; /* NULL without an operator */
     struct sim_invariants *invariants;
-    struct sim_backup *backup; /* NULL without a backup */
-    mesh_ms restored;          /* time of the last restore, or 0 */
+    struct sim_backup *backup;          /* NULL without a backup */
+    mesh_ms restored;                   /* time of the last restore, or 0 */
     uint64_t node_messages, node_bytes; /* received by all nodes */
     bool in_core;                       /* a core is handling an input or running its turn */
     sim_pushes push;
