@@ -9,11 +9,20 @@ const char *client_tls_reason(void *context)
     return X509_verify_cert_error_string(X509_STORE_CTX_get_error(context));
 }
 
+/* Loads the certificate authorities when the first certificate is verified. Parsing them is slow, and many programs
+ * never use TLS. Later handshakes use OpenSSL's default callback, which is X509_verify_cert. */
+static int load_and_verify(X509_STORE_CTX *chain, void *tls)
+{
+    SSL_CTX_set_default_verify_paths(tls);
+    SSL_CTX_set_cert_verify_callback(tls, NULL, NULL);
+    return X509_verify_cert(chain) > 0;
+}
+
 SSL_CTX *client_tls_new(void)
 {
     SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
     if (tls) {
-        SSL_CTX_set_default_verify_paths(tls);
+        SSL_CTX_set_cert_verify_callback(tls, load_and_verify, tls);
         SSL_CTX_set_options(tls, SSL_OP_NO_COMPRESSION);
         SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     }
