@@ -5,6 +5,7 @@
 #include <stdbool.h>
 
 #include "client.pb-c.h"
+#include "edge/codec/json_ignored.h"
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
@@ -33,15 +34,19 @@ MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescri
                                    ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as,
                                    edge_json_error *error);
 
-/* Like edge_json_parse, for the fields of an HTTP request of the given type. They must not include `type` or `id`. */
+/* Like edge_json_parse, for the fields of an HTTP request of the given type. They must not include `type` or `id`.
+ * Adds the unknown fields to `ignored`. */
 MESH_MUST mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena,
-                                          Client__Request **request_p, edge_json_as *as, edge_json_error *error);
+                                          Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
+                                          edge_json_error *error);
 
 /* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get`
  * is true, the fields come from the query string. Otherwise they come from `body`, which is a JSON object or empty.
- * The parameter `as` and the errors work as in edge_json_parse. */
+ * The parameter `as` and the errors work as in edge_json_parse. Adds unknown fields and unused query parameters to
+ * `ignored`. */
 MESH_MUST mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
-                                        Client__Request **request_p, edge_json_as *as, edge_json_error *error);
+                                        Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
+                                        edge_json_error *error);
 
 /* Returns the ID of the chat or user that a request targets, or "" if there is none. Borrowed from the request. */
 const char *edge_json_target_id(const Client__Request *request);

@@ -99,8 +99,11 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
 }
 
 static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice argument, mesh_arena *arena,
-                             mesh_buf *out, edge_json_error *error)
+                             mesh_buf *out, edge_json_ignored *ignored, edge_json_error *error)
 {
+    static const ProtobufCFieldDescriptor strict = { .name = "strict",
+                                                     .label = PROTOBUF_C_LABEL_NONE,
+                                                     .type = PROTOBUF_C_TYPE_BOOL };
     const uint8_t *equal = memchr(argument.data, '=', argument.size);
     size_t n = equal != NULL ? (size_t)(equal - argument.data) : argument.size;
     const char *name = unescape((mesh_slice){ argument.data, n }, arena);
@@ -109,9 +112,11 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
     if (name == NULL || text == NULL) {
         return refuse(error, FAULT_MALFORMED, "the query has an invalid percent escape");
     }
-    const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(desc, name);
+    const ProtobufCFieldDescriptor *field =
+        strcmp(name, strict.name) == 0 ? &strict : protobuf_c_message_descriptor_get_field_by_name(desc, name);
     bool as = strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0; /* see edge_json_as */
-    if (field == NULL && !as) {                                        /* unknown fields are ignored, as in a frame */
+    if (field == NULL && !as) {
+        edge_json_ignored_add(ignored, "?", name);
         return MESH_OK;
     }
     mesh_buf_puts(out, out->size > 1 ? "," : "");
@@ -126,35 +131,61 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
     return err;
 }
 
-static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena, mesh_buf *out, edge_json_error *error)
+/* Removes the first "name=value" from the query and returns it. The result may be empty. */
+static mesh_slice next_argument(mesh_slice *query)
+{
+    const uint8_t *end = memchr(query->data, '&', query->size);
+    mesh_slice argument = { query->data, end != NULL ? (size_t)(end - query->data) : query->size };
+    size_t n = argument.size + (end != NULL);
+    *query = (mesh_slice){ query->data + n, query->size - n };
+    return argument;
+}
+
+/* Records every parameter as ignored, because a POST request does not use its query. */
+static void ignore_query(mesh_slice query, mesh_arena *arena, edge_json_ignored *ignored)
+{
+    while (query.size > 0) {
+        mesh_slice argument = next_argument(&query);
+        const uint8_t *equal = memchr(argument.data, '=', argument.size);
+        size_t n = equal != NULL ? (size_t)(equal - argument.data) : argument.size;
+        if (argument.size > 0) {
+            const char *name = unescape((mesh_slice){ argument.data, n }, arena);
+            edge_json_ignored_add(ignored, "?", name != NULL ? name : "");
+        }
+    }
+}
+
+static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena, mesh_buf *out,
+                          edge_json_ignored *ignored, edge_json_error *error)
 {
     const ProtobufCFieldDescriptor *body = edge_json_find_body(&client__request__descriptor, type);
     mesh_err err = body != NULL ? MESH_OK : refuse(error, FAULT_UNKNOWN_TYPE, UNKNOWN);
     mesh_buf_puts(out, "{");
     while (err == MESH_OK && query.size > 0) {
-        const uint8_t *and = memchr(query.data, '&', query.size);
-        size_t n = and != NULL ? (size_t)(and-query.data) : query.size;
-        if (n > 0) {
-            err = put_argument(body->descriptor, (mesh_slice){ query.data, n }, arena, out, error);
+        mesh_slice argument = next_argument(&query);
+        if (argument.size > 0) {
+            err = put_argument(body->descriptor, argument, arena, out, ignored, error);
         }
-        n += and != NULL;
-        query = (mesh_slice){ query.data + n, query.size - n };
     }
     mesh_buf_puts(out, "}");
     return err;
 }
 
 mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
-                              Client__Request **request_p, edge_json_as *as, edge_json_error *error)
+                              Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
+                              edge_json_error *error)
 {
     char name[TYPE_MAX + 1];
     if (!copy_type(type, name)) {
         return refuse(error, FAULT_UNKNOWN_TYPE, UNKNOWN);
     }
+    if (!get) {
+        ignore_query(query, arena, ignored);
+    }
     mesh_buf line = { 0 };
-    mesh_err err = get ? put_query(name, query, arena, &line, error) : put_body(body, &line, error);
+    mesh_err err = get ? put_query(name, query, arena, &line, ignored, error) : put_body(body, &line, error);
     if (err == MESH_OK) {
-        err = edge_json_parse_fields(name, mesh_buf_slice(&line), arena, request_p, as, error);
+        err = edge_json_parse_fields(name, mesh_buf_slice(&line), arena, request_p, as, ignored, error);
         if (err != MESH_OK && error->fault == FAULT_UNKNOWN_TYPE) {
             err = refuse(error, FAULT_UNKNOWN_TYPE, UNKNOWN);
         }

@@ -348,7 +348,7 @@ static bool add_field(json_t *root, const char *key, json_t *value, edge_json_er
 }
 
 mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena, Client__Request **request_p,
-                                edge_json_as *as, edge_json_error *error)
+                                edge_json_as *as, edge_json_ignored *ignored, edge_json_error *error)
 {
     reader r = { .arena = arena, .error = error };
     ProtobufCMessage *message = NULL;
@@ -356,7 +356,9 @@ mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena 
     json_t *root = load(fields, error);
     bool ok = root != NULL && add_field(root, "type", json_string(type), error) &&
               add_field(root, "id", json_integer(EDGE_JSON_CALL_ID), error) &&
-              read_root(&r, root, &client__request__descriptor, &message, &id, as);
+              read_root(&r, root, &client__request__descriptor, &message, &id, as) &&
+              (edge_json_ignored_find(ignored, root, edge_json_find_body(message->descriptor, type)->descriptor) ||
+               refuse(error, FAULT_MALFORMED, "strict must be true or false"));
     json_decref(root);
     if (!ok) {
         return MESH_MALFORMED;

@@ -24,6 +24,7 @@
 #include "edge/session/stall.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
+#include "mesh/utf8.h"
 
 void edge_api_request_refuse(uint32_t fault, const char *detail, edge_reply *reply)
 {
@@ -99,6 +100,23 @@ static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s
     }
 }
 
+/* Saves the names of the ignored fields for the response. In strict mode, responds with an error and returns false. */
+static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_json_ignored *ignored)
+{
+    if (ignored->count == 0) {
+        return true;
+    }
+    mesh_buf_clear(&s->web->ignored); /* a request that waited for its token check is parsed twice */
+    edge_json_ignored_print(ignored, &s->web->ignored);
+    if (ignored->strict) {
+        char why[EDGE_JSON_IGNORED_NAME + 96];
+        mesh_utf8_format(why, sizeof why, "%s: this request has no such field; remove it, or set strict to false",
+                         ignored->names[0]);
+        edge_session_error(turn, core, s, 0, FAULT_INVALID, why);
+    }
+    return !ignored->strict;
+}
+
 /* Parses the request. If it is malformed, or is a write that may have waited during a stall (edge/session/stall.h),
  * responds with an error and returns NULL. */
 static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
@@ -107,13 +125,19 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     char detail[96] = "";
     edge_json_error error = { FAULT_NONE, detail, sizeof detail };
     Client__Request *request;
-    if (edge_json_http_parse(call->name, call->get, call->query, call->body, turn->arena, &request, as, &error) !=
-        MESH_OK) {
+    edge_json_ignored ignored;
+    ignored.count = 0;
+    ignored.strict = core->strict_fields;
+    if (edge_json_http_parse(call->name, call->get, call->query, call->body, turn->arena, &request, as, &ignored,
+                             &error) != MESH_OK) {
         mesh_stats_add(core->stats, EDGE_METRIC_MALFORMED, 1);
         edge_session_error(turn, core, s, 0, error.fault, detail);
         return NULL;
     }
-    return edge_stall_reject(turn, core, s, request) ? NULL : request;
+    if (as->name != NULL && !s->by_key && !edge_api_key_has_prefix(call->token)) {
+        edge_json_ignored_add(&ignored, "", "as_name");
+    }
+    return !accept_ignored(turn, core, s, &ignored) || edge_stall_reject(turn, core, s, request) ? NULL : request;
 }
 
 /* Like parse, but for a request with a user token, where `as` may name only the token's own user. */
@@ -300,6 +324,18 @@ static void repeat_response(edge_session *s, edge_reply *reply)
     mesh_buf_put(&reply->body, s->web->last_response.data, s->web->last_response.size);
 }
 
+/* Inserts the names of the ignored fields at the end of a JSON frame. */
+static void name_ignored(const mesh_buf *ignored, mesh_buf *frame)
+{
+    static const char end[] = "}\n";
+    size_t n = sizeof end - 1;
+    if (ignored->size > 0 && frame->size > n && memcmp(frame->data + frame->size - n, end, n) == 0) {
+        frame->size -= n;
+        mesh_buf_put(frame, ignored->data, ignored->size);
+        mesh_buf_puts(frame, end);
+    }
+}
+
 /* Builds the response to the open HTTP request of s from the events in its send queue. */
 static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge_reply *reply)
 {
@@ -309,6 +345,9 @@ static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge
     }
     *reply = (edge_reply){ .caller = web->caller, .status = status_of(s), .type = type_of(s), .body = s->queue.frames };
     edge_api_audit_end(s, reply->status);
+    if (s->codec == EDGE_JSON) {
+        name_ignored(&web->ignored, &reply->body);
+    }
     if (reply->status >= 400) {
         reply->after_ms = web->after_ms;
     }

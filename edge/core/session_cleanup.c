@@ -55,6 +55,7 @@ void edge_session_cleanup(edge_core *core, edge_session *s)
     if (s->web != NULL) {
         edge_http_session_await(core, s, 0);
         mesh_buf_fini(&s->web->last_response);
+        mesh_buf_fini(&s->web->ignored);
         edge_revocation_check_drop(core, s);
         edge_login_drop(core, s);
         free(s->web->erase);

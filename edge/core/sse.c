@@ -52,8 +52,9 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
     mesh_slice hello = { (const uint8_t *)name, sizeof name - 1 };
     Client__Request *request;
     event_id id;
-    if (edge_json_http_parse(hello, true, call->query, (mesh_slice){ 0 }, turn->arena, &request, NULL, &error) !=
-        MESH_OK) {
+    edge_json_ignored ignored = { .count = 0 }; /* an event stream has no response that could name them */
+    if (edge_json_http_parse(hello, true, call->query, (mesh_slice){ 0 }, turn->arena, &request, NULL, &ignored,
+                             &error) != MESH_OK) {
         mesh_buf_puts(out, "{}"); /* an invalid frame, so that the client gets an error */
         return;
     }

@@ -81,6 +81,8 @@ static const mesh_setting settings[] = {
     { "edge.origins", MESH_SETTING_ORIGINS, "", 0, 0,
       "Space-separated web origins (https://app.example) that may connect in addition to the edge's own host. * allows "
       "all origins; empty allows no others." },
+    { "edge.strict_fields", MESH_SETTING_SWITCH, "off", 0, 0,
+      "If on, an HTTP request with an unknown field or query parameter is rejected, unless it sets strict to false." },
     PATH("edge.web_dir", "", "Directory with the files of the web app. If empty, the web app is not served."),
     PATH("edge.token_key_file", "",
          "File with the HS256 key that signs and verifies tokens (JWTs), at least 32 bytes long. May be empty if a JWK "

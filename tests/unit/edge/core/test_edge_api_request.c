@@ -12,8 +12,9 @@ static void expect_frame(const char *type, const char *query, const char *body, 
     char detail[96] = "";
     edge_json_error error = { FAULT_NONE, detail, sizeof detail };
     Client__Request *request = NULL;
+    edge_json_ignored ignored = { .count = 0 };
     mesh_err err = edge_json_http_parse(text(type), query != NULL, text(query != NULL ? query : ""),
-                                        text(body != NULL ? body : ""), arena, &request, NULL, &error);
+                                        text(body != NULL ? body : ""), arena, &request, NULL, &ignored, &error);
     mesh_buf out = { 0 };
     if (err == MESH_OK) {
         edge_json_print(&request->base, &out);
@@ -139,6 +140,69 @@ EDGE_TEST(request_with_a_revoked_token_is_rejected)
     advance_clock(w, 60000);
     expect_reply(w, 3, 503, "\"unavailable\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
+}
+
+static void call_with_query(world *w, bool get, const char *query)
+{
+    edge_api_request c = {
+        .caller = 1, .get = get, .name = text("ping"), .query = text(query), .token = text(w->token)
+    };
+    assert_int_equal(edge_api_request_take(w->core, &c, w->now, w->out), MESH_OK);
+}
+
+EDGE_TEST(response_names_ignored_fields)
+{
+    world *w = *state;
+    admit(w);
+    call(w, 1, "ping", "{\"colour\":1,\"a\\\"\\n\":null,\"as_name\":\"Al\"}", w->token);
+    expect_reply(w, 1, 200, ",\"ignored_fields\":[\"colour\",\"a\\\"\\n\",\"as_name\"]}\n");
+    call(w, 1, "send", "{\"forward\":{\"id\":1},\"attachments\":[{},{\"url\":{\"x\":1}}]}", w->token);
+    expect_reply(w, 1, 400, "\"ignored_fields\":[\"forward.id\",\"attachments[1].url\"]}");
+    call_with_query(w, true, "lmit=1&&%ff%22&strict=false");
+    expect_reply(w, 1, 200, "\"ignored_fields\":[\"?lmit\",\"?\xef\xbf\xbd\\\"\"]}");
+    call_with_query(w, false, "limit=1&&%zz");
+    expect_reply(w, 1, 200, "\"ignored_fields\":[\"?limit\",\"?\"]}");
+}
+
+EDGE_TEST(list_of_ignored_fields_is_bounded)
+{
+    world *w = *state;
+    admit(w);
+    mesh_buf body = { 0 };
+    mesh_buf want = { 0 };
+    mesh_buf_puts(&body, "{\"x");
+    mesh_buf_puts(&want, "[\"x");
+    for (int i = 0; i < 200; i++) { /* the limit falls inside a character */
+        mesh_buf_puts(&body, "\xf0\x9f\x98\x80");
+        mesh_buf_puts(&want, i < (EDGE_JSON_IGNORED_NAME - 1) / 4 ? "\xf0\x9f\x98\x80" : "");
+    }
+    for (int i = 1; i < EDGE_JSON_IGNORED_MAX + 100; i++) {
+        mesh_buf_printf(&body, "\":0,\"f%d", i);
+        if (i < EDGE_JSON_IGNORED_MAX) {
+            mesh_buf_printf(&want, "\",\"f%d", i);
+        }
+    }
+    mesh_buf_printf(&body, "\":0}%c", 0);
+    mesh_buf_printf(&want, "\"],\"ignored_more\":100}%c", 0);
+    call(w, 1, "ping", (char *)body.data, w->token);
+    expect_reply(w, 1, 200, (char *)want.data);
+    mesh_buf_fini(&body);
+    mesh_buf_fini(&want);
+}
+
+EDGE_TEST(strict_request_with_an_unknown_field_changes_nothing)
+{
+    world *w = *state;
+    admit(w);
+    call(w, 1, "read", "{\"chat\":\"room\",\"seq\":1,\"sek\":2,\"strict\":true}", w->token);
+    expect_reply(w, 1, 400, "sek: this request has no such field");
+    assert_mesh_idle(w);
+    call_with_query(w, true, "x=1&strict=true");
+    expect_reply(w, 1, 400, "\"ignored_fields\":[\"?x\"]");
+    call(w, 1, "ping", "{\"strict\":true}", w->token);
+    expect_reply(w, 1, 200, "\"pong\"");
+    call(w, 1, "ping", "{\"strict\":\"yes\"}", w->token);
+    expect_reply(w, 1, 400, "strict must be true or false");
 }
 
 /* A backend may mark messages as read for offline users. That must not update their last seen time. */

@@ -1,0 +1,83 @@
+/* Finds the unknown fields of an HTTP request by comparing its JSON with the protobuf descriptors. */
+#include "edge/codec/json_ignored.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#include "edge/codec/json.h"
+#include "mesh/utf8.h"
+
+void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const char *name)
+{
+    if (ignored->count < EDGE_JSON_IGNORED_MAX) {
+        /* Repair three more bytes than fit, so that a character that is cut here is never part of the result. */
+        uint8_t valid[MESH_UTF8_REPAIRED_MAX(EDGE_JSON_IGNORED_NAME + 3) + 1];
+        size_t n = strnlen(name, EDGE_JSON_IGNORED_NAME + 3);
+        valid[mesh_utf8_repair((const uint8_t *)name, n, n, valid)] = '\0';
+        mesh_utf8_format(ignored->names[ignored->count], sizeof *ignored->names, "%s%s", prefix, (const char *)valid);
+    }
+    ignored->count++;
+}
+
+/* Returns true for the top-level fields that every HTTP request has in addition to those of its message. */
+static bool is_common(const char *key)
+{
+    static const char *const names[] = { "type", "id", "as", "as_name", "strict" };
+    size_t i = 0;
+    while (i < sizeof names / sizeof *names && strcmp(names[i], key) != 0) {
+        i++;
+    }
+    return i < sizeof names / sizeof *names;
+}
+
+/* `path` is empty at the top level, and otherwise ends with a dot. The schema is not recursive, so it bounds the
+ * depth. */
+static void find_in(edge_json_ignored *ignored, json_t *object, const ProtobufCMessageDescriptor *desc,
+                    const char *path)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach(object, key, value)
+    {
+        if (path[0] == '\0' && is_common(key)) {
+            continue;
+        }
+        const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(desc, key);
+        char inner[EDGE_JSON_IGNORED_NAME + 1];
+        if (field == NULL) {
+            edge_json_ignored_add(ignored, path, key);
+        } else if (field->type == PROTOBUF_C_TYPE_MESSAGE && json_is_object(value)) {
+            mesh_utf8_format(inner, sizeof inner, "%s%s.", path, key);
+            find_in(ignored, value, field->descriptor, inner);
+        } else if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
+            for (size_t i = 0; i < json_array_size(value); i++) {
+                mesh_utf8_format(inner, sizeof inner, "%s%s[%zu].", path, key, i);
+                find_in(ignored, json_array_get(value, i), field->descriptor, inner);
+            }
+        }
+    }
+}
+
+bool edge_json_ignored_find(edge_json_ignored *ignored, json_t *request, const ProtobufCMessageDescriptor *desc)
+{
+    const json_t *strict = json_object_get(request, "strict");
+    if (json_is_boolean(strict)) {
+        ignored->strict = json_is_true(strict);
+    } else if (strict != NULL && !json_is_null(strict)) {
+        return false;
+    }
+    find_in(ignored, request, desc, "");
+    return true;
+}
+
+void edge_json_ignored_print(const edge_json_ignored *ignored, mesh_buf *out)
+{
+    for (size_t i = 0; i < ignored->count && i < EDGE_JSON_IGNORED_MAX; i++) {
+        mesh_buf_puts(out, i == 0 ? ",\"ignored_fields\":[" : ",");
+        edge_json_print_string(ignored->names[i], out);
+    }
+    mesh_buf_puts(out, "]");
+    if (ignored->count > EDGE_JSON_IGNORED_MAX) {
+        mesh_buf_printf(out, ",\"ignored_more\":%zu", ignored->count - EDGE_JSON_IGNORED_MAX);
+    }
+}
