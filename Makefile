@@ -164,7 +164,7 @@ check-long: check-build
 	$(MAKE) -s -j2 MODE=release build-unit
 	UNIT_SKIP="test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_rejected test_store_kv test_store_kv_view test_store_kv_unreadable" $(RUN) build/tsan unit
 	$(RUN) build/release valgrind
-	LINT_TEST_FULL=1 RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint scripts unit simulation random corpus nodes live-long fuzz
+	LINT_TEST_FULL=1 RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint scripts unit simulation random corpus nodes live-long client-long fuzz
 
 lint:
 	scripts/lint.sh

@@ -3,7 +3,7 @@
 # are listed above it. The output of each test is in BUILD_DIR/log.
 #
 # usage: run-tests.sh BUILD_DIR STAGE…
-# stages: lint scripts unit simulation random corpus nodes live-long fuzz valgrind
+# stages: lint scripts unit simulation random corpus nodes live-long client-long fuzz valgrind
 #         `nodes` combines the stages live, push, http, web and client.
 #         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
 #         tests that do not depend on real time.
@@ -263,7 +263,7 @@ for stage in "$@"; do
         done
         ;;
     random) run_random ;;
-    live-long) run_node 1 live/long ;;
+    live-long | client-long) run_node 1 "${stage%-long}/long" ;;
     nodes) run_node "$NODE_JOBS" "${node_dirs[@]}" ;;
     scripts | live | push | http | web | client) run_node "$NODE_JOBS" "$stage" ;;
     corpus) # replays the corpus of each fuzz target without fuzzing

@@ -1,10 +1,11 @@
 // Sign-up, login and password management for servers with built-in accounts (docs/guides/accounts.md). Each call is a
 // separate HTTP request, so no connection is needed.
-import { addressOf } from './address.js';
+import { addressOf, httpUrlOf } from './address.js';
 import { ACCOUNTS, checkArguments } from './arguments.js';
 import { decode, encode } from './codec.js';
 import { ParleyError } from './errors.js';
 import { newId } from './id.js';
+import { withTimeout } from './timeout.js';
 
 /** @typedef {import('./index.js').Account} Account */
 
@@ -19,7 +20,7 @@ export class Accounts {
 
   /** @param {string} url */
   constructor(url) {
-    this.#url = addressOf(url).replace(/^ws/, 'http');
+    this.#url = addressOf(url);
   }
 
   async about() {
@@ -97,15 +98,13 @@ export class Accounts {
    */
   async #post(type, fields, token) {
     const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
-    const { href } = new URL(type, this.#url);
+    const href = httpUrlOf(this.#url, type);
     try {
-      const response = await fetch(href, {
-        method: 'POST',
-        headers,
-        body: encode(/** @type {any} */ (fields)),
-        signal: AbortSignal.timeout(TIMEOUT_MS),
+      const body = encode(/** @type {any} */ (fields));
+      const { response, text } = await withTimeout(TIMEOUT_MS, async (signal) => {
+        const response = await fetch(href, { method: 'POST', headers, body, signal });
+        return { response, text: await response.text() };
       });
-      const text = await response.text();
       const answer = text.startsWith('{') ? decode(text)[0] : undefined;
       if (answer && (response.ok || answer.type === 'error')) return answer;
       return {

@@ -11,3 +11,15 @@ export function addressOf(given) {
   if (!scheme) throw new TypeError(`url: expected a URL like wss://HOST/v1/ws, got ${given}`);
   return `ws${end.toLowerCase()}://${host}${path || '/v1/ws'}${rest ?? ''}`;
 }
+
+/**
+ * Resolves an absolute URL, an absolute path or a request name against the server's address, and returns an HTTP URL.
+ * The URL class of React Native does not resolve relative URLs correctly.
+ * @param {string} address The result of addressOf().
+ * @param {string} target
+ */
+export function httpUrlOf(address, target) {
+  if (/^https?:\/\//i.test(target)) return target;
+  const [, origin, folder] = /^ws(s?:\/\/[^/]+)([^?]*\/)/.exec(address) ?? [];
+  return `http${origin}${target.startsWith('/') ? '' : folder}${target}`;
+}

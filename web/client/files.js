@@ -1,5 +1,6 @@
 // Uploads and download URLs for file attachments. The server issues a signed URL, and the file is transferred in a
 // separate HTTP request that bypasses the connection and the local storage.
+import { httpUrlOf } from './address.js';
 import { jitteredBackoff } from './backoff.js';
 import { ParleyError } from './errors.js';
 
@@ -55,7 +56,7 @@ export class Files {
    * @param {Put} put
    */
   constructor(url, ask, put) {
-    this.#server = url.replace(/^ws/, 'http');
+    this.#server = url;
     this.#ask = ask;
     this.#put = put;
   }
@@ -75,7 +76,7 @@ export class Files {
       signal?.throwIfAborted();
       const link = await this.#link({ chat, to, contentType: type, size }, end, signal);
       const headers = { 'Content-Type': type, ...(link.writeOnce && { 'If-None-Match': '*' }) };
-      const answer = await this.#send(new URL(link.url, this.#server).href, file, {
+      const answer = await this.#send(httpUrlOf(this.#server, link.url), file, {
         headers,
         end,
         signal,
@@ -157,7 +158,7 @@ export class Files {
     for (const [old, { at }] of this.#links) if (now - at > URL_CACHE_MS) this.#links.delete(old);
     const known = this.#links.get(key);
     if (known) return known.url;
-    const url = this.#ask('download', { chat, seq, ref }).then((link) => new URL(link.url, this.#server).href);
+    const url = this.#ask('download', { chat, seq, ref }).then((link) => httpUrlOf(this.#server, link.url));
     this.#links.set(key, { url, at: now });
     url.catch(() => this.#links.delete(key));
     return url;

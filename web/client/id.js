@@ -1,6 +1,16 @@
+const ID_BYTES = 12;
+
+/** Returns random bytes without `crypto`, as on React Native. The time protects against a repeated generator seed. */
+function weakBytes() {
+  const now = Date.now();
+  return Uint8Array.from({ length: ID_BYTES }, (_, i) => (Math.random() * 256) ^ (now / 256 ** i));
+}
+
 /**
  * Returns a random unique ID for a request, device or browser tab.
  * @returns {string}
  */
-export const newId = () =>
-  Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, '0')).join('');
+export function newId() {
+  const bytes = globalThis.crypto?.getRandomValues?.(new Uint8Array(ID_BYTES)) ?? weakBytes();
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+}

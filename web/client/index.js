@@ -1,4 +1,4 @@
-// Browser entry point of @parley/client. Node loads node.js instead.
+// Entry point of @parley/client for browsers and React Native. Node, Bun and Deno load node.js instead.
 import { BaseClient } from './client.js';
 import { report } from './errors.js';
 import { newId } from './id.js';

@@ -12,6 +12,7 @@ const STUCK_MS = 5 * 60000; // a message listener that runs this long is probabl
 const EVENTS = new Set([
   'connection',
   'message',
+  'notice',
   'changed',
   'chats',
   'reset',

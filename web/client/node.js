@@ -1,4 +1,4 @@
-// Entry point of @parley/client for Node 18 and later.
+// Entry point of @parley/client for Node 18 and later, Bun and Deno.
 import { randomBytes } from 'node:crypto';
 import { BaseClient } from './client.js';
 import { FileRows } from './storage/file.js';
@@ -32,7 +32,7 @@ async function openFile(file, user) {
 const node = {
   newId: () => randomBytes(12).toString('hex'),
   put,
-  open: withFallback((url, events) => openSocket(url, events, NodeWebSocket), openPoll),
+  open: withFallback((url, events) => openSocket(url, events, globalThis.WebSocket ?? NodeWebSocket), openPoll),
   rows: async (_, { file, storage, user }) =>
     storage ? OwnRows.open(storage, user) : file ? openFile(file, user) : new MemoryRows(),
 };

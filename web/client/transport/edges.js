@@ -1,6 +1,7 @@
 // Edge discovery for clusters without a load balancer (docs/operations/clustering.md). Before each connect, the client
 // asks the server for the best edge. If that server is down, the edges from its last response are tried in turn.
-import { addressOf } from '../address.js';
+import { addressOf, httpUrlOf } from '../address.js';
+import { withTimeout } from '../timeout.js';
 
 /** @typedef {import('../internal.js').OpenTransport} OpenTransport */
 
@@ -22,11 +23,9 @@ export function withEdges(open, region, fetcher = (...args) => fetch(...args)) {
    */
   const silent = new Set();
   const edgeFor = async (/** @type {string} */ url) => {
-    const server = new URL('connect', url.replace(/^ws/, 'http'));
-    if (region) server.searchParams.set('region', region);
+    const server = httpUrlOf(url, region ? `connect?region=${encodeURIComponent(region)}` : 'connect');
     try {
-      const answer = await fetcher(server.href, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-      const { edges = [] } = await answer.json();
+      const { edges = [] } = await withTimeout(TIMEOUT_MS, async (signal) => (await fetcher(server, { signal })).json());
       known = edges.map((/** @type {{url: string}} */ edge) => (edge.url === '/' ? url : addressOf(edge.url)));
     } catch {
       known.push(...known.splice(0, 1)); // rotate to the next edge

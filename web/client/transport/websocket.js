@@ -1,4 +1,4 @@
-// WebSocket transport. Browsers and Node 22 or later have a built-in WebSocket class.
+// WebSocket transport. Browsers, React Native, Bun, Deno and Node 22 or later have a built-in WebSocket class.
 
 /**
  * @param {string} url
@@ -11,9 +11,15 @@ export function openSocket(url, events, Socket = WebSocket) {
   let isClosed = false;
   socket.onopen = () => isClosed || events.opened();
   socket.onmessage = (/** @type {{data: string}} */ { data }) => isClosed || events.text(data);
-  socket.onclose = (/** @type {{code: number, reason: string}} */ { code, reason }) => {
-    if (!isClosed) events.closed(code, reason ?? '');
+  let failure = ''; // outside browsers, the error event says why the connection failed
+  const closed = (/** @type {{code?: number, reason?: string}} */ { code, reason }) => {
+    if (!isClosed) events.closed(code || 1006, reason || failure);
     isClosed = true;
+  };
+  socket.onclose = closed;
+  socket.onerror = (/** @type {{message?: string}} */ { message }) => {
+    failure = message ?? '';
+    setTimeout(() => closed({})); // Node 22 sends no close event after a failed handshake
   };
   return {
     send: (text) => socket.send(text),
@@ -22,7 +28,7 @@ export function openSocket(url, events, Socket = WebSocket) {
       socket.close();
     },
     get buffered() {
-      return socket.bufferedAmount;
+      return socket.bufferedAmount ?? 0; // React Native does not report it
     },
   };
 }

@@ -1,0 +1,95 @@
+// The stores behind @parley/client/react, with a scripted client. marketplace.test.mjs runs the hooks in a browser.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+import { Listeners } from '../../web/client/listeners.js';
+import { Conversation } from '../../web/client/react/conversation.js';
+import { openChat, watchUsers } from '../../web/client/react/subscriptions.js';
+
+const message = (seq, body = `${seq}`, chat = 'c') => ({ chat, seq, body });
+
+function mount(connection = { state: 'online', live: true }) {
+  const listeners = new Listeners(true);
+  const loads = [];
+  const client = {
+    connection,
+    on: (event, listener) => listeners.add(event, listener),
+    history: (_, { before }) => new Promise((done, fail) => loads.push({ before, done, fail })),
+  };
+  const conversation = new Conversation(client, 'c');
+  return {
+    conversation,
+    loads,
+    unmount: conversation.subscribe(() => {}),
+    bodies: () => conversation.snapshot().messages.map(({ body }) => body),
+    emit(event, detail) {
+      if (event === 'connection') client.connection = detail;
+      listeners.emit(event, detail);
+    },
+    respond(i, seqs, hasMore = false) {
+      loads[i].done({ messages: seqs.map((seq) => message(seq)), hasMore });
+      return settled();
+    },
+  };
+}
+
+test('events that arrive while a page loads are applied to it', async () => {
+  const { conversation, loads, emit, respond, bodies } = mount();
+  for (const seq of [4, 5]) emit('message', message(seq));
+  emit('message', message(6, 'elsewhere', 'other'));
+  emit('changed', message(3, 'edited'));
+  await respond(0, [3, 4], true);
+  assert.deepEqual(bodies(), ['edited', '4', '5']);
+  conversation.loadOlder();
+  conversation.loadOlder();
+  emit('changed', message(2, 'older edit'));
+  assert.deepEqual([loads.length, loads[1].before, bodies().length], [2, 3, 3]);
+  await respond(1, [1, 2]);
+  assert.deepEqual(bodies(), ['1', 'older edit', 'edited', '4', '5']);
+  assert.equal(conversation.snapshot().hasMore, false);
+});
+
+test('a gap replaces the list and discards a page that was still loading', async () => {
+  const { conversation, emit, respond, bodies, unmount, loads } = mount();
+  await respond(0, [3], true);
+  conversation.loadOlder();
+  emit('gap', { chat: 'c' });
+  await respond(2, [9], true);
+  await respond(1, [1, 2]);
+  assert.deepEqual(bodies(), ['9']);
+  unmount();
+  emit('reset');
+  assert.equal(loads.length, 3);
+});
+
+test('loading starts after connect() and is repeated once when the client is live', async () => {
+  const { loads, emit, respond, bodies } = mount({ state: 'closed', live: false });
+  assert.equal(loads.length, 0);
+  emit('connection', { state: 'connecting', live: false });
+  await respond(0, [1]);
+  emit('connection', { state: 'online', live: true });
+  await respond(1, [1, 2]);
+  emit('connection', { state: 'online', live: true });
+  assert.deepEqual([bodies(), loads.length], [['1', '2'], 2]);
+});
+
+test('a failed load is reported, and retried when the chat appears', async () => {
+  const { conversation, loads, emit, respond } = mount();
+  loads[0].fail({ name: 'not_found' });
+  await settled();
+  assert.equal(conversation.snapshot().error.name, 'not_found');
+  emit('chats', [{ id: 'c' }]);
+  await respond(1, [1]);
+  assert.deepEqual(conversation.snapshot(), { messages: [message(1)], hasMore: false, loading: false, error: null });
+});
+
+test('components share open chats and watched users', () => {
+  const calls = [];
+  const client = { open: (_, on = true) => calls.push(on), typing() {}, watch: (users) => calls.push(users.join()) };
+  const removers = [openChat(client, 'c'), openChat(client, 'c')];
+  removers.pop()();
+  assert.deepEqual(calls, [true]);
+  removers.push(watchUsers(client, ['a', 'b']), watchUsers(client, ['b', 'c']));
+  for (const remove of removers) remove();
+  assert.deepEqual(calls, [true, 'a,b', 'a,b,c', false, 'b,c', '']);
+});

@@ -1,0 +1,26 @@
+// Compile-time checks of @parley/client/server and @parley/client/react. types.test.mjs runs them.
+import type { Backend as Implementation } from '../../web/client/server/backend.js';
+import { useMessages, usePresence } from '../../web/client/react/index.js';
+import { type Backend, verifyWebhook } from '../../web/client/server/index.js';
+
+export const asDeclared = (backend: Implementation): Backend => backend;
+
+export async function useBackend(backend: Backend) {
+  const { chat, seq } = await backend.call('chat.create', { members: ['ann'] });
+  await backend.call('message.pin', { chat, seq, as: 'ann' });
+  await backend.call('chats');
+  for await (const member of backend.list('members', { chat })) member.user.length;
+  for await (const page of backend.pages('history', { chat })) page.hasMore;
+  // @ts-expect-error there is no such request
+  await backend.call('chat.creat', {});
+  // @ts-expect-error there is no such field
+  await backend.call('chat.create', { users: ['ann'] });
+  // @ts-expect-error `chat` is required
+  await backend.call('history');
+  // @ts-expect-error the request has no pages
+  backend.list('send', { chat });
+  const payload = verifyWebhook('secret', 'body', new Headers());
+  return 'events' in payload ? payload.events[0].senderName : payload.before.body;
+}
+
+export const useHooks = () => [useMessages(null).messages[0].seq, usePresence(['ann']).get('ann')?.state];

@@ -1,0 +1,113 @@
+// The messages of one chat as an external store for React: pages of history, updated by the client's events.
+
+/**
+ * @typedef {import('../protocol.js').Message} Message
+ * @typedef {Omit<import('./index.js').Messages, 'pending' | 'loadOlder'>} State
+ * @typedef {{message: Message, isNew: boolean}} Update
+ */
+
+/**
+ * Returns the list with one update applied. Changes of messages that are not loaded are ignored.
+ * @param {Message[]} messages
+ * @param {Update} update
+ */
+function applied(messages, { message, isNew }) {
+  if (message.seq > (messages.at(-1)?.seq ?? 0)) return isNew ? [...messages, message] : messages;
+  const at = messages.findIndex(({ seq }) => seq === message.seq);
+  return isNew || at < 0 ? messages : messages.map((one, i) => (i === at ? message : one));
+}
+
+export class Conversation {
+  #client;
+  #chat;
+  #limit;
+  /** @type {State} */
+  #state;
+  #changed = () => {};
+  /** @type {Update[] | null} The updates since the running load began, or null. Its page may predate them. */
+  #updates = null;
+  #isCurrent = false; // the newest page was requested while the client was live
+
+  /**
+   * @param {import('../index.js').Client} client
+   * @param {string | null | undefined} chat
+   * @param {number} [limit]
+   */
+  constructor(client, chat, limit) {
+    this.#client = client;
+    this.#chat = chat ?? '';
+    this.#limit = limit;
+    this.#state = { messages: [], hasMore: false, loading: Boolean(chat), error: null };
+  }
+
+  snapshot = () => this.#state;
+
+  /** Supports one subscriber at a time. @param {() => void} changed */
+  subscribe = (changed) => {
+    if (!this.#chat) return () => {};
+    const client = this.#client;
+    this.#changed = changed;
+    const removers = [
+      client.on('message', (message) => this.#take({ message, isNew: true })),
+      client.on('changed', (message) => this.#take({ message, isNew: false })),
+      client.on('reset', () => void this.#load()),
+      client.on('gap', ({ chat }) => void (chat === this.#chat && this.#load())),
+      client.on('connection', ({ state, live }) => {
+        const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
+        if (isFirst || (live && !this.#isCurrent)) this.#load();
+      }),
+      // The component may be mounted before the user is added to the chat.
+      client.on('chats', (chats) => {
+        if (this.#state.error && chats.some(({ id }) => id === this.#chat)) this.#load();
+      }),
+    ];
+    if (client.connection.state !== 'closed') this.#load();
+    return () => {
+      for (const remove of removers) remove();
+      this.#updates = null;
+    };
+  };
+
+  loadOlder = async () => {
+    const { messages, hasMore, loading, error } = this.#state;
+    if (!loading && (hasMore || error)) await this.#load(hasMore ? messages[0]?.seq : undefined);
+  };
+
+  /** @param {Partial<State>} change */
+  #set(change) {
+    this.#state = { ...this.#state, ...change };
+    this.#changed();
+  }
+
+  /** @param {Update} update */
+  #take(update) {
+    if (update.message.chat !== this.#chat) return;
+    this.#updates?.push(update);
+    const messages = applied(this.#state.messages, update);
+    if (messages !== this.#state.messages) this.#set({ messages });
+  }
+
+  /**
+   * Prepends the page before `before`, or replaces the list with the newest page. Supersedes a running load.
+   * @param {number} [before]
+   */
+  async #load(before) {
+    /** @type {Update[]} */
+    const updates = [];
+    this.#updates = updates;
+    if (!before) this.#isCurrent = this.#client.connection.live;
+    this.#set({ loading: true, error: null });
+    const result = await this.#client.history(this.#chat, { before, limit: this.#limit }).then(
+      (page) => ({ page, error: null }),
+      (error) => ({ page: null, error }),
+    );
+    if (this.#updates !== updates) return;
+    this.#updates = null;
+    if (!result.page) {
+      if (!before) this.#isCurrent = false;
+      return this.#set({ loading: false, error: result.error });
+    }
+    const messages = [...result.page.messages, ...(before ? this.#state.messages : [])];
+    this.#set({ messages: updates.reduce(applied, messages), hasMore: result.page.hasMore, loading: false });
+  }
+}

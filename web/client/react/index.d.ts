@@ -1,0 +1,41 @@
+// The public API of @parley/client/react. See docs/clients/react.md for an overview.
+import type { ReactElement, ReactNode } from 'react';
+import type { Chat, Client, Connection, Message, ParleyError, Pending, PersonNow } from '../index.js';
+
+/** A chat ID. Hooks accept null and undefined, for the time when no chat is selected. */
+type ChatId = string | null | undefined;
+
+/** Makes a client available to the hooks. The application connects and closes the client. */
+export declare function ParleyProvider(props: { client: Client; children?: ReactNode }): ReactElement;
+
+/** Returns the provider's client, for methods such as `send` and `read`. */
+export declare function useClient(): Client;
+export declare function useConnection(): Connection;
+/** Returns all chats, in the order of `client.chats`. */
+export declare function useChats(): Chat[];
+export declare function useChat(chat: ChatId): Chat | undefined;
+/** Returns the counts of one chat, or the totals of all chats if no chat is given. */
+export declare function useUnread(chat?: ChatId): { unread: number; mentions: number };
+
+export interface Messages {
+  /** The loaded messages, oldest first, with edits, deletions and reactions applied. */
+  messages: Message[];
+  /** The user's messages to this chat that are not in `messages` yet. A rejected one has an `error`. */
+  pending: Pending[];
+  /** True if `loadOlder` can load more messages. */
+  hasMore: boolean;
+  /** True while a page is loading. */
+  loading: boolean;
+  /** Why the last page failed to load. */
+  error: ParleyError | null;
+  /** Loads the previous page, or retries after an error. It never rejects. */
+  loadOlder(): Promise<void>;
+}
+/** Loads the newest page of a chat and keeps it current. `limit` is the page size. It does not mark the chat as read. */
+export declare function useMessages(chat: ChatId, options?: { limit?: number }): Messages;
+
+/** Returns the other users who are typing. Call `setTyping(true)` on every keystroke. */
+export declare function useTyping(chat: ChatId): { users: string[]; setTyping(on?: boolean): void };
+
+/** Subscribes to the presence of these users. A user is missing from the map until the server has responded. */
+export declare function usePresence(users: readonly string[]): ReadonlyMap<string, PersonNow>;

@@ -1,0 +1,137 @@
+// Entry point of @parley/client/react: a provider and hooks that render the state of a Client.
+'use client';
+import { createContext, createElement, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
+import { Conversation } from './conversation.js';
+import { openChat, watchUsers } from './subscriptions.js';
+
+/** @typedef {import('../index.js').Client} Client */
+
+/** @type {never[]} */
+const NONE = [];
+const Context = createContext(/** @type {Client | null} */ (null));
+
+/** @type {typeof import('./index.js').ParleyProvider} */
+export const ParleyProvider = ({ client, children }) => createElement(Context.Provider, { value: client }, children);
+
+export function useClient() {
+  const client = useContext(Context);
+  if (!client) throw new Error('parley hooks must be used inside <ParleyProvider client={…}>');
+  return client;
+}
+
+/**
+ * Returns `read(client)`, and renders again if it has changed after one of the events.
+ * @template T
+ * @param {(keyof import('../index.js').Events)[]} events Must be the same array in every render.
+ * @param {(client: Client) => T} read
+ */
+function useClientState(events, read) {
+  const client = useClient();
+  const subscribe = useMemo(
+    () => (/** @type {() => void} */ changed) => {
+      const removers = events.map((event) => client.on(event, changed));
+      return () => {
+        for (const remove of removers) remove();
+      };
+    },
+    [client, events],
+  );
+  const snapshot = () => read(client);
+  return useSyncExternalStore(subscribe, snapshot, snapshot);
+}
+
+/** @type {Record<string, (keyof import('../index.js').Events)[]>} */
+const EVENTS = { connection: ['connection'], chats: ['chats', 'reset'], pending: ['pending'] };
+
+export const useConnection = () => useClientState(EVENTS.connection, (client) => client.connection);
+
+export const useChats = () => useClientState(EVENTS.chats, (client) => client.chats);
+
+/** @type {typeof import('./index.js').useChat} */
+export const useChat = (chat) => useClientState(EVENTS.chats, (client) => (chat ? client.chat(chat) : undefined));
+
+/** @type {typeof import('./index.js').useUnread} */
+export function useUnread(chat) {
+  const total = (/** @type {Client} */ client, /** @type {'unread' | 'mentions'} */ count) =>
+    chat ? (client.chat(chat)?.[count] ?? 0) : client.chats.reduce((sum, one) => sum + one[count], 0);
+  const unread = useClientState(EVENTS.chats, (client) => total(client, 'unread'));
+  const mentions = useClientState(EVENTS.chats, (client) => total(client, 'mentions'));
+  return useMemo(() => ({ unread, mentions }), [unread, mentions]);
+}
+
+/** Keeps the chat open while the component is mounted. @param {string | null | undefined} chat */
+function useOpen(chat) {
+  const client = useClient();
+  useEffect(() => (chat ? openChat(client, chat) : undefined), [client, chat]);
+}
+
+/** @type {typeof import('./index.js').useMessages} */
+export function useMessages(chat, { limit } = {}) {
+  const client = useClient();
+  const conversation = useMemo(() => new Conversation(client, chat, limit), [client, chat, limit]);
+  const state = useSyncExternalStore(conversation.subscribe, conversation.snapshot, conversation.snapshot);
+  const outbox = useClientState(EVENTS.pending, () => client.pending);
+  useOpen(chat);
+  return useMemo(() => {
+    const own = new Set(state.messages.filter(({ sender }) => sender === client.user).map((one) => one.clientMsgId));
+    const peer = chat ? client.chat(chat)?.peer : undefined;
+    const pending = outbox.filter(
+      ({ id, type, fields }) => type === 'send' && (fields.to ? fields.to === peer : fields.chat === chat) && !own.has(id),
+    );
+    return { ...state, pending, loadOlder: conversation.loadOlder };
+  }, [client, chat, conversation, state, outbox]);
+}
+
+/**
+ * Returns a value that a subscription updates. `create` runs again when the client or the key changes.
+ * @template T
+ * @param {string} key
+ * @param {(client: Client) => {initial: T, subscribe: (set: (value: T) => void) => () => void}} create
+ */
+function useSubscription(key, create) {
+  const client = useClient();
+  const store = useMemo(() => {
+    const { initial, subscribe } = create(client);
+    let value = initial;
+    return {
+      snapshot: () => value,
+      subscribe: (/** @type {() => void} */ changed) =>
+        subscribe((next) => {
+          value = next;
+          changed();
+        }),
+    };
+  }, [client, key]);
+  return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot);
+}
+
+/** @type {typeof import('./index.js').useTyping} */
+export function useTyping(chat) {
+  const client = useClient();
+  const users = useSubscription(chat ?? '', () => ({
+    initial: /** @type {string[]} */ (NONE),
+    subscribe: (set) =>
+      client.on('typing', (now) => now.chat === chat && set((now.users ?? []).filter((user) => user !== client.user))),
+  }));
+  useOpen(chat);
+  return useMemo(() => ({ users, setTyping: (on = true) => void (chat && client.typing(chat, on)) }), [client, chat, users]);
+}
+
+/** @type {typeof import('./index.js').usePresence} */
+export function usePresence(users) {
+  return useSubscription(users.join(' '), (client) => {
+    const read = () => new Map([...client.presence].filter(([user]) => users.includes(user)));
+    return {
+      initial: read(),
+      subscribe(set) {
+        const unwatch = watchUsers(client, users);
+        const off = client.on('presence', (people) => people.some(({ user }) => users.includes(user)) && set(read()));
+        set(read()); // an event may have arrived since the render
+        return () => {
+          off();
+          unwatch();
+        };
+      },
+    };
+  });
+}

@@ -1,0 +1,120 @@
+// Calls the HTTP API with an API key (docs/guides/backend-api.md). It has no code for individual request types.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { addressOf, httpUrlOf } from '../address.js';
+import { jitteredBackoff } from '../backoff.js';
+import { decode, encode } from '../codec.js';
+import { ParleyError } from '../errors.js';
+import { newId } from '../id.js';
+import { withTimeout } from '../timeout.js';
+import { WITH_CLIENT_MSG_ID } from './generated/idempotent.js';
+import { cursorOf, itemsOf } from './pagination.js';
+
+/**
+ * @typedef {Record<string, any>} Fields
+ * @typedef {import('./index.js').CallOptions} CallOptions
+ */
+
+const RETRY_FOR_MS = 30000;
+const TIMEOUT_MS = 15000;
+const BACKOFF_BASE_MS = 200;
+const BACKOFF_CAP_MS = 5000;
+const RETRYABLE = new Set([408, 429, 502, 503, 504]); // HTTP statuses of a proxy
+
+/**
+ * Decodes a response. If it is not from parley, returns an error frame that describes it.
+ * @param {Response} response
+ * @param {string} text
+ * @returns {Fields}
+ */
+function frameOf({ ok, status, url, headers }, text) {
+  try {
+    const [frame] = decode(text);
+    if (frame.type === 'error' ? 'name' in frame : ok && frame.type) return frame;
+  } catch {
+    // The body is not JSON.
+  }
+  return {
+    type: 'error',
+    name: 'unavailable',
+    message: `${url}: the server responded with HTTP ${status} and no parley frame`,
+    retry: RETRYABLE.has(status) ? 'same' : undefined,
+    afterMs: Number(headers.get('retry-after')) * 1000 || undefined,
+  };
+}
+
+export class Backend {
+  #address;
+  #headers;
+  #retryForMs;
+  #timeoutMs;
+
+  /** @param {import('./index.js').BackendOptions} options */
+  constructor({ url, key, retryForMs = RETRY_FOR_MS, timeoutMs = TIMEOUT_MS }) {
+    if (typeof key !== 'string' || !/^[!-~]+$/.test(key.trim()))
+      throw new TypeError('key: must be an API key from `parley key make`');
+    if (!(Number.isFinite(retryForMs) && retryForMs >= 0))
+      throw new TypeError(`retryForMs: must be 0 or a positive number, got ${retryForMs}`);
+    if (!(Number.isFinite(timeoutMs) && timeoutMs > 0))
+      throw new TypeError(`timeoutMs: must be a positive number, got ${timeoutMs}`);
+    this.#address = addressOf(url);
+    this.#headers = { Authorization: `Bearer ${key.trim()}`, 'Content-Type': 'application/json' };
+    this.#retryForMs = retryForMs;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {Promise<any>} */
+  async call(type, fields = {}, { signal } = {}) {
+    if (typeof type !== 'string' || !/^[a-z][a-z0-9_.]*$/.test(type))
+      throw new TypeError(`type: expected a request type such as chat.create, got ${type}`);
+    const clientMsgId = fields.clientMsgId ?? (WITH_CLIENT_MSG_ID.has(type) ? newId() : undefined);
+    const body = encode(/** @type {any} */ ({ ...fields, clientMsgId }));
+    const end = performance.now() + this.#retryForMs;
+    for (let attempt = 0; ; attempt++) {
+      signal?.throwIfAborted();
+      const frame = await this.#post(type, body, signal);
+      if (frame.type !== 'error') return frame;
+      signal?.throwIfAborted();
+      const delay = (frame.afterMs ?? 0) + jitteredBackoff(attempt, BACKOFF_BASE_MS, BACKOFF_CAP_MS);
+      if (frame.retry !== 'same' || performance.now() + delay >= end)
+        throw Object.assign(new ParleyError(frame), clientMsgId && { id: clientMsgId });
+      await sleep(delay, undefined, { signal }).catch(() => {}); // the next iteration throws the signal's reason
+    }
+  }
+
+  /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {AsyncGenerator<any>} */
+  async *pages(type, fields = {}, options = {}) {
+    for (let request = fields; ; ) {
+      const page = await this.call(type, request, options);
+      const cursor = cursorOf(type, request, page);
+      yield page;
+      if (!cursor) return;
+      request = { ...request, ...cursor };
+    }
+  }
+
+  /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {AsyncGenerator<any>} */
+  async *list(type, fields = {}, options = {}) {
+    for await (const page of this.pages(type, fields, options)) yield* itemsOf(type, fields, page);
+  }
+
+  /**
+   * Makes one attempt. Returns a network failure as an error frame.
+   * @param {string} type
+   * @param {string} body
+   * @param {AbortSignal} [outer]
+   * @returns {Promise<Fields>}
+   */
+  async #post(type, body, outer) {
+    const url = httpUrlOf(this.#address, type);
+    const post = async (/** @type {AbortSignal} */ signal) => {
+      const response = await fetch(url, { method: 'POST', headers: this.#headers, body, signal, redirect: 'manual' });
+      return frameOf(response, await response.text());
+    };
+    return withTimeout(this.#timeoutMs, post, outer).catch(({ message, cause }) => ({
+      type: 'error',
+      name: 'offline',
+      message: `${url}: ${cause?.message || message}`, // Node puts the reason in `cause`
+      retry: 'same',
+    }));
+  }
+}

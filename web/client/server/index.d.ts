@@ -1,0 +1,82 @@
+// The public API of @parley/client/server. See docs/clients/server-sdk.md for an overview.
+import type { Requests, Webhooks } from './generated/api.js';
+
+export { ParleyError } from '../index.js';
+export type { Requests, Webhooks };
+
+export interface TokenOptions {
+  /** The token's lifetime in seconds. Default: 3,600. */
+  expiresInS?: number;
+  /** The user's display name. */
+  name?: string;
+  /** The user's tenant, if the cluster has several. */
+  tenant?: string;
+  /** Restricts the token to one device ID. */
+  device?: string;
+  /** A unique token ID, needed to revoke a single token. */
+  jti?: string;
+  aud?: string | string[];
+  /** The token is not valid before this time, in Unix seconds. */
+  nbf?: number;
+  rights?: 'read_only'[];
+  /** Allows the token to act as the user of an API key. Never set it for a user ID that an end user chose. */
+  app?: boolean;
+}
+
+/** Returns a JWT with which `user` can connect. `secret` is the text of `token.key`. */
+export declare function signToken(secret: string, user: string, options?: TokenOptions): string;
+
+/**
+ * Checks the signature and the timestamp of a webhook request, and returns its payload with camelCase fields. Throws a
+ * `ParleyError` named `unauthorized` if the check fails. `secret` is the text of the webhook's `secret_file`, and
+ * `body` is the raw request body.
+ */
+export declare function verifyWebhook(
+  secret: string,
+  body: string | Uint8Array,
+  headers: { get(name: string): string | null } | Record<string, string | string[] | undefined>,
+): Webhooks[keyof Webhooks];
+
+export interface BackendOptions {
+  /** The server, such as `https://chat.example`. */
+  url: string;
+  /** An API key from `parley key make`. */
+  key: string;
+  /** No retry starts later than this after the call. Default: 30,000. 0 disables retries. */
+  retryForMs?: number;
+  /** The time limit of each attempt. Default: 15,000. */
+  timeoutMs?: number;
+}
+export interface CallOptions {
+  /** Aborts the call, which then rejects with the signal's reason. The request may still have been executed. */
+  signal?: AbortSignal;
+}
+
+export type RequestType = keyof Requests;
+export type RequestOf<T extends RequestType> = Requests[T]['request'];
+export type ResponseOf<T extends RequestType> = Requests[T]['response'];
+/** The request types that have a cursor. */
+export type ListType = {
+  [T in RequestType]: Extract<keyof RequestOf<T>, 'after' | 'before'> extends never ? never : T;
+}[RequestType];
+export type ItemOf<T extends ListType> = Extract<ResponseOf<T>[keyof ResponseOf<T>], object[]>[number];
+
+/** The fields can be omitted if none of them is required. */
+type Arguments<T extends RequestType> =
+  Record<never, never> extends RequestOf<T>
+    ? [fields?: RequestOf<T>, options?: CallOptions]
+    : [fields: RequestOf<T>, options?: CallOptions];
+
+/** A client of the backend API. Fields and responses use camelCase. */
+export declare class Backend {
+  constructor(options: BackendOptions);
+  /**
+   * Sends a request, and retries it after a network error or a temporary rejection. A missing `clientMsgId` is
+   * generated, so a retry is stored once. Rejects with a `ParleyError`, whose `id` is the `clientMsgId`.
+   */
+  call<T extends RequestType>(type: T, ...rest: Arguments<T>): Promise<ResponseOf<T>>;
+  /** Iterates over all items of a paginated request. `history` yields the newest first, unless `after` or `fromStart` is set. */
+  list<T extends ListType>(type: T, ...rest: Arguments<T>): AsyncGenerator<ItemOf<T>, void>;
+  /** Iterates over the responses of a paginated request. */
+  pages<T extends ListType>(type: T, ...rest: Arguments<T>): AsyncGenerator<ResponseOf<T>, void>;
+}

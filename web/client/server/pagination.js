@@ -1,0 +1,47 @@
+// The cursors of paginated requests (docs/guides/pagination-and-retries.md).
+import { ParleyError } from '../errors.js';
+
+/** @typedef {Record<string, any>} Fields */
+
+/** @param {Fields} fields The fields of a `history` request. */
+const isForward = ({ after, fromStart }) => Boolean(after || fromStart);
+
+/** @type {Record<string, (page: Fields, fields: Fields) => Fields>} Requests whose cursor is a number. */
+const NUMERIC_CURSORS = {
+  history: ({ messages }, fields) =>
+    isForward(fields) ? { after: messages.at(-1).seq, fromStart: undefined } : { before: messages[0].seq, around: undefined },
+  chats: ({ chats }) => ({ before: Math.min(...chats.map((/** @type {Fields} */ chat) => chat.inboxSeq)) }),
+};
+
+/**
+ * Returns the items of a page: its list of objects, which is omitted if it is empty.
+ * @param {Fields} page
+ * @returns {Fields[]}
+ */
+const listOf = (page) => Object.values(page).find((value) => Array.isArray(value) && typeof value[0] === 'object') ?? [];
+
+/**
+ * Returns the items of a page in the direction of the pagination.
+ * @param {string} type
+ * @param {Fields} fields
+ * @param {Fields} page
+ */
+export const itemsOf = (type, fields, page) =>
+  type === 'history' && !isForward(fields) ? [...listOf(page)].reverse() : listOf(page);
+
+/**
+ * Returns the fields to change in the request for the next page, or null after the last page.
+ * @param {string} type
+ * @param {Fields} fields
+ * @param {Fields} page
+ * @returns {Fields | null}
+ */
+export function cursorOf(type, fields, page) {
+  if (page.next) return { after: page.next };
+  if (!page.hasMore) return null;
+  const last = listOf(page).at(-1);
+  if (last && Object.hasOwn(NUMERIC_CURSORS, type)) return NUMERIC_CURSORS[type](page, fields);
+  const after = last?.user ?? last?.chat;
+  if (after && after !== fields.after) return { after };
+  throw new ParleyError({ name: 'invalid', message: `${type}: the response has more pages, but no known cursor` });
+}
