@@ -38,7 +38,8 @@ class Types {
   }
 
   object({ properties, required = [] }, isResponse) {
-    const field = ([name, schema]) => `${camel(name)}${required.includes(name) ? '' : '?'}: ${this.of(schema, isResponse)}`;
+    const field = ([name, schema]) =>
+      `${camel(name)}${required.includes(name) ? '' : '?'}: ${this.of(schema, isResponse)}`;
     return `{ ${Object.entries(properties).map(field).join('; ')} }`;
   }
 

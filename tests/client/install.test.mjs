@@ -93,7 +93,16 @@ test('the package installed from a git URL works in an empty project', async () 
 
 test('both package.json files describe the same package', () => {
   const [inner, outer] = [json('web/client/package.json'), json('package.json')];
-  for (const field of ['name', 'version', 'license', 'type', 'engines', 'sideEffects', 'peerDependencies', 'peerDependenciesMeta'])
+  for (const field of [
+    'name',
+    'version',
+    'license',
+    'type',
+    'engines',
+    'sideEffects',
+    'peerDependencies',
+    'peerDependenciesMeta',
+  ])
     assert.deepEqual(outer[field], inner[field], field);
   assert.equal(JSON.stringify(outer.exports).replaceAll('./web/client/', './'), JSON.stringify(inner.exports));
 });

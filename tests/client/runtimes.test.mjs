@@ -8,6 +8,7 @@ import { build } from 'esbuild';
 import { httpUrlOf } from '../../web/client/address.js';
 import { Client } from '../../web/client/node.js';
 import { NodeWebSocket } from '../../web/client/transport/node_websocket.js';
+import { openSocket } from '../../web/client/transport/websocket.js';
 import { Real } from './lib/real.mjs';
 
 const path = (name) => fileURLToPath(new URL(`../../web/client/${name}`, import.meta.url));
@@ -35,20 +36,17 @@ test('the client works without crypto, URL, AbortSignal, IndexedDB and a documen
   }
 });
 
-test("the Node entry point uses the runtime's WebSocket, and reports an error that has no close event", async (t) => {
-  const original = globalThis.WebSocket;
-  t.after(() => (globalThis.WebSocket = original));
-  globalThis.WebSocket = class {
+test("the message of a WebSocket's error event becomes the reason of the close", () => {
+  let socket, closed;
+  class Socket {
     constructor() {
-      queueMicrotask(() => this.onerror({ message: 'handshake failed' }));
+      socket = this;
     }
-    close() {}
-  };
-  const client = new Client({ url: 'ws://127.0.0.1:1', user: 'ann', token: () => 'token' });
-  const failed = new Promise((done) => client.on('connection', ({ error }) => error && done(error)));
-  await client.connect();
-  assert.match((await failed).message, /handshake failed/);
-  await client.close();
+  }
+  openSocket('ws://chat.example', { closed: (...args) => (closed = args) }, Socket);
+  socket.onerror({ message: 'connection refused' });
+  socket.onclose({});
+  assert.deepEqual(closed, [1006, 'connection refused']);
 });
 
 test('httpUrlOf resolves URLs as the URL class does', () => {

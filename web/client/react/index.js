@@ -1,13 +1,11 @@
 // Entry point of @parley/client/react: a provider and hooks that render the state of a Client.
 'use client';
-import { createContext, createElement, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
+import { createContext, createElement, useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
 import { Conversation } from './conversation.js';
-import { openChat, watchUsers } from './subscriptions.js';
+import { openChat, presenceStore, typingStore } from './subscriptions.js';
 
 /** @typedef {import('../index.js').Client} Client */
 
-/** @type {never[]} */
-const NONE = [];
 const Context = createContext(/** @type {Client | null} */ (null));
 
 /** @type {typeof import('./index.js').ParleyProvider} */
@@ -18,6 +16,9 @@ export function useClient() {
   if (!client) throw new Error('parley hooks must be used inside <ParleyProvider client={…}>');
   return client;
 }
+
+/** @template T @param {import('./subscriptions.js').Store<T>} store */
+const useStore = ({ subscribe, snapshot }) => useSyncExternalStore(subscribe, snapshot, snapshot);
 
 /**
  * Returns `read(client)`, and renders again if it has changed after one of the events.
@@ -36,8 +37,7 @@ function useClientState(events, read) {
     },
     [client, events],
   );
-  const snapshot = () => read(client);
-  return useSyncExternalStore(subscribe, snapshot, snapshot);
+  return useStore({ subscribe, snapshot: () => read(client) });
 }
 
 /** @type {Record<string, (keyof import('../index.js').Events)[]>} */
@@ -69,69 +69,32 @@ function useOpen(chat) {
 export function useMessages(chat, { limit } = {}) {
   const client = useClient();
   const conversation = useMemo(() => new Conversation(client, chat, limit), [client, chat, limit]);
-  const state = useSyncExternalStore(conversation.subscribe, conversation.snapshot, conversation.snapshot);
+  const state = useStore(conversation);
   const outbox = useClientState(EVENTS.pending, () => client.pending);
   useOpen(chat);
   return useMemo(() => {
     const own = new Set(state.messages.filter(({ sender }) => sender === client.user).map((one) => one.clientMsgId));
     const peer = chat ? client.chat(chat)?.peer : undefined;
     const pending = outbox.filter(
-      ({ id, type, fields }) => type === 'send' && (fields.to ? fields.to === peer : fields.chat === chat) && !own.has(id),
+      ({ id, type, fields }) =>
+        type === 'send' && (fields.to ? fields.to === peer : fields.chat === chat) && !own.has(id),
     );
     return { ...state, pending, loadOlder: conversation.loadOlder };
   }, [client, chat, conversation, state, outbox]);
 }
 
-/**
- * Returns a value that a subscription updates. `create` runs again when the client or the key changes.
- * @template T
- * @param {string} key
- * @param {(client: Client) => {initial: T, subscribe: (set: (value: T) => void) => () => void}} create
- */
-function useSubscription(key, create) {
-  const client = useClient();
-  const store = useMemo(() => {
-    const { initial, subscribe } = create(client);
-    let value = initial;
-    return {
-      snapshot: () => value,
-      subscribe: (/** @type {() => void} */ changed) =>
-        subscribe((next) => {
-          value = next;
-          changed();
-        }),
-    };
-  }, [client, key]);
-  return useSyncExternalStore(store.subscribe, store.snapshot, store.snapshot);
-}
-
 /** @type {typeof import('./index.js').useTyping} */
 export function useTyping(chat) {
   const client = useClient();
-  const users = useSubscription(chat ?? '', () => ({
-    initial: /** @type {string[]} */ (NONE),
-    subscribe: (set) =>
-      client.on('typing', (now) => now.chat === chat && set((now.users ?? []).filter((user) => user !== client.user))),
-  }));
+  const users = useStore(useMemo(() => typingStore(client, chat), [client, chat]));
   useOpen(chat);
-  return useMemo(() => ({ users, setTyping: (on = true) => void (chat && client.typing(chat, on)) }), [client, chat, users]);
+  const setTyping = useCallback((on = true) => void (chat && client.typing(chat, on)), [client, chat]);
+  return { users, setTyping };
 }
 
 /** @type {typeof import('./index.js').usePresence} */
 export function usePresence(users) {
-  return useSubscription(users.join(' '), (client) => {
-    const read = () => new Map([...client.presence].filter(([user]) => users.includes(user)));
-    return {
-      initial: read(),
-      subscribe(set) {
-        const unwatch = watchUsers(client, users);
-        const off = client.on('presence', (people) => people.some(({ user }) => users.includes(user)) && set(read()));
-        set(read()); // an event may have arrived since the render
-        return () => {
-          off();
-          unwatch();
-        };
-      },
-    };
-  });
+  const client = useClient();
+  const key = JSON.stringify(users); // callers usually pass a new array in every render
+  return useStore(useMemo(() => presenceStore(client, JSON.parse(key)), [client, key]));
 }

@@ -1,6 +1,8 @@
-// Reference counts for open chats and watched users. A Client has one list of each, which all components share.
+// Typing indicators and presence as external stores for React. A Client has one list of open chats and one of watched
+// users, so this module counts the components that need each entry.
 
 /** @typedef {import('../index.js').Client} Client */
+/** @template T @typedef {{snapshot: () => T, subscribe: (changed: () => void) => () => void}} Store */
 
 /** @type {WeakMap<Client, {chats: Map<string, number>, watchers: Set<string[]>}>} */
 const states = new WeakMap();
@@ -44,5 +46,50 @@ export function watchUsers(client, users) {
   return () => {
     watchers.delete(own);
     watch([...watchers]);
+  };
+}
+
+/**
+ * @param {Client} client
+ * @param {string | null | undefined} chat
+ * @returns {Store<string[]>}
+ */
+export function typingStore(client, chat) {
+  /** @type {string[]} */
+  let users = [];
+  return {
+    snapshot: () => users,
+    subscribe: (changed) =>
+      client.on('typing', (now) => {
+        if (now.chat !== chat) return;
+        users = (now.users ?? []).filter((user) => user !== client.user);
+        changed();
+      }),
+  };
+}
+
+/**
+ * @param {Client} client
+ * @param {string[]} users
+ * @returns {Store<ReadonlyMap<string, import('../index.js').PersonNow>>}
+ */
+export function presenceStore(client, users) {
+  const read = () => new Map([...client.presence].filter(([user]) => users.includes(user)));
+  let people = read();
+  return {
+    snapshot: () => people,
+    subscribe(changed) {
+      const update = () => {
+        people = read();
+        changed();
+      };
+      const unwatch = watchUsers(client, users);
+      const off = client.on('presence', (now) => now.some(({ user }) => users.includes(user)) && update());
+      update(); // an event may have arrived since the render
+      return () => {
+        off();
+        unwatch();
+      };
+    },
   };
 }

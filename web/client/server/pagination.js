@@ -9,7 +9,9 @@ const isForward = ({ after, fromStart }) => Boolean(after || fromStart);
 /** @type {Record<string, (page: Fields, fields: Fields) => Fields>} Requests whose cursor is a number. */
 const NUMERIC_CURSORS = {
   history: ({ messages }, fields) =>
-    isForward(fields) ? { after: messages.at(-1).seq, fromStart: undefined } : { before: messages[0].seq, around: undefined },
+    isForward(fields)
+      ? { after: messages.at(-1).seq, fromStart: undefined }
+      : { before: messages[0].seq, around: undefined },
   chats: ({ chats }) => ({ before: Math.min(...chats.map((/** @type {Fields} */ chat) => chat.inboxSeq)) }),
 };
 
@@ -18,7 +20,8 @@ const NUMERIC_CURSORS = {
  * @param {Fields} page
  * @returns {Fields[]}
  */
-const listOf = (page) => Object.values(page).find((value) => Array.isArray(value) && typeof value[0] === 'object') ?? [];
+const listOf = (page) =>
+  Object.values(page).find((value) => Array.isArray(value) && typeof value[0] === 'object') ?? [];
 
 /**
  * Returns the items of a page in the direction of the pagination.
@@ -37,7 +40,7 @@ export const itemsOf = (type, fields, page) =>
  * @returns {Fields | null}
  */
 export function cursorOf(type, fields, page) {
-  if (page.next) return { after: page.next };
+  if (page.next) return type === 'chats' ? { before: page.next } : { after: page.next };
   if (!page.hasMore) return null;
   const last = listOf(page).at(-1);
   if (last && Object.hasOwn(NUMERIC_CURSORS, type)) return NUMERIC_CURSORS[type](page, fields);

@@ -23,7 +23,8 @@ function headerOf(headers, name) {
 function keysOf(secret) {
   const lines = typeof secret === 'string' ? secret.trim().split(/\s+/) : [''];
   const keys = lines.map((line) => Buffer.from(line.replace(/^whsec_/, ''), 'base64'));
-  if (keys.some((key) => key.length === 0)) throw new TypeError("secret: must be the text of the webhook's secret_file");
+  if (keys.some((key) => key.length === 0))
+    throw new TypeError("secret: must be the text of the webhook's secret_file");
   return keys;
 }
 

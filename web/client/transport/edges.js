@@ -25,7 +25,9 @@ export function withEdges(open, region, fetcher = (...args) => fetch(...args)) {
   const edgeFor = async (/** @type {string} */ url) => {
     const server = httpUrlOf(url, region ? `connect?region=${encodeURIComponent(region)}` : 'connect');
     try {
-      const { edges = [] } = await withTimeout(TIMEOUT_MS, async (signal) => (await fetcher(server, { signal })).json());
+      const { edges = [] } = await withTimeout(TIMEOUT_MS, async (signal) =>
+        (await fetcher(server, { signal })).json(),
+      );
       known = edges.map((/** @type {{url: string}} */ edge) => (edge.url === '/' ? url : addressOf(edge.url)));
     } catch {
       known.push(...known.splice(0, 1)); // rotate to the next edge

@@ -1,4 +1,4 @@
-// WebSocket transport. Browsers, React Native, Bun, Deno and Node 22 or later have a built-in WebSocket class.
+// WebSocket transport. By default it uses the runtime's own WebSocket class.
 
 /**
  * @param {string} url
@@ -12,14 +12,12 @@ export function openSocket(url, events, Socket = WebSocket) {
   socket.onopen = () => isClosed || events.opened();
   socket.onmessage = (/** @type {{data: string}} */ { data }) => isClosed || events.text(data);
   let failure = ''; // outside browsers, the error event says why the connection failed
-  const closed = (/** @type {{code?: number, reason?: string}} */ { code, reason }) => {
-    if (!isClosed) events.closed(code || 1006, reason || failure);
-    isClosed = true;
-  };
-  socket.onclose = closed;
   socket.onerror = (/** @type {{message?: string}} */ { message }) => {
     failure = message ?? '';
-    setTimeout(() => closed({})); // Node 22 sends no close event after a failed handshake
+  };
+  socket.onclose = (/** @type {{code?: number, reason?: string}} */ { code, reason }) => {
+    if (!isClosed) events.closed(code ?? 1006, reason || failure);
+    isClosed = true;
   };
   return {
     send: (text) => socket.send(text),
