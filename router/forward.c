@@ -37,6 +37,7 @@ static void fill(const Mesh__Entry *entry, Mesh__Send *send)
 {
     send->content_type = entry->content_type;
     send->body = entry->body;
+    send->metadata = entry->metadata;
     send->n_attachments = entry->n_attachments;
     send->attachments = entry->attachments;
     send->forwarded->sender = entry->forwarded ? entry->forwarded->sender : entry->sender;

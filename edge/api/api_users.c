@@ -6,6 +6,7 @@
 
 #include "edge/codec/json.h"
 #include "edge/handler/handle_users.h"
+#include "edge/handler/metadata.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
@@ -40,6 +41,9 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     fields.avatar = set->avatar;
     fields.locale = set->locale;
     fields.zone = set->zone;
+    if (!edge_metadata_accept(ctx, set->metadata, &fields.metadata)) {
+        return;
+    }
     Mesh__UserAdd to = MESH__USER_ADD__INIT;
     to.user = qualify_user(ctx, set->user);
     to.name = set->name;

@@ -36,7 +36,7 @@ static void strip(Mesh__Entry *entry)
     entry->body = (ProtobufCBinaryData){ 0 };
     entry->n_attachments = entry->n_reactions = 0;
     entry->replies = 0;
-    entry->client_msg_id = none;
+    entry->client_msg_id = entry->metadata = none;
     entry->forwarded = NULL;
     entry->mention_all = false;
 }

@@ -20,6 +20,7 @@ static Client__Send send_of(const Client__OldMessage *old)
     send.client_msg_id = old->client_msg_id;
     send.content_type = old->content_type;
     send.body = old->body;
+    send.metadata = old->metadata;
     send.n_attachments = old->n_attachments;
     send.attachments = old->attachments;
     send.reply_to = old->reply_to;

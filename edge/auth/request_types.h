@@ -79,6 +79,8 @@ typedef enum edge_request_flag {
     /* ---- Chats ---- */                                                                                              \
     X(CHATS, chats, edge_handle_chats, READ, READ, 0, "chats", "",                                                     \
       "List the user's chats, ordered by their latest message, newest first.")                                         \
+    X(CHAT_GET, chat_get, edge_handle_chat_get, READ, READ, 0, "chat", "chat",                                         \
+      "Get the summary of one chat, including its metadata.")                                                          \
     X(MEMBERS, members, edge_handle_members, READ, READ, 0, "members", "chat",                                         \
       "List the members of a chat, ordered by user ID.")                                                               \
     X(CHAT_CREATE, chat_create, edge_handle_chat_create, MANAGE, WRITE, 0, "ack", "client_msg_id",                     \

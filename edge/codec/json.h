@@ -9,6 +9,7 @@
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
+#define EDGE_JSON_METADATA_DEPTH 16 /* leaves room for the levels of the enclosing frame */
 /* Maximum number of commas and opening brackets in a frame. This approximates the number of JSON values, and so
  * bounds the parser's memory. The largest `chat.import` request has about 18,000. */
 #define EDGE_JSON_ELEMENTS 32768
@@ -52,6 +53,12 @@ MESH_MUST mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice qu
 const char *edge_json_target_id(const Client__Request *request);
 /* Returns true if the client explicitly set this string field to "", rather than omitting it. */
 bool edge_json_is_explicit_empty(const char *text);
+
+/* Returns true if the string field holds JSON text, which JSON frames carry as an object. */
+bool edge_json_is_object_field(const ProtobufCFieldDescriptor *field);
+/* Rewrites a JSON object with sorted keys and without whitespace, into arena. Returns NULL if `text` is not an object,
+ * or is nested deeper than EDGE_JSON_METADATA_DEPTH. */
+char *edge_json_canonical_object(const char *text, mesh_arena *arena);
 
 /* Returns the member of Request.body or Event.body for a JSON type name ("chat.create" is chat_create), or NULL. */
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type);

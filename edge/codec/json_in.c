@@ -3,6 +3,7 @@
 #include <jansson.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "edge/codec/frame_id.h"
@@ -30,7 +31,7 @@ __attribute__((format(printf, 3, 4))) static bool refuse(edge_json_error *error,
 
 /* Checks the limits on nesting depth and element count before jansson parses the line. jansson itself would allow 2,048
  * levels, and it allocates about 170 bytes for each "{}". */
-static bool scan(mesh_slice line, edge_json_error *error)
+static bool scan(mesh_slice line, unsigned depth_max, edge_json_error *error)
 {
     unsigned depth = 0;
     unsigned elements = 0;
@@ -55,8 +56,8 @@ static bool scan(mesh_slice line, edge_json_error *error)
         } else if (c == ',') {
             elements++;
         }
-        if (depth > EDGE_JSON_DEPTH) {
-            return refuse(error, FAULT_MALFORMED, "the JSON is nested deeper than %d levels", EDGE_JSON_DEPTH);
+        if (depth > depth_max) {
+            return refuse(error, FAULT_MALFORMED, "the JSON is nested deeper than %u levels", depth_max);
         }
     }
     return elements <= EDGE_JSON_ELEMENTS ||
@@ -136,11 +137,50 @@ static bool read_message(reader *r, json_t *value, const ProtobufCFieldDescripto
     return true;
 }
 
+/* With 17 digits, jansson writes 19.99 as 19.989999999999998. Use 15 digits unless that would change a number. */
+static char *dump_object(const json_t *object, mesh_arena *arena)
+{
+    char *text = json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS | JSON_REAL_PRECISION(15));
+    json_t *again = json_loads(text, 0, NULL);
+    if (!json_equal(object, again)) {
+        free(text);
+        text = json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS);
+    }
+    assert(text != NULL);
+    char *copy = mesh_arena_strdup(arena, text);
+    json_decref(again);
+    free(text);
+    return copy;
+}
+
+char *edge_json_canonical_object(const char *text, mesh_arena *arena)
+{
+    char detail[1];
+    edge_json_error error = { .detail = detail, .size = sizeof detail };
+    bool shallow = scan((mesh_slice){ (const uint8_t *)text, strlen(text) }, EDGE_JSON_METADATA_DEPTH, &error);
+    json_t *object = shallow ? json_loads(text, JSON_REJECT_DUPLICATES, NULL) : NULL;
+    char *canonical = json_is_object(object) ? dump_object(object, arena) : NULL;
+    json_decref(object);
+    return canonical;
+}
+
+static bool read_object_text(reader *r, const json_t *value, const ProtobufCFieldDescriptor *field, char **out)
+{
+    if (!json_is_object(value)) {
+        return wrong(r, field, "an object");
+    }
+    *out = dump_object(value, r->arena);
+    return true;
+}
+
 static bool read_value(reader *r, json_t *value, const ProtobufCFieldDescriptor *field, void *at)
 {
     uint64_t n;
     switch (field->type) {
     case PROTOBUF_C_TYPE_STRING:
+        if (edge_json_is_object_field(field)) {
+            return read_object_text(r, value, field, at);
+        }
         if (!json_is_string(value)) {
             return wrong(r, field, "a string");
         }
@@ -304,7 +344,7 @@ static bool not_json(edge_json_error *error, const json_error_t *why)
 static json_t *load(mesh_slice line, edge_json_error *error)
 {
     json_error_t why;
-    if (!scan(line, error)) {
+    if (!scan(line, EDGE_JSON_DEPTH, error)) {
         return NULL;
     }
     json_t *root = json_loadb((const char *)line.data, line.size, JSON_REJECT_DUPLICATES, &why);

@@ -84,11 +84,20 @@ static void put_object(const ProtobufCMessage *message, mesh_buf *out)
     mesh_buf_put(out, "}", 1);
 }
 
+bool edge_json_is_object_field(const ProtobufCFieldDescriptor *field)
+{
+    return field->name[0] == 'm' && strcmp(field->name, "metadata") == 0;
+}
+
 static void put_value(const ProtobufCFieldDescriptor *field, const void *at, mesh_buf *out)
 {
     switch (field->type) {
     case PROTOBUF_C_TYPE_STRING:
-        edge_json_print_string(*(char *const *)at, out);
+        if (edge_json_is_object_field(field)) {
+            mesh_buf_puts(out, *(char *const *)at);
+        } else {
+            edge_json_print_string(*(char *const *)at, out);
+        }
         break;
     case PROTOBUF_C_TYPE_UINT64:
         edge_json_print_uint(*(const uint64_t *)at, out);

@@ -1,8 +1,9 @@
-/* Handlers for `chat.convert`, `chat.notify` and `heads`, and validation of the rules that channels added. */
+/* Handlers for `chat.convert`, `chat.notify`, `heads` and `chat.get`, and validation of the rules that channels added. */
 #include "edge/handler/handle_channel.h"
 
 #include <string.h>
 
+#include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
@@ -113,5 +114,43 @@ void edge_handle_heads(const edge_ctx *ctx, const Client__Heads *heads)
     MESH_MSG(msg, HEADS, heads, &to);
     if (edge_handle_channels_ready(ctx)) {
         edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST);
+    }
+}
+
+static bool on_chat_read(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Mesh__ChatList *list = response->chat_list;
+    if (list->n_chats == 0 || list->chats[0]->unavailable) {
+        edge_ctx_error(ctx, list->n_chats == 0 ? FAULT_NOT_FOUND : FAULT_UNAVAILABLE, NULL);
+        return true;
+    }
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_CHAT;
+    event.chat = edge_client_event_summaries(ctx->turn->arena, ctx->session, list->chats, 1)[0];
+    edge_ctx_reply(ctx, &event);
+    return true;
+}
+
+void edge_handle_chat_get(const edge_ctx *ctx, const Client__ChatGet *get)
+{
+    char *chat = edge_upstream_qualify(ctx, get->chat);
+    if (chat == NULL) {
+        edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", get->chat));
+        return;
+    }
+    Mesh__HeadAsk *ask;
+    Mesh__Heads to = MESH__HEADS__INIT;
+    to.user = ctx->session->user;
+    to.chats = &ask;
+    add_once(ctx, &to, chat);
+    MESH_MSG(msg, HEADS, heads, &to);
+    edge_request *r =
+        edge_handle_channels_ready(ctx) ? edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST) : NULL;
+    if (r != NULL) {
+        r->on_response = on_chat_read;
     }
 }

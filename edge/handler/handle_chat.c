@@ -6,6 +6,7 @@
 
 #include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_media.h"
+#include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/session/core_state.h"
@@ -63,6 +64,25 @@ static const char *validate_create(const edge_ctx *ctx, const Client__ChatCreate
     return NULL;
 }
 
+/* Validates a chat ID that the backend chose. If it is not allowed, responds with an error and returns false. */
+static bool accept_chosen_id(const edge_ctx *ctx, const Client__ChatCreate *create)
+{
+    if (!ctx->session->by_key) {
+        edge_ctx_error(ctx, FAULT_DENIED, "chat: only an API key may choose the ID of a chat");
+        return false;
+    }
+    const char *error = edge_field_check_id(ctx, "chat", create->chat);
+    if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT) {
+        error = "chat: the ID of a direct chat cannot be chosen; create a group with the two users instead";
+    } else if (strncmp(create->chat, "d:", 2) == 0 || strncmp(create->chat, "g:", 2) == 0) {
+        error = "chat: must not start with d: or g:";
+    }
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
+    }
+    return error == NULL && edge_handle_channels_ready(ctx);
+}
+
 void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *create)
 {
     edge_session *s = ctx->session;
@@ -85,6 +105,10 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     if (create->channel && !edge_handle_channels_ready(ctx)) {
         return;
     }
+    to.chosen_id = create->chat[0] != '\0';
+    if ((to.chosen_id && !accept_chosen_id(ctx, create)) || !edge_metadata_accept(ctx, create->metadata, &to.metadata)) {
+        return;
+    }
     mesh_qid chat;
     if (direct) {
         mesh_id_direct(s->user, to.members[0], &chat);
@@ -92,7 +116,7 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
         mesh_id_group(s->user, create->client_msg_id, &chat);
     }
     to.user = s->user;
-    to.chat = chat.s;
+    to.chat = to.chosen_id ? edge_upstream_qualify(ctx, create->chat) : chat.s;
     to.client_msg_id = create->client_msg_id;
     to.kind = direct ? MESH__CHAT_KIND__CHAT_DIRECT : MESH__CHAT_KIND__CHAT_GROUP;
     to.name = create->name;
@@ -154,6 +178,9 @@ static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdat
     if (update->name[0] != '\0' || (update->picture != NULL && update->no_picture)) {
         return "name, picture, no_picture: exactly one must be set";
     }
+    if (update->metadata[0] != '\0') {
+        return "metadata: cannot be combined with picture or no_picture";
+    }
     const char *chat = edge_upstream_qualify(ctx, update->chat);
     if (update->no_picture || chat == NULL) {
         /* There is no avatar to check, or the chat ID is invalid, which edge_handle_chat_edit reports later. */
@@ -199,14 +226,17 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
         update_picture(ctx, update);
         return;
     }
-    if (!edge_field_check_is_name(ctx->core, update->name, MESH_CHAT_NAME_MAX)) {
+    bool keeps_name = update->name[0] == '\0' && update->metadata[0] != '\0';
+    if (!keeps_name && !edge_field_check_is_name(ctx->core, update->name, MESH_CHAT_NAME_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "name", update->name, MESH_CHAT_NAME_MAX));
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
     to.op = MESH__EDIT_OP__EDIT_RENAME;
     to.name = update->name;
-    edge_handle_chat_edit(ctx, update->chat, update->client_msg_id, &to);
+    if (edge_metadata_accept(ctx, update->metadata, &to.metadata)) {
+        edge_handle_chat_edit(ctx, update->chat, update->client_msg_id, &to);
+    }
 }
 
 void edge_handle_chat_add(const edge_ctx *ctx, const Client__ChatAdd *add)

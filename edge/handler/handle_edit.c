@@ -8,6 +8,7 @@
 #include "edge/common/unicode.h"
 #include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_chat.h"
+#include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -59,6 +60,9 @@ void edge_handle_message_edit(const edge_ctx *ctx, const Client__MessageEdit *ed
         !edge_handle_qualify_all(ctx, edit->mentions, edit->n_mentions, NULL, &to.mentions, &to.n_mentions)) {
         edge_upstream_invalid(
             ctx, edge_field_check_users(ctx, "mentions", edit->mentions, edit->n_mentions, MESH_MENTIONS_MAX));
+        return;
+    }
+    if (!edge_metadata_accept(ctx, edit->metadata, &to.metadata)) {
         return;
     }
     to.op = MESH__CHANGE_OP__CHANGE_EDIT;
@@ -147,7 +151,7 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
 
 bool edge_handle_has_more(const Client__Send *send)
 {
-    return send->reply_to != 0 || send->n_mentions > 0 || send->mention_all || send->forward != NULL;
+    return send->reply_to != 0 || send->n_mentions > 0 || send->mention_all || send->forward != NULL || send->metadata[0] != '\0';
 }
 
 const char *edge_handle_send_options(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)
@@ -163,6 +167,9 @@ const char *edge_handle_send_options(const edge_ctx *ctx, const Client__Send *se
     }
     if (send->body[0] != '\0' || send->n_attachments > 0 || send->content_type[0] != '\0') {
         return "forward: cannot be combined with body, attachments or content_type";
+    }
+    if (send->metadata[0] != '\0') {
+        return "forward: cannot be combined with metadata";
     }
     to->forwarded = mesh_arena_alloc(ctx->turn->arena, sizeof *to->forwarded);
     mesh__forwarded__init(to->forwarded);

@@ -7,6 +7,7 @@
 #include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_edit.h"
 #include "edge/handler/handle_media.h"
+#include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/presence/focus.h"
@@ -84,6 +85,7 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
     }
     error = error == NULL ? edge_handle_send_options(ctx, send, to) : error;
     error = error == NULL ? edge_handle_media_validate(ctx->turn, ctx->core, to->user, to->chat, send) : error;
+    error = error == NULL ? edge_metadata_convert(ctx, send->metadata, &to->metadata, fault) : error;
     if (error == NULL) {
         to->client_msg_id = send->client_msg_id;
         to->content_type = send->content_type[0] == '\0' ? plain : send->content_type;

@@ -379,8 +379,8 @@ static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
         return true;
     }
     return core->moderation->hook->before_chats != 0 &&
-           (is_edit(msg) ? msg->chat_edit->name[0] != '\0' || msg->chat_edit->picture != NULL
-                         : msg->chat_create->name[0] != '\0');
+           (is_edit(msg) ? msg->chat_edit->name[0] != '\0' || msg->chat_edit->picture != NULL || msg->chat_edit->metadata[0] != '\0'
+                         : msg->chat_create->name[0] != '\0' || msg->chat_create->metadata[0] != '\0');
 }
 
 static bool needs_moderation(const edge_core *core, const edge_session *s, const Mesh__Msg *msg)

@@ -72,7 +72,11 @@ static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *fie
         mesh_buf_puts(out, "{\"type\":\"string\",\"pattern\":\"^[0-9]{1,20}$\"}");
         break;
     default:
-        put_string(field->name, max, out);
+        if (edge_json_is_object_field(field)) {
+            mesh_buf_puts(out, "{\"type\":\"object\",\"additionalProperties\":true}");
+        } else {
+            put_string(field->name, max, out);
+        }
         break;
     }
 }

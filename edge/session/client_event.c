@@ -260,6 +260,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
      * text in that case. */
     good.body.len = entry->off ? 0 : entry->body.len;
     out->body = text(arena, good.body);
+    out->metadata = entry->off ? out->metadata : entry->metadata;
     out->n_attachments = entry->n_attachments;
     out->attachments = attachments(arena, entry->attachments, entry->n_attachments);
     out->count = entry->count;
@@ -292,6 +293,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         chat->chat = edge_client_event_bare(from->chat);
         chat->kind = (Client__ChatKind)from->kind;
         chat->name = from->name;
+        chat->metadata = from->metadata;
         chat->peer = edge_client_event_bare(from->peer);
         if (from->last != NULL) {
             chat->last = mesh_arena_alloc(arena, sizeof *chat->last);
@@ -458,6 +460,7 @@ Client__CardShown edge_client_event_card(const Mesh__Card *from)
     card.avatar = from->avatar;
     card.locale = from->locale;
     card.zone = from->zone;
+    card.metadata = from->metadata;
     return card;
 }
 

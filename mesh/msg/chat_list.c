@@ -2,8 +2,10 @@
 #include "mesh/msg/chat_list.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "mesh/id.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 
 #define LIST_BYTES (256u * 1024)
@@ -29,6 +31,7 @@ void mesh_chat_list_set_unavailable(Mesh__Summary *s, char *chat, uint64_t inbox
 static void cut_entry(Mesh__Entry *last)
 {
     last->base.n_unknown_fields = 0;
+    last->metadata = (char *)(uintptr_t) "";
     last->n_users = last->n_user_names = last->n_attachments = last->n_mentions = last->n_reactions = 0;
     size_t size = mesh_min(last->body.len, PREVIEW_BYTES);
     while (size > 0 && size < last->body.len && (last->body.data[size] & 0xc0) == 0x80) {
@@ -63,7 +66,9 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
         if (s->last) {
             cut_entry(s->last);
         }
-        if (mesh_wire_size(s) > SUMMARY_BYTES || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {
+        /* A list of the size that clients can request also has room for each chat's metadata. */
+        size_t metadata = list->n_chats <= MESH_CHAT_LIST_MAX / 2 ? mesh_min(strlen(s->metadata), MESH_METADATA_MAX) : 0;
+        if (mesh_wire_size(s) > SUMMARY_BYTES + metadata || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {
             mesh_chat_list_set_unavailable(s, s->chat, s->inbox_seq);
             dropped++;
         }

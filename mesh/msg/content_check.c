@@ -48,6 +48,20 @@ bool mesh_content_type(const char *type)
     return true;
 }
 
+bool mesh_content_metadata(const char *text)
+{
+    size_t n = 0;
+    while ((unsigned char)text[n] >= ' ') {
+        n++;
+    }
+    return text[n] == '\0' && (n == 0 || (n <= MESH_METADATA_MAX && text[0] == '{' && text[n - 1] == '}'));
+}
+
+char *mesh_content_metadata_after(const char *current, const char *given)
+{
+    return (char *)(uintptr_t)(given[0] == '\0' ? current : strcmp(given, "{}") == 0 ? "" : given);
+}
+
 bool mesh_content_attachment(const char *ref, const char *name, const char *type)
 {
     return ref[0] != '\0' && !longer(ref, MESH_ATTACHMENT_REF) &&

@@ -29,6 +29,7 @@
 #define MESH_STATUS_MAX 100       /* characters of a status text */
 /* users excepted from a presence visibility setting. Danger: see store/apply/validate_user.c */
 #define MESH_EXCEPT_MAX 100
+#define MESH_METADATA_MAX 2048   /* bytes of the JSON text of `metadata` */
 #define MESH_JTI_MAX 255         /* bytes of a token's jti claim */
 #define MESH_PERMIT_WATCHERS 200 /* maximum users in one query (Permit) that asks who may see a user's presence */
 #define MESH_ATTACHMENT_REF 1024 /* bytes */
@@ -50,6 +51,10 @@ bool mesh_content_name(const char *name, size_t max);
 bool mesh_content_type(const char *type);         /* printable ASCII, or empty */
 bool mesh_content_reaction(const char *reaction); /* a name of up to MESH_REACTION_MAX characters */
 bool mesh_content_attachment(const char *ref, const char *name, const char *type);
+/* Checks the size and outline of metadata, which may be empty. Only the edge parses it (edge/handler/metadata.h). */
+bool mesh_content_metadata(const char *text);
+/* Returns the metadata that results from a request: `current` if `given` is empty, none if it is "{}", else `given`. */
+char *mesh_content_metadata_after(const char *current, const char *given);
 
 /* Repairs an entry so that every node can send it and every client can parse it. A valid entry is unchanged. In the
  * body, each invalid UTF-8 byte and each NUL becomes U+FFFD, and text beyond MESH_TEXT_MAX is cut off. Attachments that

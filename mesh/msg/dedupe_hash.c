@@ -33,7 +33,7 @@ static uint64_t hash_send(const mesh_hash_key *key, const Mesh__Msg *msg, mesh_b
         from.chat = content.forwarded->chat;
         from.seq = content.forwarded->seq;
         content.forwarded = &from;
-        content.content_type = empty;
+        content.content_type = content.metadata = empty;
         content.body = (ProtobufCBinaryData){ 0 };
         content.n_attachments = 0;
     }

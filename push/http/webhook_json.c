@@ -47,6 +47,13 @@ static void put_list(json_t *to, const char *name, json_t *list)
     }
 }
 
+static void put_metadata(json_t *to, const char *text)
+{
+    if (text[0] != '\0') {
+        json_object_set_new(to, "metadata", json_loads(text, 0, NULL));
+    }
+}
+
 static void put_users(json_t *to, const char *name, char *const *users, size_t n)
 {
     json_t *list = json_array();
@@ -190,6 +197,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_true(event, "imported", entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->count == 0);
     put_string(event, "content_type", entry->content_type);
     put_text(event, "body", (const char *)entry->body.data, entry->body.len);
+    put_metadata(event, entry->metadata);
     put_attachments(event, entry->attachments, entry->n_attachments);
     put_users(event, "users", entry->users, entry->n_users);
     put_user_names(event, entry->user_names, entry->n_user_names);
@@ -276,6 +284,7 @@ void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out)
     json_t *root = begin(job->hook, job->chat);
     json_t *events = json_array();
     put_string(root, "name", job->name);
+    put_metadata(root, job->metadata);
     put_true(root, "channel", job->channel);
     put_number(root, "member_count", job->member_count);
     put_members(root, job->members, job->n_members);
@@ -302,6 +311,7 @@ static json_t *moderation_of_send(const Mesh__Send *send)
     put_string(payload, "client_msg_id", send->client_msg_id);
     put_string(payload, "content_type", send->content_type);
     put_text(payload, "body", (const char *)send->body.data, send->body.len);
+    put_metadata(payload, send->metadata);
     put_attachments(payload, send->attachments, send->n_attachments);
     put_number(payload, "reply_to", send->reply_to);
     put_users(payload, "mentions", send->mentions, send->n_mentions);
@@ -324,6 +334,7 @@ static json_t *moderation_of_edit(const Mesh__Change *change)
     put_string(payload, "client_msg_id", change->client_msg_id);
     put_number(payload, "ref_seq", change->seq);
     put_text(payload, "body", (const char *)change->body.data, change->body.len);
+    put_metadata(payload, change->metadata);
     put_users(payload, "mentions", change->mentions, change->n_mentions);
     put_true(payload, "mention_all", change->mention_all);
     return payload;
@@ -337,6 +348,7 @@ static json_t *moderation_of_rename(const Mesh__ChatEdit *edit)
     put_string(payload, "sender_name", edit->user_name);
     put_string(payload, "client_msg_id", edit->client_msg_id);
     put_string(payload, "name", edit->name);
+    put_metadata(payload, edit->metadata);
     put_attachments(payload, &edit->picture, edit->picture != NULL);
     return payload;
 }
@@ -349,6 +361,7 @@ static json_t *moderation_of_create(const Mesh__ChatCreate *create)
     put_string(payload, "sender_name", create->user_name);
     put_string(payload, "client_msg_id", create->client_msg_id);
     put_string(payload, "name", create->name);
+    put_metadata(payload, create->metadata);
     put_users(payload, "users", create->members, create->n_members);
     return payload;
 }

@@ -18,7 +18,7 @@ static bool is_moderated(const Mesh__Send *m)
 static bool is_plain(const Mesh__Send *m)
 {
     return m->reply_to == 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && m->past_ms == 0 &&
-           !is_moderated(m);
+           m->metadata[0] == '\0' && !is_moderated(m);
 }
 
 static bool is_imported(const Mesh__Send *m)
@@ -33,7 +33,7 @@ static mesh_fault change_content(const Mesh__Change *m)
     if (text == MESH_TEXT_TOO_LONG) {
         return FAULT_TEXT_TOO_LONG;
     }
-    return text == MESH_TEXT_VALID && mesh_content_reaction(m->reaction) == reacts &&
+    return text == MESH_TEXT_VALID && mesh_content_reaction(m->reaction) == reacts && mesh_content_metadata(m->metadata) &&
                    name_or_none(m->reaction_as_sent, MESH_REACTION_MAX) &&
                    name_or_none(m->user_name, MESH_USER_NAME_MAX)
                ? FAULT_NONE
@@ -46,7 +46,7 @@ static mesh_fault send_content(const Mesh__Send *m)
     if (text == MESH_TEXT_TOO_LONG) {
         return FAULT_TEXT_TOO_LONG;
     }
-    bool good = text == MESH_TEXT_VALID && mesh_content_type(m->content_type) &&
+    bool good = text == MESH_TEXT_VALID && mesh_content_type(m->content_type) && mesh_content_metadata(m->metadata) &&
                 m->n_attachments <= MESH_ATTACHMENTS_MAX && name_or_none(m->user_name, MESH_USER_NAME_MAX);
     for (size_t i = 0; i < m->n_attachments && good; i++) {
         const Mesh__Attachment *file = m->attachments[i];
@@ -141,14 +141,14 @@ mesh_fault store_validate_content_chat_convert(const Mesh__Msg *msg)
 mesh_fault store_validate_content_chat_create(const Mesh__Msg *msg)
 {
     const Mesh__ChatCreate *m = msg->chat_create;
-    bool valid = name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX);
+    bool valid = mesh_content_metadata(m->metadata) && name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX);
     return valid ? FAULT_NONE : FAULT_INVALID;
 }
 
 mesh_fault store_validate_content_chat_edit_more(const Mesh__Msg *msg)
 {
     const Mesh__ChatEdit *m = msg->chat_edit;
-    bool valid = name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX) &&
+    bool valid = mesh_content_metadata(m->metadata) && name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX) &&
                  is_valid_avatar(m);
     return valid ? FAULT_NONE : FAULT_INVALID;
 }
@@ -172,7 +172,7 @@ mesh_fault store_validate_content_chat_join(const Mesh__Msg *msg)
 mesh_fault store_validate_content_user_add(const Mesh__Msg *msg)
 {
     /* Without a profile, the name comes from a token and is accepted as it is. */
-    bool valid = msg->user_add->card == NULL || name_or_none(msg->user_add->name, MESH_USER_NAME_MAX);
+    bool valid = msg->user_add->card == NULL || (name_or_none(msg->user_add->name, MESH_USER_NAME_MAX) && mesh_content_metadata(msg->user_add->card->metadata));
     return valid ? FAULT_NONE : FAULT_INVALID;
 }
 

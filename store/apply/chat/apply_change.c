@@ -108,6 +108,7 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_EDITED;
     c->entry->body = request->body;
+    c->entry->metadata = mesh_content_metadata_after(c->message->metadata, request->metadata);
     c->entry->mention_all = request->mention_all;
     c->entry->edited_ms = fsm->stamp;
     c->entry->edited_seq = c->chat->head_seq + 1; /* the seq that this entry will get */

@@ -40,6 +40,16 @@ static bool leaves(const Mesh__ChatEdit *request)
     return request->op == MESH__EDIT_OP__EDIT_LEAVE || request->op == MESH__EDIT_OP__EDIT_DECLINE;
 }
 
+static bool changes_only_metadata(const Mesh__ChatEdit *request)
+{
+    return request->op == MESH__EDIT_OP__EDIT_RENAME && request->name[0] == '\0' && request->metadata[0] != '\0';
+}
+
+static bool renames(const Mesh__ChatEdit *request)
+{
+    return request->op == MESH__EDIT_OP__EDIT_RENAME && !changes_only_metadata(request);
+}
+
 static void edit_users_alloc(store_fsm *fsm, edit *e)
 {
     e->users = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *e->users);
@@ -151,6 +161,10 @@ static bool may_edit(const edit *e)
 static mesh_fault check_edit(store_fsm *fsm, edit *e)
 {
     bool direct = e->chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
+    if (direct && changes_only_metadata(e->request)) { /* a direct chat has no roles */
+        e->changes = true;
+        return FAULT_NONE;
+    }
     if ((direct && e->request->op != MESH__EDIT_OP__EDIT_RULES) || !may_edit(e)) {
         return FAULT_DENIED;
     }
@@ -267,7 +281,10 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
         fsm->n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         announce_owner(fsm, e, successor);
     }
-    if (e->request->op == MESH__EDIT_OP__EDIT_RENAME) {
+    if (e->request->op == MESH__EDIT_OP__EDIT_RENAME && e->request->metadata[0] != '\0') {
+        store_chat_set_metadata(e->chat, mesh_content_metadata_after(empty, e->request->metadata));
+    }
+    if (renames(e->request)) {
         store_chat_rename(e->chat, e->request->name);
     }
     if (e->request->op == MESH__EDIT_OP__EDIT_PICTURE) {
@@ -311,7 +328,8 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     /* Record the chat's current name in the entry. For a new member, this may be the only visible entry that contains
      * the name. A removed member keeps seeing this name, because later renames must stay hidden from them. */
     entry->name =
-        request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e->chat->name);
+        renames(request) ? request->name : mesh_arena_strdup(fsm->arena, e->chat->name);
+    entry->metadata = request->op == MESH__EDIT_OP__EDIT_ADD ? store_chat_metadata(e->chat, fsm->arena) : request->op == MESH__EDIT_OP__EDIT_RENAME ? request->metadata : empty;
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {
         store_apply_rules_change(fsm, e->chat, e->by, request, entry);
     }

@@ -40,6 +40,8 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     Mesh__Entry *entry =
         store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_CREATED, create->user, create->user_name, create->client_msg_id);
     entry->name = chat->name;
+    entry->metadata = mesh_content_metadata_after(empty, create->metadata);
+    store_chat_set_metadata(chat, entry->metadata);
     entry->users = users;
     entry->n_users = n_members;
     entry->chat_kind = create->kind;
@@ -52,6 +54,22 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     store_entry_dedupe_save(fsm, create->chat, create->user, create->client_msg_id, hash, entry->seq);
     store_entry_respond_sent(fsm, entry, create->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
+}
+
+/* Acknowledges a request for a chat that exists with the chat's first entry, or with its head if that has expired. */
+static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create, Mesh__Msg *answer)
+{
+    Mesh__Entry *first;
+    if (chat->expired_seq > 0) {
+        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
+        return;
+    }
+    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, create->chat, 1, &first);
+    if (err == MESH_OK) {
+        store_entry_respond_sent(fsm, first, create->client_msg_id, true, answer);
+    } else {
+        store_entry_respond_missing(fsm, err, create->chat, 1, answer);
+    }
 }
 
 static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, Mesh__Msg *answer)
@@ -67,17 +85,9 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
         return;
     }
     store_chat *chat;
-    Mesh__Entry *first;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
-    if (err == MESH_OK && chat->expired_seq > 0) {
-        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
-    } else if (err == MESH_OK) {
-        err = store_entry_read(fsm, fsm->arena, chat->slot, create->chat, 1, &first);
-        if (err == MESH_OK) {
-            store_entry_respond_sent(fsm, first, create->client_msg_id, true, answer);
-        } else {
-            store_entry_respond_missing(fsm, err, create->chat, 1, answer);
-        }
+    if (err == MESH_OK) {
+        respond_exists(fsm, chat, create, answer);
     } else if (err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
@@ -110,6 +120,10 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     store_chat *chat;
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
+    if (err == MESH_OK && create->chosen_id) {
+        respond_exists(fsm, chat, create, answer);
+        return;
+    }
     if (err == MESH_OK && chat->expired_seq > 0 && strcmp(chat->creator, create->user) == 0) {
         /* The creator is retrying the request, and retention has already deleted the chat's first entry. */
         store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
@@ -142,7 +156,7 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     content.user_name = empty;
     content.grow = false; /* a retry may pass through an edge with another setting */
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
-    if (store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
+    if (!create->chosen_id && store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
         return;
     }
     if (create->channel &&

@@ -153,6 +153,7 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     entry->ts_ms = past ? send->past_ms : 0;
     entry->content_type = send->content_type;
     entry->body = send->body;
+    entry->metadata = mesh_content_metadata_after(entry->metadata, send->metadata);
     entry->n_attachments = send->n_attachments;
     entry->attachments = send->attachments;
     if (msg->body_case != MESH__MSG__BODY_SEND) {

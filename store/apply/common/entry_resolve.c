@@ -7,6 +7,8 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
 
+static char none[] = "";
+
 /* Truncates text to STORE_QUOTE_BYTES, at a UTF-8 character boundary. */
 static ProtobufCBinaryData truncate_quote(ProtobufCBinaryData text)
 {
@@ -70,7 +72,6 @@ static bool names_erased(const Mesh__Entry *copy, const Mesh__Entry *now)
 
 static void clear_names(Mesh__Entry *copy, const Mesh__Entry *now)
 {
-    static char none[] = "";
     copy->sender_name = is_named(copy->sender, copy->sender_name, now) ? none : copy->sender_name;
     for (size_t i = 0; i < copy->n_user_names && i < copy->n_users; i++) {
         copy->user_names[i] = is_named(copy->users[i], copy->user_names[i], now) ? none : copy->user_names[i];
@@ -109,6 +110,7 @@ bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *no
 void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now)
 {
     copy->body = now->body;
+    copy->metadata = now->metadata;
     copy->n_mentions = now->n_mentions;
     copy->mentions = now->mentions;
     copy->mention_all = now->mention_all;
@@ -119,14 +121,13 @@ void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now)
 
 static void mark_deleted(Mesh__Entry *copy)
 {
-    static char none[] = "";
     copy->deleted = true;
     copy->off = copy->off || copy->kind == MESH__ENTRY_KIND__ENTRY_RENAMED; /* the avatar was removed */
     copy->body = (ProtobufCBinaryData){ 0 };
     copy->n_attachments = 0;
     copy->n_mentions = 0;
     copy->mention_all = false;
-    copy->content_type = none;
+    copy->content_type = copy->metadata = none;
     copy->quote = NULL;
     copy->forwarded = NULL;
     copy->edited_ms = 0;
@@ -137,6 +138,7 @@ void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_
 {
     if (entry->edited_seq > upto) {
         entry->body = (ProtobufCBinaryData){ 0 };
+        entry->metadata = none;
         entry->n_mentions = 0;
         entry->mention_all = false;
     }
@@ -188,7 +190,6 @@ void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__E
 
 void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now)
 {
-    static char none[] = "";
     if (copy->quote != NULL && copy->quote->seq == now->seq && !copy->quote->closed) {
         Mesh__Quote *quote = mesh_arena_alloc(arena, sizeof *quote);
         *quote = *copy->quote;
@@ -223,6 +224,7 @@ Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote
     }
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED) {
         row.body = (ProtobufCBinaryData){ 0 };
+        row.metadata = none;
         row.n_mentions = 0;
         row.mention_all = false;
         row.edited_ms = 0;

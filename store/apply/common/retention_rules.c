@@ -77,7 +77,7 @@ void store_retention_rules_tombstone(Mesh__Entry *row)
     row->deleted = true;
     row->body = (ProtobufCBinaryData){ 0 };
     row->n_attachments = row->n_mentions = row->n_users = row->n_user_names = 0;
-    row->content_type = row->sender_name = row->name = row->reaction = none;
+    row->content_type = row->sender_name = row->name = row->reaction = row->metadata = none;
     row->quote = NULL;
     row->forwarded = NULL;
     row->rules = NULL;

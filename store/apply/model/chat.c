@@ -38,6 +38,7 @@ static void chat_free(store_chat *chat)
     free(chat->members);
     mesh_buf_fini(&chat->cleanup_at);
     free(chat->pinned);
+    free(chat->metadata);
     free(chat->picture);
     free(chat->name);
     free(chat->creator);
@@ -138,6 +139,17 @@ void store_chat_rename(store_chat *chat, const char *name)
     chat->name = mesh_strdup(name);
 }
 
+void store_chat_set_metadata(store_chat *chat, const char *text)
+{
+    free(chat->metadata);
+    chat->metadata = text[0] != '\0' ? mesh_strdup(text) : NULL;
+}
+
+char *store_chat_metadata(const store_chat *chat, mesh_arena *arena)
+{
+    return mesh_arena_strdup(arena, chat->metadata != NULL ? chat->metadata : "");
+}
+
 void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref)
 {
     free(chat->picture);
@@ -188,6 +200,7 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.kind = (uint32_t)chat->kind;
     row.history = (uint32_t)chat->history;
     row.name = chat->name;
+    row.metadata = chat->metadata != NULL ? chat->metadata : row.metadata;
     row.creator = chat->creator;
     row.member_count = chat->member_count;
     row.created_ms = chat->created_ms;
@@ -246,6 +259,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->expired_seq = row->expired_seq;
     chat->expired_count = row->expired_count;
     load_channel(chat, row);
+    store_chat_set_metadata(chat, row->metadata);
     store_chat_set_avatar(chat, row->picture_seq, row->picture);
     for (size_t i = 0; i < row->n_pinned; i++) {
         store_chat_pin(chat, row->pinned[i]);

@@ -70,6 +70,7 @@ typedef struct store_chat {
     Mesh__ChatKind kind;
     Mesh__HistoryRule history;
     char *name, *creator;
+    char *metadata;        /* JSON text; NULL if there is none */
     uint32_t member_count; /* current members only */
     uint64_t created_ms;
     uint64_t head_seq, head_count, head_id, head_ts; /* fields of the last entry; 0 if there is none */
@@ -134,6 +135,9 @@ void store_chats_evict(store_chats *chats);
 void store_chats_evict_slot(store_chats *chats, mesh_slot slot);
 
 void store_chat_rename(store_chat *chat, const char *name);
+/* Copies `text`. An empty text removes the metadata. */
+void store_chat_set_metadata(store_chat *chat, const char *text);
+char *store_chat_metadata(const store_chat *chat, mesh_arena *arena); /* a copy; empty if there is none */
 /* Sets the avatar, or removes it if seq is 0. Copies ref. */
 void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref);
 void store_chat_save(const store_chat *chat, store_rows *rows);

@@ -161,6 +161,7 @@ static void add_chat(builder *m)
     const store_chat *chat = m->chat;
     bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     m->job->name = chat->name;
+    m->job->metadata = chat->metadata != NULL ? chat->metadata : m->job->metadata;
     m->job->member_count = direct ? (uint32_t)chat->n_members : store_chat_size(chat);
     m->job->channel = chat->channel;
     if (m->job->member_count - chat->subscribers > STORE_WEBHOOK_QUEUE_MEMBERS) {

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/revoked_tokens.h"
@@ -102,6 +103,7 @@ static void set_card(Store__PersonRow *row, const Mesh__Card *card)
     row->avatar = card->avatar[0] != '\0' ? card->avatar : row->avatar;
     row->locale = card->locale[0] != '\0' ? card->locale : row->locale;
     row->zone = card->zone[0] != '\0' ? card->zone : row->zone;
+    row->metadata = mesh_content_metadata_after(row->metadata, card->metadata);
 }
 
 static void clear_card(Store__PersonRow *row, const Mesh__UserAdd *put)
@@ -200,6 +202,7 @@ mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Re
         row.avatar = revoke->gone ? (char *)"" : row.avatar;
         row.locale = revoke->gone ? (char *)"" : row.locale;
         row.zone = revoke->gone ? (char *)"" : row.zone;
+        row.metadata = revoke->gone ? (char *)"" : row.metadata;
         save(fsm, user, &row);
     }
     return FAULT_NONE;
@@ -257,6 +260,7 @@ static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, boo
         card->avatar = row.avatar;
         card->locale = row.locale;
         card->zone = row.zone;
+        card->metadata = row.metadata;
     }
     return err;
 }

@@ -68,6 +68,7 @@ export const rows = [
   }),
   row('chats', 'chats', none, READ),
   row('heads', 'chats', (f) => ({ chats: [f.chat] }), READ, { get: false, reveals: true }),
+  row('chat.get', 'chat', inChat(), READ, PAST_MEMBERS, { reveals: true }),
   row('members', 'members', inChat(), READ, MEMBERS),
   row('who', 'who', at('own'), READ, MEMBERS),
   row('blocks', 'blocks', none, READ),

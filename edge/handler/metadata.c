@@ -1,0 +1,40 @@
+/* Validates the `metadata` of messages, chats and users. */
+#include "edge/handler/metadata.h"
+
+#include "edge/codec/json.h"
+#include "edge/handler/handle_channel.h"
+#include "edge/upstream/field_check.h"
+#include "mesh/msg/content_check.h"
+
+#define PARSED_MAX (8 * MESH_METADATA_MAX) /* bytes that are parsed; whitespace and escapes shrink afterwards */
+
+const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out, mesh_fault *fault)
+{
+    if (text[0] == '\0') {
+        return NULL;
+    }
+    if (!edge_handle_channels_enabled(ctx->core)) {
+        *fault = FAULT_UNAVAILABLE;
+        return "metadata: is available once every node of the cluster is upgraded";
+    }
+    *fault = FAULT_INVALID;
+    if (edge_field_check_bytes(ctx, "metadata", text, PARSED_MAX) != NULL) {
+        return edge_field_check_bytes(ctx, "metadata", text, MESH_METADATA_MAX);
+    }
+    char *canonical = edge_json_canonical_object(text, ctx->turn->arena);
+    if (canonical == NULL) {
+        return "metadata: must be a JSON object with unique keys, nested at most 16 levels deep";
+    }
+    *out = canonical;
+    return edge_field_check_bytes(ctx, "metadata", canonical, MESH_METADATA_MAX);
+}
+
+bool edge_metadata_accept(const edge_ctx *ctx, const char *text, char **out)
+{
+    mesh_fault fault = FAULT_INVALID;
+    const char *error = edge_metadata_convert(ctx, text, out, &fault);
+    if (error != NULL) {
+        edge_ctx_error(ctx, fault, error);
+    }
+    return error == NULL;
+}

@@ -1,0 +1,108 @@
+// Tests `metadata` on messages, chats and users, chat IDs that the backend chooses, and `chat.get`.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { startServer } from '../lib/server.mjs';
+
+let server;
+let key;
+let requests = 0;
+
+before(async () => {
+  server = await startServer();
+  key = server.command('key', 'make', 'shop', '--rights', 'read,send,manage,import,as,users,export');
+  await server.reload('event=api_keys_read');
+});
+
+after(() => server.stop());
+
+// `user` is a user ID, or null for the API key.
+async function call(user, type, fields, status = 200) {
+  const response = await fetch(`${server.url}/v1/${type}`, {
+    method: 'POST',
+    headers: { Authorization: `Bearer ${user ? server.token(user) : key}` },
+    body: JSON.stringify({ client_msg_id: `r${requests++}`, ...fields }),
+  });
+  const text = await response.text();
+  assert.equal(response.status, status, text);
+  return { text, ...JSON.parse(text) };
+}
+const create = (chat, fields) => call(null, 'chat.create', { chat, members: ['ann', 'bob'], ...fields });
+const last = async (chat, seq) => (await call('bob', 'history', { chat })).messages.find((one) => one.seq === seq);
+
+test('creating a chat with a chosen ID again changes nothing', async () => {
+  assert.equal((await create('order-17', { name: 'Lamp', metadata: { order: 17 } })).chat, 'order-17');
+  const again = await create('order-17', { name: 'Other', members: ['eve'] });
+  assert.deepEqual([again.chat, again.seq, again.dup], ['order-17', 1, true]);
+  const chat = await call('ann', 'chat.get', { chat: 'order-17' });
+  assert.deepEqual([chat.name, chat.metadata], ['Lamp', { order: 17 }]);
+  await call('eve', 'chat.get', { chat: 'order-17' }, 404);
+});
+
+test('only the backend chooses IDs, and not those of direct chats or derived ones', async () => {
+  await call('ann', 'chat.create', { chat: 'order-18' }, 403);
+  for (const chat of ['d:1', 'g:1', 'a b']) await call(null, 'chat.create', { chat }, 400);
+  await call(null, 'chat.create', { chat: 'pair', kind: 'direct', members: ['ann'] }, 400);
+});
+
+test('message metadata is sent, edited, forwarded and deleted with the body', async () => {
+  const { chat } = await create('offers');
+  const metadata = { offer: { unit_price: 19.99, tags: ['a\n"b"', null, 0.1 + 0.2] } };
+  const send = { chat, client_msg_id: 'offer', body: 'Offer', metadata };
+  const { seq } = await call('ann', 'send', send);
+  assert.deepEqual((await last(chat, seq)).metadata, metadata);
+  assert.equal((await call('ann', 'send', send)).dup, true);
+  await call('ann', 'send', { ...send, metadata: { other: 1 } }, 409);
+  const edit = await call('ann', 'message.edit', { chat, seq, body: 'Better' });
+  assert.deepEqual((await last(chat, edit.seq)).metadata, metadata);
+  await call('ann', 'message.edit', { chat, seq, body: 'Best', metadata: { price: 19.99 } });
+  const { text } = await call('bob', 'history', { chat });
+  assert.match(text, /"metadata":\{"price":19.99\}/);
+  assert.doesNotMatch(text, /unit_price/);
+  const copy = await call('bob', 'send', { to: 'bob', forward: { chat, seq } });
+  assert.deepEqual((await last(copy.chat, copy.seq)).metadata, { price: 19.99 });
+  await call('ann', 'message.delete', { chat, seq });
+  assert.doesNotMatch((await call('bob', 'history', { chat })).text, /metadata/);
+});
+
+test('an export has the metadata of own messages, but not that of messages that mention the user', async () => {
+  const { chat } = await create('exports', { members: ['cat', 'dan'] });
+  await call('cat', 'send', { chat, body: 'a', metadata: { own: 1 } });
+  await call('dan', 'send', { chat, body: 'b', mentions: ['cat'], metadata: { foreign: 1 } });
+  let text = '';
+  for (let page = { next: '' }; page.next !== undefined; text += page.text)
+    page = await call(null, 'user.export', { user: 'cat', after: page.next });
+  assert.match(text, /"own":1/);
+  assert.doesNotMatch(text, /foreign/);
+});
+
+test('metadata must be a small object', async () => {
+  const send = (metadata, status) => call('ann', 'send', { to: 'bob', body: 'a', metadata }, status);
+  await send({ a: 'x'.repeat(2040) }, 200);
+  assert.match((await send({ a: 'x'.repeat(2041) }, 400)).message, /metadata.*2049.*2048/);
+  for (const wrong of ['{}', [], 1, JSON.parse(`${'{"a":'.repeat(17)}1${'}'.repeat(17)}`)]) await send(wrong, 400);
+});
+
+test('chat metadata follows the rule `rename` and is hidden from former members', async () => {
+  const { chat } = await create('states', { name: 'Desk', metadata: { state: 'new' } });
+  await call('ann', 'chat.update', { chat, metadata: { state: 'paid' } }, 403);
+  await call(null, 'chat.remove', { chat, members: ['ann'] });
+  const { seq } = await call(null, 'chat.update', { chat, metadata: { state: 'sent' } });
+  const entry = await last(chat, seq);
+  assert.deepEqual([entry.kind, entry.name, entry.metadata], ['renamed', 'Desk', { state: 'sent' }]);
+  assert.deepEqual((await call('bob', 'chat.get', { chat })).metadata, { state: 'sent' });
+  assert.equal((await call('ann', 'chat.get', { chat })).metadata, undefined);
+  await call(null, 'chat.update', { chat, metadata: {} });
+  assert.equal((await call('bob', 'chat.get', { chat })).metadata, undefined);
+  const direct = await call('ann', 'send', { to: 'bob', body: 'a' });
+  await call('bob', 'chat.update', { chat: direct.chat, metadata: { theme: 'dark' } });
+  assert.deepEqual((await call('ann', 'chat.get', { chat: direct.chat })).metadata, { theme: 'dark' });
+});
+
+test('user metadata stays until the backend replaces or removes it', async () => {
+  await call(null, 'user.set', { user: 'ann', metadata: { verified: true } });
+  await call(null, 'user.set', { user: 'ann', name: 'Ann' });
+  await call('ann', 'card.set', { avatar: 'a/1', metadata: { verified: 'very' } });
+  assert.deepEqual((await call('bob', 'card', { user: 'ann' })).metadata, { verified: true });
+  await call(null, 'user.set', { user: 'ann', metadata: {} });
+  assert.equal((await call('bob', 'card', { user: 'ann' })).metadata, undefined);
+});
