@@ -118,6 +118,7 @@ const message = object(
     replyTo: count,
     ...MENTIONS,
     forward: record,
+    metadata: record,
     clientMsgId: id,
   },
   CHAT_OR_USER,
@@ -153,7 +154,7 @@ export const SYNCHRONOUS = {
 export const ASYNCHRONOUS = {
   send: { message },
   cancel: { id },
-  edit: { chat: id, seq, body: text, options: options(MENTIONS) },
+  edit: { chat: id, seq, body: text, options: options({ ...MENTIONS, metadata: record }) },
   remove: { chat: id, seq, options: options({ forMe: flag }) },
   react: { chat: id, seq, reaction: id, on: flag },
   pin: { chat: id, seq, on: flag },
@@ -161,10 +162,12 @@ export const ASYNCHRONOUS = {
   createGroup: {
     name: optional(text),
     members: optional(list(user)),
-    options: options({ history: oneOf('all', 'from_join') }),
+    options: options({ history: oneOf('all', 'from_join'), metadata: record }),
   },
   createDirect: { user },
   rename: { chat: id, name: text },
+  setMetadata: { chat: id, metadata: record },
+  getChat: { chat: id },
   setPicture: { chat: id, picture: optional(record) },
   addMembers: { chat: id, members: list(user, 1) },
   removeMembers: { chat: id, members: list(user, 1) },
@@ -194,8 +197,8 @@ export const ASYNCHRONOUS = {
   addContact: { user, name: optional(text) },
   removeContact: { user },
   setName: { name: text },
-  // `user` and `name` are accepted, so that the result of card() can be changed and passed back.
-  setCard: { card: object({ avatar: text, locale: text, zone: text, user, name: text }) },
+  // `user`, `name` and `metadata` are accepted, so that the result of card() can be changed and passed back.
+  setCard: { card: object({ avatar: text, locale: text, zone: text, user, name: text, metadata: record }) },
   saveSettings: { settings: object({ hideRead: flag, requests: flag, push }) },
   setAudience: { audience: object({ online: shown, lastSeen: shown }) },
   setStatus: { status: object({ show: oneOf('auto', 'away', 'busy', 'invisible'), text, untilMs: time }) },

@@ -29,6 +29,13 @@ export const isMessage = (entry) => isDisplayed(entry) && entry.kind !== 'role' 
 /** @param {Message} entry @param {string} me */
 export const addsUser = ({ kind, users = [] }, me) => kind === 'added' && users.includes(me);
 
+/**
+ * Returns the metadata after an update: unchanged if `given` is absent, and removed if it is empty.
+ * @param {import('./protocol.js').Metadata} [current]
+ * @param {import('./protocol.js').Metadata} [given]
+ */
+export const metadataAfter = (current, given) => (!given ? current : Object.keys(given).length > 0 ? given : undefined);
+
 /** @param {string} id @returns {ChatRecord} */
 export function newChat(id) {
   return {
@@ -63,7 +70,7 @@ export function newChat(id) {
  */
 export function asDeleted(message) {
   if (message.deleted) return message;
-  const { body, contentType, attachments, mentions, mentionAll, quote, forwarded, editedMs, reactions, ...rest } =
+  const { body, contentType, attachments, mentions, mentionAll, quote, forwarded, editedMs, reactions, metadata, ...rest } =
     message;
   return { ...rest, ...(rest.kind === 'renamed' && { off: true }), deleted: true };
 }
@@ -83,8 +90,10 @@ export function changeMessage(message, entry, me) {
   if (message.deleted) return { ...message, asOf };
   if (entry.kind === 'deleted' || entry.deleted) return { ...asDeleted(message), asOf };
   if (entry.kind === 'edited') {
+    const { metadata, ...rest } = message;
     return {
-      ...message,
+      ...rest,
+      ...(entry.metadata && { metadata: entry.metadata }),
       body: entry.body,
       editedMs: entry.editedMs,
       mentions: entry.mentions,
@@ -223,6 +232,7 @@ function applyCount(chat, entry, me) {
 function applyMembership(chat, entry, me) {
   const users = entry.users ?? [];
   if (entry.name) chat.name = entry.name;
+  if (entry.metadata) chat.metadata = metadataAfter(chat.metadata, entry.metadata);
   if (entry.kind === 'renamed' && (entry.attachments || entry.off))
     chat.picture = entry.attachments && { seq: entry.seq, ref: entry.attachments[0].ref };
   if (entry.kind === 'created') chat.memberCount = users.length;
@@ -235,6 +245,7 @@ function applyMembership(chat, entry, me) {
   if (addsUser(entry, me)) Object.assign(chat, { role: 'member', outdated: true });
   if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me)) {
     Object.assign(chat, { role: 'none', memberCount: 0, pinnedMessages: [], rules: undefined, picture: undefined });
+    chat.metadata = undefined;
     chat.seen = Math.max(chat.seen, entry.count ?? 0);
   }
   if (entry.kind === 'rules') chat.rules = entry.rules;
@@ -279,6 +290,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.pinnedMessages = summary.pinned ?? [];
   chat.rules = summary.rules;
   chat.picture = summary.picture;
+  chat.metadata = summary.metadata;
   // If the last message is already cached, keep the cached copy. Inbox entries keep its reactions current. With the
   // summary's copy, it would be unknown which reaction entries have already been counted.
   if (!chat.last || chat.last.seq !== summary.last?.seq) chat.last = summary.last ?? null;
@@ -401,6 +413,7 @@ export function toPublicChat(record, items, contacts) {
     pinnedMessages: role === 'none' && !chat.channel ? [] : chat.pinnedMessages,
     rules: { ...DEFAULT_RULES, ...chat.rules },
     picture: chat.picture,
+    ...(chat.metadata && { metadata: chat.metadata }),
     pinned: own.pinned ?? false,
     archived: own.archived ?? false,
     markedUnread: own.markedUnread ?? false,

@@ -416,12 +416,12 @@ export class BaseClient extends ChannelMethods {
    * @param {string} chat
    * @param {number} seq
    * @param {string} body
-   * @param {{mentions?: string[], mentionAll?: boolean}} [options]
+   * @param {{mentions?: string[], mentionAll?: boolean, metadata?: import('./protocol.js').Metadata}} [options]
    * @returns {Promise<Sent>}
    */
-  edit(chat, seq, body, options = {}) {
+  edit(chat, seq, body, { metadata, ...options } = {}) {
     const hasMentions = Object.values(options).some((value) => value !== undefined);
-    return this.#write('message.edit', { ...(hasMentions ? options : { keepMentions: true }), chat, seq, body });
+    return this.#write('message.edit', { ...(hasMentions ? options : { keepMentions: true }), ...(metadata && { metadata }), chat, seq, body });
   }
   /** @param {string} chat @param {number} seq @param {{forMe?: boolean}} [options] @returns {Promise<Sent>} */
   remove(chat, seq, { forMe } = {}) {
@@ -449,11 +449,11 @@ export class BaseClient extends ChannelMethods {
   /**
    * @param {string} name
    * @param {string[]} members
-   * @param {{history?: 'all' | 'from_join'}} [options]
+   * @param {{history?: 'all' | 'from_join', metadata?: import('./protocol.js').Metadata}} [options]
    * @returns {Promise<Sent>}
    */
-  createGroup(name, members, { history } = {}) {
-    return this.#write('chat.create', { kind: 'group', name, members, history });
+  createGroup(name, members, { history, metadata } = {}) {
+    return this.#write('chat.create', { kind: 'group', name, members, history, ...(metadata && { metadata }) });
   }
   /** @param {string} user @returns {Promise<Sent>} */
   createDirect(user) {
@@ -462,6 +462,14 @@ export class BaseClient extends ChannelMethods {
   /** @param {string} chat @param {string} name @returns {Promise<Sent>} */
   rename(chat, name) {
     return this.#write('chat.update', { chat, name });
+  }
+  /** @param {string} chat @param {import('./protocol.js').Metadata} metadata @returns {Promise<Sent>} */
+  setMetadata(chat, metadata) {
+    return this.#write('chat.update', { chat, metadata });
+  }
+  /** @param {string} chat @returns {Promise<import('./protocol.js').Summary>} */
+  getChat(chat) {
+    return this.#call('ask', 'chat.get', { chat });
   }
   /**
    * @param {string} chat

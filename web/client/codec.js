@@ -1,5 +1,5 @@
 // Encodes and decodes frames of the parley.v1.json subprotocol. Field names are snake_case on the wire and camelCase in
-// JavaScript.
+// JavaScript. The keys inside `metadata` belong to the application and are never renamed.
 
 /** @typedef {import('./internal.js').Frame} Frame */
 
@@ -33,7 +33,7 @@ function renamed(value, rename, text) {
   /** @type {Record<string, any>} */
   const out = {};
   for (const [name, inner] of Object.entries(value))
-    if (inner !== undefined) out[rename(name)] = renamed(inner, rename, text);
+    if (inner !== undefined) out[rename(name)] = name === 'metadata' ? inner : renamed(inner, rename, text);
   return out;
 }
 

@@ -16,6 +16,7 @@ import type {
   MessageAt,
   Notify,
   PersonNow,
+  Metadata,
   Picture,
   PushList,
   ReadBy,
@@ -174,6 +175,8 @@ export interface Chat {
   rules: ChatRules;
   /** The group's avatar. `fileUrl(id, seq, ref)` returns its URL. */
   picture?: Picture;
+  /** Your application's data for this chat. */
+  metadata?: Metadata;
   pinned: boolean;
   archived: boolean;
   markedUnread: boolean;
@@ -209,6 +212,8 @@ export interface NewMessage {
   /** The IDs of the mentioned members. */
   mentions?: string[];
   mentionAll?: boolean;
+  /** Your application's data for this message. */
+  metadata?: Metadata;
   /** A message to forward, instead of a body. */
   forward?: MessageAt;
   /** The idempotency key: a message sent twice with the same ID is stored once. Generated if omitted. */
@@ -411,9 +416,10 @@ export declare class Client {
    * Edits, deletions and reactions are applied optimistically in `changed` and `history`. `pending` lists the
    * unconfirmed ones.
    *
-   * The message keeps its mentions, unless `options` has `mentions` or `mentionAll`. Then both are replaced.
+   * The message keeps its mentions, unless `options` has `mentions` or `mentionAll`. Then both are replaced. It
+   * keeps its metadata, unless `options.metadata` replaces it.
    */
-  edit(chat: string, seq: number, body: string, options?: { mentions?: string[]; mentionAll?: boolean }): Promise<Sent>;
+  edit(chat: string, seq: number, body: string, options?: { mentions?: string[]; mentionAll?: boolean; metadata?: Metadata }): Promise<Sent>;
   /** Deletes a message for everyone, or with `forMe` only for this user. */
   remove(chat: string, seq: number, options?: { forMe?: boolean }): Promise<Sent>;
   react(chat: string, seq: number, reaction: string, on?: boolean): Promise<Sent>;
@@ -438,9 +444,13 @@ export declare class Client {
    */
   fileUrl(chat: string, seq: number, ref: string): Promise<string>;
 
-  createGroup(name: string, members: string[], options?: { history?: 'all' | 'from_join' }): Promise<Sent>;
+  createGroup(name: string, members: string[], options?: { history?: 'all' | 'from_join'; metadata?: Metadata }): Promise<Sent>;
   createDirect(user: string): Promise<Sent>;
   rename(chat: string, name: string): Promise<Sent>;
+  /** Replaces the chat's metadata. An empty object removes it. */
+  setMetadata(chat: string, metadata: Metadata): Promise<Sent>;
+  /** Gets a chat's current summary from the server. `chat()` returns the cached state. */
+  getChat(chat: string): Promise<import('./protocol.js').Summary>;
   /** Sets the group's avatar to the result of `upload({ chat }, …)`. Omit `picture` to remove the avatar. */
   setPicture(chat: string, picture?: Attachment): Promise<Sent>;
   addMembers(chat: string, members: string[]): Promise<Sent>;

@@ -121,6 +121,7 @@ export interface ChatRecord {
   pinnedMessages: number[];
   rules?: ChatRules;
   picture?: Picture;
+  metadata?: import('./protocol.js').Metadata;
   unavailable: boolean;
   /** True if the entries do not determine the chat's details, so that they must be fetched from the chat list. */
   outdated?: boolean;

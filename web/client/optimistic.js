@@ -1,6 +1,6 @@
 // Optimistic updates: shows the user's edits, deletions and reactions before the server has confirmed them. engine.js
 // passes every message through here, so that changes made offline are visible. Does no I/O.
-import { changeMessage, isSameReaction } from './chats.js';
+import { changeMessage, isSameReaction, metadataAfter } from './chats.js';
 
 /**
  * @typedef {import('./internal.js').OutboxItem} OutboxItem
@@ -18,7 +18,8 @@ function after(message, { type, fields, atMs }) {
   const isMine = message.reactions?.some((one) => isSameReaction(one.reaction, reaction) && one.mine) ?? false;
   if (KINDS[type] === 'reacted' && isMine === !off) return message;
   const kept = fields.keepMentions && { mentions: message.mentions, mentionAll: message.mentionAll };
-  const entry = { ...fields, ...kept, chat: message.chat, seq: 1, kind: KINDS[type], sender: 'me', editedMs: atMs };
+  const metadata = metadataAfter(message.metadata, fields.metadata);
+  const entry = { ...fields, ...kept, metadata, chat: message.chat, seq: 1, kind: KINDS[type], sender: 'me', editedMs: atMs };
   const { asOf, ...now } = changeMessage({ ...message }, entry, 'me');
   return now;
 }

@@ -18,6 +18,8 @@ export interface Attachment {
   /** True if this is a thumbnail of the preceding attachment. */
   preview?: boolean;
 }
+/** A JSON object of at most 2,048 bytes that your application defines. Its keys are never renamed. */
+export type Metadata = Record<string, any>;
 export interface MessageAt {
   chat: string;
   seq: number;
@@ -58,6 +60,8 @@ export interface Message {
   contentType?: string;
   body?: string;
   attachments?: Attachment[];
+  /** The message's metadata. For the kinds created, added and renamed, the chat's. */
+  metadata?: Metadata;
   /** The number of messages in the chat up to and including this one. Unread counts are derived from it. */
   count?: number;
   /** The affected users, for the kinds created, added, removed, left and role. */
@@ -159,6 +163,7 @@ export interface Summary {
   pinned?: number[];
   rules?: ChatRules;
   picture?: Picture;
+  metadata?: Metadata;
   channel?: boolean;
   notify?: Notify;
 }
@@ -244,6 +249,8 @@ export interface CardShown {
   user: string;
   name?: string;
   avatar?: string;
+  /** Only your backend can set it. */
+  metadata?: Metadata;
   locale?: string;
   zone?: string;
 }

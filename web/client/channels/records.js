@@ -14,7 +14,7 @@ export const readsLog = (chat) => Boolean(chat?.channel) && chat?.role !== 'owne
  */
 export function applyRemoval(chat) {
   Object.assign(chat, { role: 'none', memberCount: 0, last: null, pinnedMessages: [] });
-  chat.rules = chat.picture = chat.notify = undefined;
+  chat.rules = chat.picture = chat.metadata = chat.notify = undefined;
 }
 
 /**
@@ -62,6 +62,7 @@ export function applyChannelSummary(chat, summary, isBehind) {
     request: summary.request ?? false,
     rules: summary.rules,
     picture: summary.picture,
+    metadata: summary.metadata,
     notify: summary.notify,
   });
 }
