@@ -35,7 +35,7 @@ show = $(Q)$(if $(Q),$(if $(SILENT),,printf '  %-6s %s\n' $(1) $@;))
 LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) -o $@ $^
 
 PROTOS := client mesh store
-PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h)
+PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h) $(B)/proto/client_descriptions.h
 PROTO_O := $(PROTOS:%=$(B)/proto/%.pack.o)
 sources = $(sort $(shell find $(1) -name '$(or $(2),*.c)'))
 LIB_C := $(filter-out command/main.c,$(call sources,mesh presence edge router push store client command))
@@ -59,6 +59,10 @@ $(B)/proto/%.pb-c.c $(B)/proto/%.pb-c.h &: proto/%.proto
 $(B)/proto/%.pack.c: $(B)/proto/%.pb-c.c proto/pack.awk
 	$(call show,GEN) awk -f proto/pack.awk $< > $@.tmp && mv $@.tmp $@
 
+$(B)/proto/client_descriptions.h: proto/describe.awk proto/client.proto edge/auth/request_types.h
+	@mkdir -p $(@D)
+	$(call show,GEN) awk -f $^ > $@.tmp && mv $@.tmp $@
+
 $(B)/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
 	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
 
@@ -71,6 +75,7 @@ $(B)/%.o: %.c | $(PROTO_H)
 	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
 
 $(B)/command/operator/cmd_console.o: command/operator/console.html
+$(B)/edge/openapi/openapi_descriptions.o: $(B)/proto/client_descriptions.h
 $(B)/command/size/costs.o: command/size/costs.json
 
 $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)

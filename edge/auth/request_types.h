@@ -34,7 +34,8 @@ typedef enum edge_request_flag {
  *   PERMISSION  the suffix of EDGE_RIGHT_*
  *   CLASS       the suffix of an edge_request_class
  *
- * The other columns are described in edge_request_type. */
+ * The other columns are described in edge_request_type. The heading above a row is its OpenAPI tag
+ * (proto/describe.awk). */
 /* clang-format off */
 #define EDGE_REQUEST_TYPES(X)                                                                                          \
     /* ---- Connection ---- */                                                                                         \
@@ -53,7 +54,7 @@ typedef enum edge_request_flag {
     X(ABOUT, about, edge_login_about, NONE, READ, EDGE_REQUEST_PUBLIC, "about", "",                                    \
       "Get the server properties that a client needs before login.")                                                   \
     /* ---- Messages ---- */                                                                                           \
-    X(SEND, send, edge_handle_send, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "ack", "client_msg_id",                   \
+    X(SEND, send, edge_handle_send, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "ack", "client_msg_id chat|to",           \
       "Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat.")              \
     X(HISTORY, history, edge_handle_history, READ, READ, 0, "page", "chat",                                            \
       "List the messages of a chat, paginated: the newest, or those before, after or around a message.")               \
@@ -72,7 +73,7 @@ typedef enum edge_request_flag {
       "Add a reaction to a message, or remove it.")                                                                    \
     X(MESSAGE_PIN, message_pin, edge_handle_message_pin, SEND, WRITE, 0, "ack", "chat client_msg_id seq",              \
       "Pin a message in its chat, or unpin it.")                                                                       \
-    X(UPLOAD, upload, edge_handle_media_upload, SEND, WRITE, 0, "link", "content_type size",                           \
+    X(UPLOAD, upload, edge_handle_media_upload, SEND, WRITE, 0, "link", "content_type size chat|to",                   \
       "Get a signed URL for uploading a file, which a message can then attach.")                                       \
     X(DOWNLOAD, download, edge_handle_media_download, READ, READ, 0, "link", "chat seq ref",                           \
       "Get a signed URL for downloading an attachment.")                                                               \
@@ -107,9 +108,9 @@ typedef enum edge_request_flag {
     X(HEADS, heads, edge_handle_heads, READ, READ, 0, "chats", "chats",                                                \
       "Get the current summaries of up to 100 chats, with exact unread counts.")                                       \
     /* ---- Invite links and bans ---- */                                                                              \
-    X(CHAT_JOIN, chat_join, edge_handle_chat_join, MANAGE, WRITE, 0, "chat", "client_msg_id",                          \
+    X(CHAT_JOIN, chat_join, edge_handle_chat_join, MANAGE, WRITE, 0, "chat", "client_msg_id chat|invite",              \
       "Join a group or channel with an `invite` link, or an open `chat` by its ID.")                                   \
-    X(CHAT_PEEK, chat_peek, edge_handle_chat_peek, READ, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "chat", "",                \
+    X(CHAT_PEEK, chat_peek, edge_handle_chat_peek, READ, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "chat", "chat|invite",     \
       "Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs.")   \
     X(CHAT_INVITE, chat_invite, edge_handle_chat_invite, MANAGE, WRITE, 0, "invite", "chat",                           \
       "Create an invite link, optionally with an expiry time and a use limit.")                                        \
@@ -208,7 +209,7 @@ typedef struct edge_request_type {
     edge_request_class request_class;
     unsigned flags;       /* edge_request_flag bits */
     const char *response; /* for OpenAPI: the member of Event.body that the client gets on success */
-    const char *required; /* for OpenAPI: the required fields, separated by spaces */
+    const char *required; /* for OpenAPI: the required fields, separated by spaces; the last may be a choice, "a|b" */
     const char *summary;  /* for OpenAPI; copied into JSON unescaped */
 } edge_request_type;
 

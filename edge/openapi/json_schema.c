@@ -6,7 +6,7 @@
 
 #include "mesh/id.h"
 
-void edge_json_schema_refer(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, mesh_buf *out)
+static void put_reference(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, mesh_buf *out)
 {
     size_t i = 0;
     while (i < to->n && to->all[i] != desc) {
@@ -16,13 +16,20 @@ void edge_json_schema_refer(edge_json_schemas *to, const ProtobufCMessageDescrip
         assert(to->n < EDGE_JSON_SCHEMAS_MAX);
         to->all[to->n++] = desc;
     }
-    mesh_buf_printf(out, "{\"$ref\":\"#/components/schemas/%s\"}", desc->short_name);
+    mesh_buf_printf(out, "\"$ref\":\"#/components/schemas/%s\"", desc->short_name);
+}
+
+void edge_json_schema_refer(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, mesh_buf *out)
+{
+    mesh_buf_puts(out, "{");
+    put_reference(to, desc, out);
+    mesh_buf_puts(out, "}");
 }
 
 static void put_enum(const ProtobufCEnumDescriptor *desc, mesh_buf *out)
 {
     size_t prefix = edge_json_enum_prefix(desc);
-    mesh_buf_puts(out, "{\"type\":\"string\",\"enum\":[");
+    mesh_buf_puts(out, "\"type\":\"string\",\"enum\":[");
     for (unsigned i = 0; i < desc->n_values; i++) {
         mesh_buf_puts(out, i == 0 ? "\"" : ",\"");
         for (const char *s = desc->values[i].name + prefix; *s != '\0'; s++) {
@@ -31,53 +38,64 @@ static void put_enum(const ProtobufCEnumDescriptor *desc, mesh_buf *out)
         }
         mesh_buf_puts(out, "\"");
     }
-    mesh_buf_puts(out, "]}");
+    mesh_buf_puts(out, "]");
 }
 
-static void put_string(const char *name, uint32_t max, mesh_buf *out)
+static void put_string(const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
-    mesh_buf_puts(out, "{\"type\":\"string\"");
+    const char *name = field->name;
+    int min = field->label == PROTOBUF_C_LABEL_REPEATED ? 1 : 0; /* an empty field is the same as an absent one */
+    mesh_buf_puts(out, "\"type\":\"string\"");
     if (edge_json_schema_is_user(name)) {
-        mesh_buf_printf(out, ",\"pattern\":\"^[!-~]{1,%d}$\"", MESH_USER_ID_MAX);
+        mesh_buf_printf(out, ",\"pattern\":\"^[!-~]{%d,%d}$\"", min, MESH_USER_ID_MAX);
     } else if (edge_json_schema_is_id(name)) {
-        mesh_buf_printf(out, ",\"pattern\":\"^[A-Za-z0-9_.:-]{1,%d}$\"", MESH_ID_MAX);
+        mesh_buf_printf(out, ",\"pattern\":\"^[A-Za-z0-9_.:-]{%d,%d}$\"", min, MESH_ID_MAX);
     } else if (max > 0) {
         mesh_buf_printf(out, ",\"maxLength\":%u", max);
     }
-    mesh_buf_puts(out, "}");
 }
 
-/* Appends the schema of a single value of the field. `max` is its maximum length or value, or 0 for no limit. */
+/* Appends the keywords of the schema of a single value of the field. `max` is its maximum length or value, or 0 for no
+ * limit. */
 static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     switch (field->type) {
     case PROTOBUF_C_TYPE_MESSAGE:
-        edge_json_schema_refer(to, field->descriptor, out);
+        put_reference(to, field->descriptor, out);
         break;
     case PROTOBUF_C_TYPE_ENUM:
         put_enum(field->descriptor, out);
         break;
     case PROTOBUF_C_TYPE_BOOL:
-        mesh_buf_puts(out, "{\"type\":\"boolean\"}");
+        mesh_buf_puts(out, "\"type\":\"boolean\"");
         break;
     case PROTOBUF_C_TYPE_UINT32:
-        mesh_buf_printf(out, "{\"type\":\"integer\",\"minimum\":0,\"maximum\":%u}", max > 0 ? max : UINT32_MAX);
+        mesh_buf_printf(out, "\"type\":\"integer\",\"minimum\":0,\"maximum\":%u", max > 0 ? max : UINT32_MAX);
         break;
     case PROTOBUF_C_TYPE_UINT64:
-        mesh_buf_puts(out, "{\"type\":\"integer\",\"minimum\":0,\"maximum\":");
+        mesh_buf_puts(out, "\"type\":\"integer\",\"minimum\":0,\"maximum\":");
         edge_json_print_uint(EDGE_JSON_INT_MAX, out);
-        mesh_buf_puts(out, "}");
         break;
     case PROTOBUF_C_TYPE_FIXED64:
-        mesh_buf_puts(out, "{\"type\":\"string\",\"pattern\":\"^[0-9]{1,20}$\"}");
+        mesh_buf_puts(out, "\"type\":\"string\",\"pattern\":\"^[0-9]{1,20}$\"");
         break;
     default:
         if (edge_json_is_object_field(field)) {
-            mesh_buf_puts(out, "{\"type\":\"object\",\"additionalProperties\":true}");
+            mesh_buf_puts(out, "\"type\":\"object\",\"additionalProperties\":true");
         } else {
-            put_string(field->name, max, out);
+            put_string(field, max, out);
         }
         break;
+    }
+}
+
+void edge_json_schema_put_description(const ProtobufCMessageDescriptor *of, const char *field, mesh_buf *out)
+{
+    const char *text = edge_json_schema_description(of, field);
+    if (text != NULL) {
+        mesh_buf_puts(out, "\"description\":");
+        edge_json_print_string(text, out);
+        mesh_buf_puts(out, ",");
     }
 }
 
@@ -85,21 +103,45 @@ void edge_json_schema_put_field(edge_json_schemas *to, const ProtobufCMessageDes
                                 const ProtobufCFieldDescriptor *field, mesh_buf *out)
 {
     uint32_t max = edge_json_schema_limit(of, field->name);
+    mesh_buf_puts(out, "{");
+    edge_json_schema_put_description(of, field->name, out);
     if (field->label != PROTOBUF_C_LABEL_REPEATED) {
         put_value(to, field, max, out);
-        return;
-    }
-    mesh_buf_puts(out, "{\"type\":\"array\",\"items\":");
-    put_value(to, field, 0, out);
-    if (max > 0) {
-        mesh_buf_printf(out, ",\"maxItems\":%u", max);
+    } else {
+        mesh_buf_puts(out, "\"type\":\"array\",\"items\":{");
+        put_value(to, field, 0, out);
+        mesh_buf_puts(out, "}");
+        if (max > 0) {
+            mesh_buf_printf(out, ",\"maxItems\":%u", max);
+        }
     }
     mesh_buf_puts(out, "}");
 }
 
+void edge_json_schema_put_names(const char *names, mesh_buf *out)
+{
+    const char *comma = "";
+    while (*names != '\0') {
+        size_t n = strcspn(names, " ");
+        if (memchr(names, '|', n) == NULL) {
+            mesh_buf_printf(out, "%s\"%.*s\"", comma, (int)n, names);
+            comma = ",";
+        }
+        names += n + (names[n] == ' ');
+    }
+}
+
 static void put_schema(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, mesh_buf *out)
 {
-    mesh_buf_printf(out, "\"%s\":{\"type\":\"object\",\"properties\":{", desc->short_name);
+    const char *required = edge_json_schema_required(desc);
+    mesh_buf_printf(out, "\"%s\":{", desc->short_name);
+    edge_json_schema_put_description(desc, "", out);
+    if (required[0] != '\0') {
+        mesh_buf_puts(out, "\"required\":[");
+        edge_json_schema_put_names(required, out);
+        mesh_buf_puts(out, "],");
+    }
+    mesh_buf_puts(out, "\"type\":\"object\",\"properties\":{");
     for (unsigned i = 0; i < desc->n_fields; i++) {
         mesh_buf_printf(out, "%s\"%s\":", i == 0 ? "" : ",", desc->fields[i].name);
         edge_json_schema_put_field(to, desc, &desc->fields[i], out);

@@ -4,7 +4,7 @@
 
 #include "edge/codec/json.h"
 
-#define EDGE_JSON_SCHEMAS_MAX 200
+#define EDGE_JSON_SCHEMAS_MAX 256
 
 typedef struct edge_json_schemas { /* the messages referenced so far; zero-initialize it */
     const ProtobufCMessageDescriptor *all[EDGE_JSON_SCHEMAS_MAX];
@@ -16,13 +16,26 @@ void edge_json_schema_refer(edge_json_schemas *to, const ProtobufCMessageDescrip
 /* Appends the schema of a field of message `of`. */
 void edge_json_schema_put_field(edge_json_schemas *to, const ProtobufCMessageDescriptor *of,
                                 const ProtobufCFieldDescriptor *field, mesh_buf *out);
+/* Appends `"description":"...",` for a field of message `of`, or for the message if `field` is "". Appends nothing if
+ * there is no description. */
+void edge_json_schema_put_description(const ProtobufCMessageDescriptor *of, const char *field, mesh_buf *out);
+/* Appends "a","b" for the space-separated names in `names`. It skips alternatives such as "chat|to". */
+void edge_json_schema_put_names(const char *names, mesh_buf *out);
 /* Appends "Name":{...} for each referenced message, including those that these schemas reference. */
 void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out);
 /* Appends the wire name of a member of Request.body or Event.body: chat_create becomes "chat.create". */
 void edge_json_schema_put_type(const char *member, mesh_buf *out);
 
-/* ---- field constraints (openapi_descriptions.c) ---- */
+/* ---- descriptions and field constraints (openapi_descriptions.c) ---- */
 
+/* Returns the comment in client.proto for a field of message `of`, or for the message if `field` is "". Returns NULL if
+ * there is none. */
+const char *edge_json_schema_description(const ProtobufCMessageDescriptor *of, const char *field);
+/* Returns the heading above a Client__Request__BodyCase in the request table, or NULL if it has no row. */
+const char *edge_json_schema_tag(uint32_t request);
+/* Returns the space-separated fields that a message has wherever it appears. The request table lists those of requests.
+ */
+const char *edge_json_schema_required(const ProtobufCMessageDescriptor *of);
 /* Returns the maximum length, item count or value of a field of message `of`, or 0 if none is specified. */
 uint32_t edge_json_schema_limit(const ProtobufCMessageDescriptor *of, const char *field);
 bool edge_json_schema_is_user(const char *field); /* whether string fields with this name are user IDs */

@@ -1,5 +1,6 @@
 /* Generates the OpenAPI document for /v1 from the protobuf descriptors and the request table, so that it always matches
  * the implementation. */
+#include <stdio.h>
 #include <string.h>
 
 #include "edge/auth/request_types.h"
@@ -11,7 +12,10 @@ static void put_answer(edge_json_schemas *to, const char *name, mesh_buf *out)
         protobuf_c_message_descriptor_get_field_by_name(&client__event__descriptor, name);
     mesh_buf_puts(out, "{\"application/json\":{\"schema\":{\"allOf\":[");
     edge_json_schema_refer(to, event->descriptor, out);
-    mesh_buf_puts(out, ",{\"type\":\"object\",\"required\":[\"type\"],\"properties\":{\"type\":{\"const\":\"");
+    mesh_buf_puts(
+        out,
+        ",{\"$ref\":\"#/components/schemas/Ignored\"},{\"type\":\"object\",\"required\":[\"type\"],\"properties\":{"
+        "\"type\":{\"description\":\"The type of the response.\",\"const\":\"");
     edge_json_schema_put_type(name, out);
     mesh_buf_puts(out, "\"}}}]}}}");
 }
@@ -36,41 +40,67 @@ static bool has_word(const char *words, const char *word)
     return true;
 }
 
-/* Appends the list of a request's required fields. The list belongs to the request and not to the schema of its
- * protobuf message, because responses share that schema and omit empty fields. */
-static void put_needs(const char *needs, mesh_buf *out)
+/* Appends a schema that requires the space-separated fields in `needs`. It repeats their definitions, because
+ * openapi-typescript ignores `required` for a property that another member of allOf defines. */
+static void put_required(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, const char *needs,
+                         mesh_buf *out)
 {
-    if (needs[0] == '\0') {
-        return;
-    }
-    mesh_buf_puts(out, ",{\"required\":[\"");
-    for (; *needs != '\0'; needs++) {
-        if (*needs == ' ') {
-            mesh_buf_puts(out, "\",\"");
-        } else {
-            mesh_buf_put(out, needs, 1);
+    const char *comma = "";
+    mesh_buf_puts(out, "{\"type\":\"object\",\"required\":[");
+    edge_json_schema_put_names(needs, out);
+    mesh_buf_puts(out, "],\"properties\":{");
+    for (unsigned i = 0; i < desc->n_fields; i++) {
+        if (has_word(needs, desc->fields[i].name)) {
+            mesh_buf_printf(out, "%s\"%s\":", comma, desc->fields[i].name);
+            edge_json_schema_put_field(to, desc, &desc->fields[i], out);
+            comma = ",";
         }
     }
-    mesh_buf_puts(out, "\"]}");
+    mesh_buf_puts(out, "}}");
+}
+
+/* Appends the schemas for the `required` column of a request, each after a comma. They belong to the request and not to
+ * the schema of its protobuf message, because responses share that schema and omit empty fields. */
+static void put_needs(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, const char *needs, mesh_buf *out)
+{
+    char first[32], second[32];
+    const char *last = strrchr(needs, ' ');
+    bool either = sscanf(last != NULL ? last + 1 : needs, "%31[^|]|%31s", first, second) == 2;
+    if (last != NULL || (!either && needs[0] != '\0')) {
+        mesh_buf_puts(out, ",");
+        put_required(to, desc, needs, out);
+    }
+    if (either) {
+        mesh_buf_puts(out, ",{\"anyOf\":[");
+        put_required(to, desc, first, out);
+        mesh_buf_puts(out, ",");
+        put_required(to, desc, second, out);
+        mesh_buf_puts(out, "]}");
+    }
 }
 
 static void put_parameters(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, const char *needs,
                            mesh_buf *out)
 {
-    mesh_buf_puts(out, "\"parameters\":[{\"$ref\":\"#/components/parameters/as\"}");
+    mesh_buf_puts(
+        out, "\"parameters\":[{\"$ref\":\"#/components/parameters/as\"},{\"$ref\":\"#/components/parameters/strict\"}");
     for (unsigned i = 0; i < desc->n_fields; i++) {
         const char *name = desc->fields[i].name;
-        mesh_buf_printf(out, ",{\"name\":\"%s\",\"in\":\"query\",%s\"schema\":", name,
+        mesh_buf_printf(out, ",{\"name\":\"%s\",\"in\":\"query\",%s", name,
                         has_word(needs, name) ? "\"required\":true," : "");
+        edge_json_schema_put_description(desc, name, out);
+        mesh_buf_puts(out, "\"schema\":");
         edge_json_schema_put_field(to, desc, &desc->fields[i], out);
         mesh_buf_puts(out, "}");
     }
     mesh_buf_puts(out, "],");
 }
 
-/* Appends the summary of the request and the permission that an API key needs for it. */
-static void put_about(const edge_request_type *type, mesh_buf *out)
+/* Appends the tag and summary of the request, and the permission that an API key needs for it. */
+static void put_about(uint32_t request, mesh_buf *out)
 {
+    const edge_request_type *type = edge_request_types_get(request);
+    mesh_buf_printf(out, "\"tags\":[\"%s\"],", edge_json_schema_tag(request));
     mesh_buf_printf(out, "\"summary\":\"%s\",", type->summary);
     if (type->permission != EDGE_RIGHT_NONE) {
         mesh_buf_printf(out, "\"description\":\"An API key needs the `%s` permission.\",",
@@ -89,20 +119,24 @@ static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *requ
     mesh_buf_puts(out, ",\"/v1/");
     edge_json_schema_put_type(request->name, out);
     mesh_buf_printf(out,
-                    "\":{\"post\":{\"operationId\":\"%s\",\"requestBody\":{\"content\":{\"application/json\":"
+                    "\":{\"post\":{\"operationId\":\"%s\",\"requestBody\":{%s\"content\":{\"application/json\":"
                     "{\"schema\":{\"allOf\":[",
-                    request->name);
-    edge_json_schema_refer(to, request->descriptor, out);
-    mesh_buf_puts(out, ",{\"$ref\":\"#/components/schemas/As\"}");
-    put_needs(type->required, out);
+                    request->name, type->required[0] != '\0' ? "\"required\":true," : "");
+    const ProtobufCMessageDescriptor *fields = request->descriptor;
+    if (fields->n_fields > 0) { /* for an empty object, openapi-typescript generates a type that forbids `as` */
+        edge_json_schema_refer(to, fields, out);
+        mesh_buf_puts(out, ",");
+    }
+    mesh_buf_puts(out, "{\"$ref\":\"#/components/schemas/As\"},{\"$ref\":\"#/components/schemas/Strict\"}");
+    put_needs(to, fields, type->required, out);
     mesh_buf_puts(out, "]}}}},");
     put_security(type, out);
-    put_about(type, out);
+    put_about(request->id, out);
     put_answers(to, type->response, out);
     if (type->request_class == EDGE_REQUEST_READ) {
         mesh_buf_printf(out, ",\"get\":{\"operationId\":\"get_%s\",", request->name);
         put_security(type, out);
-        put_about(type, out);
+        put_about(request->id, out);
         put_parameters(to, request->descriptor, type->required, out);
         put_answers(to, type->response, out);
     }
@@ -114,17 +148,21 @@ static const char HEAD[] =
     "\"Each request corresponds to one frame of the client protocol. An omitted field has its default value: 0, false, "
     "an empty string or an empty "
     "list.\"},\"servers\":[{\"url\":\"/\"}],\"security\":[{\"token\":[]},{\"key\":[]}],\"paths\":{"
-    "\"/v1/poll\":{\"post\":{\"operationId\":\"poll\",\"description\":\"Long polling, for clients that cannot open a "
+    "\"/v1/poll\":{\"post\":{\"operationId\":\"poll\",\"tags\":[\"Connection\"],\"description\":\"Long polling, for "
+    "clients that cannot open a "
     "WebSocket. Both bodies have one JSON frame per line. The first frame of the request must be "
     "`hello`.\",\"requestBody\":{\"required\":true,\"content\":"
     "{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},\"responses\":{\"200\":{\"description\":\"The "
     "queued frames, ending with `polled`.\",\"content\":{\"application/x-ndjson\":{\"schema\":{\"type\":\"string\"}}}},"
     "\"default\":{\"$ref\":\"#/components/responses/Error\"}}}},"
-    "\"/v1/events\":{\"get\":{\"operationId\":\"events\",\"description\":\"Server-sent events, for receive-only "
+    "\"/v1/events\":{\"get\":{\"operationId\":\"events\",\"tags\":[\"Connection\"],\"description\":\"Server-sent "
+    "events, for receive-only "
     "clients. Each event is one "
-    "frame.\",\"parameters\":[{\"name\":\"device\",\"in\":\"query\",\"required\":true,\"schema\":"
+    "frame.\",\"parameters\":[{\"name\":\"device\",\"in\":\"query\",\"required\":true,\"description\":\"ID of this "
+    "device.\",\"schema\":"
     "{\"type\":\"string\"}},{\"name\":\"channel\",\"in\":\"query\",\"description\":\"A channel to watch.\",\"schema\":"
-    "{\"type\":\"string\"}},{\"name\":\"Last-Event-ID\",\"in\":\"header\",\"schema\":{\"type\":\"string\"}}],"
+    "{\"type\":\"string\"}},{\"name\":\"Last-Event-ID\",\"in\":\"header\",\"description\":\"The ID of the last event "
+    "received, to resume the stream.\",\"schema\":{\"type\":\"string\"}}],"
     "\"responses\":{\"200\":{\"description\":\"An event "
     "stream.\",\"content\":{\"text/event-stream\":{\"schema\":{\"type\":"
     "\"string\"}}}},\"default\":{\"$ref\":\"#/components/responses/Error\"}}}}";
@@ -134,8 +172,38 @@ static const char AS[] =
     "\"As\":{\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
     "\"as\":{\"type\":\"string\",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
     "\"as_name\":{\"type\":\"string\",\"description\":\"The sender name to show on the message.\"}}}";
-static const char AS_PARAMETER[] = "\"parameters\":{\"as\":{\"name\":\"as\",\"in\":\"query\",\"schema\":{\"$ref\":"
-                                   "\"#/components/schemas/As/properties/as\"}}},";
+#define ABOUT_STRICT                                                                                                   \
+    "\"description\":\"Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields.\""
+/* JSON Schema of the request and response fields that concern unknown fields (edge/codec/json_ignored.h). */
+static const char UNKNOWN_FIELDS[] =
+    ",\"Strict\":{\"type\":\"object\",\"properties\":{\"strict\":{\"type\":\"boolean\"," ABOUT_STRICT "}}},"
+    "\"Ignored\":{\"type\":\"object\",\"properties\":{"
+    "\"ignored_fields\":{\"type\":\"array\",\"items\":{\"type\":\"string\"},"
+    "\"description\":\"The request's unknown fields and, with a leading `?`, its unused query parameters.\"},"
+    "\"ignored_more\":{\"type\":\"integer\",\"description\":\"The number of names that did not fit in "
+    "ignored_fields.\"}}}";
+static const char PARAMETERS[] =
+    "\"parameters\":{\"as\":{\"name\":\"as\",\"in\":\"query\",\"description\":\"The user that an API key acts as.\","
+    "\"schema\":{\"type\":\"string\"}},"
+    "\"strict\":{\"name\":\"strict\",\"in\":\"query\"," ABOUT_STRICT ",\"schema\":{\"type\":\"boolean\"}}},";
+
+/* Appends the list of tags, in the order of the request table. */
+static void put_tags(mesh_buf *out)
+{
+#define REQUEST(TYPE, ...) CLIENT__REQUEST__BODY_##TYPE,
+    static const uint32_t requests[] = { EDGE_REQUEST_TYPES(REQUEST) };
+#undef REQUEST
+    const char *previous = "";
+    mesh_buf_puts(out, "\"tags\":[");
+    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
+        const char *tag = edge_json_schema_tag(requests[i]);
+        if (strcmp(tag, previous) != 0) {
+            mesh_buf_printf(out, "{\"name\":\"%s\"},", tag);
+        }
+        previous = tag;
+    }
+    mesh_buf_puts(out, "{\"name\":\"Webhooks\"}],");
+}
 
 void edge_openapi(mesh_buf *out)
 {
@@ -150,9 +218,10 @@ void edge_openapi(mesh_buf *out)
         }
     }
     mesh_buf_puts(out, "},");
+    put_tags(out);
     edge_openapi_webhooks(&to, out);
     mesh_buf_puts(out, "\"components\":{");
-    mesh_buf_puts(out, AS_PARAMETER);
+    mesh_buf_puts(out, PARAMETERS);
     mesh_buf_puts(out, "\"securitySchemes\":{\"token\":{\"type\":\"http\",\"scheme\":\"bearer\","
                        "\"bearerFormat\":\"JWT\"},\"key\":{\"type\":\"http\",\"scheme\":\"bearer\","
                        "\"description\":\"An API key, created with `parley key "
@@ -161,6 +230,7 @@ void edge_openapi(mesh_buf *out)
     put_answer(&to, "error", out);
     mesh_buf_puts(out, "}},\"schemas\":{");
     mesh_buf_puts(out, AS);
+    mesh_buf_puts(out, UNKNOWN_FIELDS);
     mesh_buf_puts(out, ",");
     edge_json_schema_put_all(&to, out);
     mesh_buf_puts(out, "}}}\n");

@@ -1,5 +1,5 @@
-/* Field constraints for the OpenAPI and AsyncAPI documents: maximum sizes, and which strings are IDs. They are
- * listed here because proto/client.proto states them only in comments. */
+/* Descriptions, tags and field constraints for the OpenAPI and AsyncAPI documents. The constraints are listed here
+ * because proto/client.proto states them only in comments. */
 #include "edge/openapi/json_schema.h"
 
 #include <string.h>
@@ -7,7 +7,55 @@
 #include "edge/common/types.h"
 #include "mesh/msg/content_check.h"
 
-/* Maximum characters of a string, elements of a list, or value of a number. */
+static const struct {
+    const char *message, *field, *text;
+} descriptions[] = {
+#define DESCRIPTION(message, field, text) { message, field, text },
+#define TAG(request, text)
+#include "client_descriptions.h"
+#undef DESCRIPTION
+#undef TAG
+};
+
+static const char *const tags[] = {
+#define DESCRIPTION(message, field, text)
+#define TAG(request, text) [CLIENT__REQUEST__BODY_##request] = (text),
+#include "client_descriptions.h"
+#undef DESCRIPTION
+#undef TAG
+};
+
+const char *edge_json_schema_description(const ProtobufCMessageDescriptor *of, const char *field)
+{
+    const char *common = NULL;
+    for (size_t i = 0; i < sizeof descriptions / sizeof *descriptions; i++) {
+        if (descriptions[i].field[0] != field[0] || strcmp(descriptions[i].field, field) != 0) {
+            continue;
+        }
+        if (strcmp(descriptions[i].message, of->short_name) == 0) {
+            return descriptions[i].text;
+        }
+        common = descriptions[i].message[0] == '\0' ? descriptions[i].text : common;
+    }
+    return common;
+}
+
+const char *edge_json_schema_tag(uint32_t request)
+{
+    return request < sizeof tags / sizeof *tags ? tags[request] : NULL;
+}
+
+const char *edge_json_schema_required(const ProtobufCMessageDescriptor *of)
+{
+    return of == &client__attachment__descriptor    ? "ref"
+           : of == &client__message_at__descriptor  ? "chat seq"
+           : of == &client__old_message__descriptor ? "client_msg_id ts_ms"
+           : of == &client__error__descriptor       ? "code name message"
+                                                    : "";
+}
+
+/* Maximum code points of a string, elements of a list, or value of a number. The server counts the grapheme clusters of
+ * a name, which JSON Schema cannot express. A name therefore has its byte limit here, which no valid name exceeds. */
 static const struct {
     const ProtobufCMessageDescriptor *of;
     const char *field;
@@ -15,14 +63,14 @@ static const struct {
 } limits[] = {
     { &client__send__descriptor, "content_type", MESH_CONTENT_TYPE_MAX },
     { &client__attachment__descriptor, "content_type", MESH_CONTENT_TYPE_MAX },
-    { &client__attachment__descriptor, "name", MESH_ATTACHMENT_NAME },
+    { &client__attachment__descriptor, "name", MESH_NAME_BYTES(MESH_ATTACHMENT_NAME) },
     { &client__upload__descriptor, "content_type", MESH_CONTENT_TYPE_MAX },
     { &client__send__descriptor, "body", MESH_TEXT_MAX },
     { &client__send__descriptor, "attachments", MESH_ATTACHMENTS_MAX },
     { &client__send__descriptor, "mentions", MESH_MENTIONS_MAX },
     { &client__message_edit__descriptor, "body", MESH_TEXT_MAX },
     { &client__message_edit__descriptor, "mentions", MESH_MENTIONS_MAX },
-    { &client__message_react__descriptor, "reaction", MESH_REACTION_MAX },
+    { &client__message_react__descriptor, "reaction", MESH_NAME_BYTES(MESH_REACTION_MAX) },
     { &client__history__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__chats__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__heads__descriptor, "chats", EDGE_CHATS_MAX },
@@ -31,17 +79,17 @@ static const struct {
     { &client__who__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__blocks__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__contacts__descriptor, "limit", EDGE_PAGE_MAX },
-    { &client__chat_create__descriptor, "name", MESH_CHAT_NAME_MAX },
+    { &client__chat_create__descriptor, "name", MESH_NAME_BYTES(MESH_CHAT_NAME_MAX) },
     { &client__chat_create__descriptor, "members", MESH_GROUP_MAX - 1 },
-    { &client__chat_update__descriptor, "name", MESH_CHAT_NAME_MAX },
+    { &client__chat_update__descriptor, "name", MESH_NAME_BYTES(MESH_CHAT_NAME_MAX) },
     { &client__chat_add__descriptor, "members", MESH_GROUP_MAX },
     { &client__chat_remove__descriptor, "members", MESH_GROUP_MAX },
-    { &client__profile__descriptor, "name", MESH_USER_NAME_MAX },
-    { &client__contact_add__descriptor, "name", MESH_USER_NAME_MAX },
-    { &client__user_set__descriptor, "name", MESH_USER_NAME_MAX },
+    { &client__profile__descriptor, "name", MESH_NAME_BYTES(MESH_USER_NAME_MAX) },
+    { &client__contact_add__descriptor, "name", MESH_NAME_BYTES(MESH_USER_NAME_MAX) },
+    { &client__user_set__descriptor, "name", MESH_NAME_BYTES(MESH_USER_NAME_MAX) },
     { &client__draft__descriptor, "body", MESH_DRAFT_MAX },
     { &client__report__descriptor, "reason", EDGE_REASON_MAX },
-    { &client__status__descriptor, "text", MESH_STATUS_MAX },
+    { &client__status__descriptor, "text", MESH_NAME_BYTES(MESH_STATUS_MAX) },
     { &client__shown__descriptor, "except", MESH_EXCEPT_MAX },
     { &client__cards__descriptor, "users", EDGE_PAGE_MAX },
     { &client__user_revoke__descriptor, "jti", MESH_JTI_MAX },

@@ -71,7 +71,7 @@ test('the curl examples in the docs print the documented output', () => {
     for (const [j, text] of received.entries()) assert.match(text, pattern(expected[j]));
     ran++;
   });
-  assert.equal(ran, 15);
+  assert.equal(ran, 17);
 });
 
 test('a request without a valid bearer token is rejected', async () => {
@@ -266,7 +266,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('send', { chat, client_msg_id: 'o-11', body: 'yes', reply_to: seq });
   const page = await call('history', { chat, before: seq + 4, limit: 1, messages_only: true });
   assert.deepEqual([page.messages[0].seq, page.messages[0].body], [seq, 'hi all']);
-  for (const type of ['history', 'members', 'chat.pin', 'chat.archive', 'chat.unread']) await call(type, { chat });
+  for (const type of ['history', 'members', 'chat.get', 'chat.pin', 'chat.archive', 'chat.unread']) await call(type, { chat });
   for (const type of ['chats', 'blocks', 'contacts', 'pushes', 'ping', 'read.all']) await call(type, {});
   await call('who', { chat, seq });
   await call('read', { chat, seq });
@@ -366,7 +366,12 @@ test('requests and responses match /v1/openapi.json', async () => {
     () => assertMatches(schemaOf('send'), { to: 'ann example', client_msg_id: 'm', body: 'hi' }, 'send'),
     /pattern/,
   );
-  assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(65) }, 'profile'), /64/);
+  assert.throws(() => assertMatches(schemaOf('send'), { client_msg_id: 'm', body: 'hi' }, 'send'), /anyOf/);
+  assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(257) }, 'profile'), /256/);
+  // The document accepts what the server accepts: 64 characters of two code points each, and an empty optional ID.
+  await call('contact.add', { user: 'ann', name: 'e\u0301'.repeat(64) });
+  const sent = await call('send', { chat, to: '', client_msg_id: 'o-ignored', body: 'hi', colour: 'red' });
+  assert.deepEqual(sent.ignored_fields, ['colour']);
 });
 
 // A new request type in client.proto gets its HTTP path automatically. The previous test then fails until a call to the

@@ -36,7 +36,7 @@ TEST(every_request_type_has_a_row)
 static void assert_has_fields(const ProtobufCMessageDescriptor *message, const char *names)
 {
     char name[64];
-    for (int length; sscanf(names, "%63s%n", name, &length) == 1; names += length) {
+    for (int length; sscanf(names, "%63[^ |]%n", name, &length) == 1; names += length, names += strspn(names, " |")) {
         if (protobuf_c_message_descriptor_get_field_by_name(message, name) == NULL) {
             fail_msg("%s has no field %s", message->name, name);
         }
