@@ -67,6 +67,10 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_STAFF "staff"     /* too_many_members: the channel has too many admins and bots */
 #define FAULT_DETAIL_OWNER "owner"     /* denied: the owner would leave a channel that has no other staff */
 #define FAULT_DETAIL_RULES "rules"     /* invalid: the rule `read` or `grow` does not apply to this chat */
+/* too_many_chats: the limit that the user in Fault.users has reached (store/apply/model/user.h) */
+#define FAULT_DETAIL_OWN_CHATS "own_chats"
+#define FAULT_DETAIL_ASKED "asked"
+#define FAULT_DETAIL_INVITED "invited"
 #define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
 /* denied: the requester is banned from the chat, or the user in Fault.users is, who therefore cannot be added */
 #define FAULT_DETAIL_BANNED "banned"

@@ -147,6 +147,7 @@ static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *r
     room->by = (char *)(uintptr_t)router_daily_quota_user(request);
     room->group = is_group(request);
     room->known = request->known;
+    room->assigned = request->api_key != NULL;
     room->users = fault->users;
     room->n_users = fault->n_users;
     request->corr = req->from_corr;

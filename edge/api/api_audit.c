@@ -28,7 +28,7 @@ void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_j
     const edge_request_type *row = edge_request_types_get(request->body_case);
     bool routine = row->request_class == EDGE_REQUEST_READ ? (row->flags & EDGE_REQUEST_AUDIT_ALWAYS) == 0
                                                            : (row->flags & EDGE_REQUEST_AUDIT_AS_READ) != 0;
-    d->routine = itself && routine;
+    d->routine = itself && routine && (key->rights & EDGE_RIGHT_ADMIN) == 0;
     memcpy(d->key, key->name, sizeof d->key);
     (void)snprintf(d->user, sizeof d->user, "%s/%s", key->tenant, user);
     (void)snprintf(d->action, sizeof d->action, "%.*s", (int)type.size, (const char *)type.data);

@@ -15,6 +15,7 @@
 #include "mesh/fault.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 
 const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
@@ -55,13 +56,19 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
                            "This API key lacks the `as` permission, which is needed to act for other users.");
         return false;
     }
+    bool admin = (key->rights & EDGE_RIGHT_ADMIN) != 0 && strcmp(user, key->user) == 0;
+    if (admin && mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_CHANNELS) {
+        edge_ctx_error(&ctx, FAULT_UNAVAILABLE,
+                       "The `admin` permission is available once every node of the cluster is upgraded.");
+        return false;
+    }
     s->user = mesh_strdup(qid.s);
     if (!edge_rate_tenant_join(turn, core, s, 0)) {
         return false;
     }
     s->name = as->name != NULL ? mesh_strdup(as->name) : NULL;
     s->features = EDGE_FEATURES_ALL;
-    s->rights = key->rights;
+    s->rights = admin ? key->rights : key->rights & ~(unsigned)EDGE_RIGHT_ADMIN;
     s->by_key = true;
     mesh_qid own;
     s->key_user = mesh_qid_make(key->tenant, key->user, &own) == MESH_OK ? mesh_strdup(own.s) : NULL;

@@ -26,6 +26,9 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     if (request->send->forward != NULL) {
         rights |= EDGE_RIGHT_READ; /* forwarding reveals the source message, so it needs read permission */
     }
+    if (request->send->system) {
+        rights |= EDGE_RIGHT_ADMIN;
+    }
     return (edge_right)rights;
 }
 

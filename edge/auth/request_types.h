@@ -21,7 +21,7 @@ typedef enum edge_request_flag {
     /* Over HTTP, the request needs no token. */
     EDGE_REQUEST_PUBLIC = 1 << 1,
     /* When an API key acts as its own user, the audit log records successful writes but not successful reads. The next
-     * two flags override that rule. */
+     * two flags override that rule. Every request of a key with the `admin` permission is logged. */
     EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2, /* this read is logged even if it succeeds */
     EDGE_REQUEST_AUDIT_AS_READ = 1 << 3 /* this write is not logged if it succeeds */
 } edge_request_flag;

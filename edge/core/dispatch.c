@@ -38,11 +38,13 @@ static bool authorize(const edge_ctx *ctx, const Client__Request *request)
     }
     char why[96] = "This token is read_only and cannot change anything that other users see.";
     bool only_key = ((unsigned)missing & EDGE_RIGHTS_USER) == 0;
-    if (ctx->session->by_key) {
+    if (ctx->session->by_key && missing == EDGE_RIGHT_ADMIN && ctx->session->web->as_other) {
+        (void)snprintf(why, sizeof why, "This request needs the `admin` permission, which does not apply with `as`.");
+    } else if (ctx->session->by_key) {
         (void)snprintf(why, sizeof why, "This API key lacks the `%s` permission.", edge_permissions_name(missing));
     } else if (only_key) {
         (void)snprintf(why, sizeof why, "%srequires an API key with the `%s` permission",
-                       request->body_case == CLIENT__REQUEST__BODY_SEND ? "ts_ms: " : "",
+                       request->body_case != CLIENT__REQUEST__BODY_SEND ? "" : missing == EDGE_RIGHT_ADMIN ? "system: " : "ts_ms: ",
                        edge_permissions_name(missing));
     }
     edge_ctx_error(ctx, FAULT_DENIED, why);

@@ -68,6 +68,7 @@ static void put_members(const edge_ctx *ctx, const Mesh__MemberList *from)
         m->read_seq = from->members[i]->read_seq;
         if (ctx->session->features != 0) {
             m->name = from->members[i]->name;
+            m->app = from->members[i]->app;
         }
     }
     list.has_more = from->has_more;
@@ -163,6 +164,18 @@ static void put_erased(const edge_ctx *ctx, const Mesh__EraseTold *from)
     edge_ctx_reply(ctx, &event);
 }
 
+/* Returns the message for a too_many_chats error that names a user. */
+static const char *chat_limit_of(const mesh_turn *turn, const Mesh__Fault *fault)
+{
+    enum { SIZE = MESH_QID_MAX + 128 };
+    const char *limit = strcmp(fault->detail, FAULT_DETAIL_INVITED) == 0 ? "4,000 unanswered chats for group invitations"
+                        : strcmp(fault->detail, FAULT_DETAIL_ASKED) == 0 ? "5,000 unanswered chats"
+                                                                         : "10,000 created or answered chats";
+    char *text = mesh_arena_alloc(turn->arena, SIZE);
+    (void)snprintf(text, SIZE, "User %s has reached the limit of %s.", edge_client_event_bare(fault->users[0]), limit);
+    return text;
+}
+
 /* Returns a specific error message for the fault, or "" to use the default. */
 static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
 {
@@ -190,6 +203,9 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_INVITES, "chat: the chat has 100 invite links, which is the limit; revoke one first" },
     };
     bool names_user = fault->n_users == 1 && mesh_qid_valid(fault->users[0]);
+    if (names_user && fault->code == FAULT_TOO_MANY_CHATS) {
+        return chat_limit_of(turn, fault);
+    }
     if (names_user && (fault->code == FAULT_NO_SUCH_USER || strcmp(fault->detail, FAULT_DETAIL_BANNED) == 0)) {
         char *text = mesh_arena_alloc(turn->arena, MESH_QID_MAX + 32);
         (void)snprintf(text, MESH_QID_MAX + 32, "User %s %s.", edge_client_event_bare(fault->users[0]),

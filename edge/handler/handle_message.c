@@ -91,6 +91,7 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
         to->content_type = send->content_type[0] == '\0' ? plain : send->content_type;
         to->body = (ProtobufCBinaryData){ strlen(send->body), (uint8_t *)send->body };
         to->past_ms = send->ts_ms;
+        to->system = send->system;
         to->n_attachments = send->n_attachments;
         to->attachments = attachments(ctx->turn->arena, send);
     }

@@ -55,7 +55,8 @@ static void put_events(edge_json_schemas *to, mesh_buf *out)
                   "\"properties\":{\"type\":{\"enum\":[\"message\",\"read\",\"reported\",\"undelivered\","
                   "\"joined\",\"left\"]},"
                   "\"kind\":{\"type\":\"string\"},\"user\":{\"type\":\"string\"},\"reason\":{\"type\":\"string\"},"
-                  "\"reply_to\":{\"type\":\"integer\"},\"imported\":{\"type\":\"boolean\",\"description\":"
+                  "\"system\":{\"type\":\"boolean\"},"
+"\"reply_to\":{\"type\":\"integer\"},\"imported\":{\"type\":\"boolean\",\"description\":"
                   "\"The message is imported history and has its original timestamp.\"}");
     put_message(to, out);
     mesh_buf_puts(out, "}}}" END_CALL ",\"responses\":{\"2XX\":{\"description\":\"The events were received.\"}}}}");

@@ -266,6 +266,10 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->count = entry->count;
     out->n_users = entry->n_users;
     out->users = bare_ids(arena, entry->users, entry->n_users);
+    out->n_apps = entry->n_apps;
+    out->apps = entry->n_apps > 0 ? bare_ids(arena, entry->apps, entry->n_apps) : NULL;
+    out->system = entry->system;
+    out->by_admin = entry->by_admin;
     out->name = entry->name;
     out->chat_kind = (Client__ChatKind)entry->chat_kind;
     if (form == EDGE_FORM_FULL) {

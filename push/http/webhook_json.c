@@ -224,6 +224,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_true(event, "off", entry->off);
     put_number(event, "edited_ms", entry->edited_ms);
     put_true(event, "deleted", entry->deleted);
+    put_true(event, "system", entry->system);
     put_true(event, "channel", entry->channel);
     return event;
 }

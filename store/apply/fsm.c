@@ -114,8 +114,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         store_former_member_limit_ack(fsm, msg, answer);
         fsm->api_key = NULL;
         mark_channel(fsm, answer);
-        if (answer->body_case == MESH__MSG__BODY_FAULT &&
-            (answer->fault->code == FAULT_ASK_ROOM || answer->fault->code == FAULT_NO_SUCH_USER)) {
+        if (answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_ASK_ROOM) {
             answer->fault->users = fsm->fault_users;
             answer->fault->n_users = fsm->n_fault_users;
         } else if (answer->body_case == MESH__MSG__BODY_FAULT && fsm->quota_fault != NULL) {

@@ -64,6 +64,8 @@ export class Model {
 
   /** @type {Map<string, Map<string, Role>>} Chat ID -> user ID -> role, for the members loaded so far. */
   members = new Map();
+  /** @type {Set<string>} The users of API keys among the loaded members. Member counts ignore them. */
+  #apps = new Set();
   /** @type {Map<string, string>} Chat ID -> pagination cursor (the last member loaded); '' if all are loaded. */
   membersEnd = new Map();
   /**
@@ -191,7 +193,8 @@ export class Model {
   }
 
   /** @param {Message} message */
-  #updateRoles({ chat, kind, sender, users = [], role }) {
+  #updateRoles({ chat, kind, sender, users = [], apps = [], role }) {
+    for (const user of apps) this.#apps.add(user);
     if (!this.members.has(chat) || kind === 'text') return;
     const members = new Map(this.members.get(chat));
     this.members.set(chat, members);
@@ -199,7 +202,7 @@ export class Model {
     if (kind === 'removed') for (const user of users) members.delete(user);
     if (kind === 'added') for (const user of users) members.set(user, 'member');
     if (kind !== 'role' || !role) return;
-    if (role === 'owner' && members.has(sender)) members.set(sender, 'admin');
+    for (const [user, was] of members) if (role === 'owner' && was === 'owner') members.set(user, 'admin');
     for (const user of users) members.set(user, role);
   }
 
@@ -435,7 +438,7 @@ export class Model {
    */
   memberCountOf({ id, role, memberCount, channel }) {
     if (channel) return memberCount;
-    const loaded = this.members.get(id)?.size ?? 0;
+    const loaded = [...(this.members.get(id)?.keys() ?? [])].filter((user) => !this.#apps.has(user)).length;
     if (role === 'none') return 0;
     return this.membersEnd.get(id) === '' ? loaded : Math.max(memberCount, loaded);
   }
@@ -450,7 +453,8 @@ export class Model {
     const page = await this.client.members(id, after ? { after } : {}).catch(() => null);
     if (!page || (after && after !== this.membersEnd.get(id))) return;
     const members = new Map(after ? this.members.get(id) : []);
-    for (const { user, role, name } of page.members ?? []) {
+    for (const { user, role, name, app } of page.members ?? []) {
+      if (app) this.#apps.add(user);
       this.names.learn(user, name);
       members.set(user, role);
     }

@@ -212,8 +212,8 @@ export function applyEntry(chat, entry, me) {
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
-function applyPeer(chat, { sender, senderName, erased }, me) {
-  if (sender && sender !== me) chat.peer ||= sender;
+function applyPeer(chat, { sender, senderName, erased, byAdmin }, me) {
+  if (sender && sender !== me && !byAdmin) chat.peer ||= sender;
   // The entries of a direct chat may lack the other user's ID and name, so fetch the chat's summary if it has not
   // been loaded yet.
   if (chat.memberCount === 0 && chat.role !== 'none') chat.outdated = true;
@@ -231,13 +231,14 @@ function applyCount(chat, entry, me) {
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
 function applyMembership(chat, entry, me) {
   const users = entry.users ?? [];
+  const apps = entry.apps?.length ?? 0; // the member count ignores the users of API keys
   if (entry.name) chat.name = entry.name;
   if (entry.metadata) chat.metadata = metadataAfter(chat.metadata, entry.metadata);
   if (entry.kind === 'renamed' && (entry.attachments || entry.off))
     chat.picture = entry.attachments && { seq: entry.seq, ref: entry.attachments[0].ref };
-  if (entry.kind === 'created') chat.memberCount = users.length;
-  if (entry.kind === 'added') chat.memberCount += users.length;
-  if (entry.kind === 'removed' || entry.kind === 'left') chat.memberCount -= users.length || 1;
+  if (entry.kind === 'created') chat.memberCount = users.length - apps;
+  if (entry.kind === 'added') chat.memberCount += users.length - apps;
+  if (entry.kind === 'removed' || entry.kind === 'left') chat.memberCount -= (users.length || 1) - apps;
   if (chat.kind === 'direct' && entry.kind === 'created') chat.peer = users.find((user) => user !== me) ?? me;
   if (entry.kind === 'created') chat.role = entry.sender === me ? 'owner' : 'member';
   // The user has just been added to the group. The entry lacks the member count, pins, rules and avatar, so mark the

@@ -85,6 +85,12 @@ export interface Message {
   reaction?: string;
   off?: boolean;
   editedMs?: number;
+  /** A system message from the backend. */
+  system?: boolean;
+  /** The sender is the backend, which is not a member of this chat. */
+  byAdmin?: boolean;
+  /** The elements of `users` that are users of API keys. The member count does not include them. */
+  apps?: string[];
   deleted?: boolean;
   reactions?: Reaction[];
   /** The number of replies in the thread that this message started. */
@@ -176,6 +182,8 @@ export interface Member {
   role: Role;
   readSeq?: number;
   name?: string;
+  /** The user of an API key. In a group or channel, receipts and the member count ignore it. */
+  app?: boolean;
 }
 export interface MemberList {
   chat: string;

@@ -1,6 +1,8 @@
 /* Handles ban_set and bans. */
 #include "store/apply/admission/apply_ban.h"
 
+#include <string.h>
+
 #include "mesh/num.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/channel/roster.h"
@@ -10,6 +12,7 @@
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/model/admin.h"
 
 /* As with removal, nobody may ban the owner, and only the owner may ban an admin. */
 static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
@@ -17,6 +20,15 @@ static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
     const store_member *target = store_chat_member(chat, set->ban->user);
     Mesh__Role role = target != NULL ? target->role : MESH__ROLE__ROLE_NONE;
     return role == MESH__ROLE__ROLE_NONE || store_chat_member(chat, set->user)->role < role;
+}
+
+/* A muted admin may lift the mutes of members, but not their own. Admin access outranks even the owner. */
+static bool may_set(const store_fsm *fsm, const store_chat *chat, const Mesh__BanSet *set)
+{
+    if (store_admin_allows(fsm, chat->id, set->user)) {
+        return set->off || strcmp(set->ban->user, set->user) != 0;
+    }
+    return outranks(chat, set) || (set->off && store_chat_member(chat, set->user)->role == MESH__ROLE__ROLE_OWNER);
 }
 
 /* Takes away the user's access. Returns false if that failed, in which case `answer` is the error. */
@@ -81,8 +93,7 @@ void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     if (chat == NULL || store_entry_dedupe_check(fsm, set->chat, set->user, set->client_msg_id, hash, answer)) {
         return;
     }
-    /* A muted admin may lift the mutes of members, but not their own. */
-    if (!outranks(chat, set) && !(set->off && store_chat_member(chat, set->user)->role == MESH__ROLE__ROLE_OWNER)) {
+    if (!may_set(fsm, chat, set)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
         return;
     }

@@ -6,6 +6,7 @@
 #include "mesh/msg/invite.h"
 #include "store/apply/admission/moderator.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
 
 static bool may_invite(const store_chat *chat, const store_member *member)
@@ -16,7 +17,7 @@ static bool may_invite(const store_chat *chat, const store_member *member)
 static bool is_usable(const store_chat *chat, const Mesh__Invite *invite, uint64_t now_ms)
 {
     return (invite->until_ms == 0 || now_ms < invite->until_ms) && (invite->uses == 0 || invite->used < invite->uses) &&
-           may_invite(chat, store_chat_member(chat, invite->creator));
+           (invite->admin || may_invite(chat, store_chat_member(chat, invite->creator)));
 }
 
 /* Returns the links that are usable at now_ms, with room for one more. Sets fsm->error if the row is unreadable. */
@@ -122,6 +123,7 @@ static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
         mesh__invite__init(invite);
         invite->hash = set->invite->hash;
         invite->creator = set->user;
+        invite->admin = store_admin_allows(fsm, chat->id, set->user);
         invite->until_ms = set->invite->until_ms;
         invite->uses = set->invite->uses;
         save(fsm, chat, list);
@@ -140,7 +142,7 @@ void store_invites_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     }
     if (set->off) {
         revoke_link(fsm, chat, set, answer);
-    } else if (may_invite(chat, store_chat_member(chat, set->user))) {
+    } else if (store_admin_allows(fsm, chat->id, set->user) || may_invite(chat, store_chat_member(chat, set->user))) {
         create_link(fsm, chat, set, answer);
     } else {
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);

@@ -41,7 +41,7 @@ static void respond_preview(mesh_arena *arena, const store_chat *chat, Mesh__Rol
     summary->chat = mesh_arena_strdup(arena, chat->id);
     summary->kind = chat->kind;
     summary->name = mesh_arena_strdup(arena, chat->name);
-    summary->member_count = store_chat_size(chat);
+    summary->member_count = store_chat_displayed_size(chat);
     summary->channel = chat->channel;
     summary->role = role;
     summary->rules = store_permissions_list(chat, arena);

@@ -13,8 +13,8 @@ store_chat *store_moderator_chat(store_fsm *fsm, mesh_arena *arena, const char *
         store_entry_respond_corrupt(fsm, arena, answer);
         return NULL;
     }
-    const store_member *member = err == MESH_OK ? store_subscriber_lookup(fsm, arena, chat, user) : NULL;
-    if (member != NULL && store_permissions_manages(member)) {
+    const store_member *member = err == MESH_OK ? store_subscriber_lookup_requester(fsm, arena, chat, user) : NULL;
+    if (member != NULL && store_permissions_manages(member) && chat->kind != MESH__CHAT_KIND__CHAT_DIRECT) {
         return chat;
     }
     store_entry_respond_fault(arena, answer, member != NULL ? FAULT_DENIED : FAULT_NOT_FOUND);

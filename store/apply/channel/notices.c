@@ -45,7 +45,7 @@ static Mesh__ChannelNotice describe(const channel *c, Mesh__NoticeReason reason)
     notice.last_seq = c->chat->head_seq;
     notice.count = c->chat->head_count;
     notice.role = MESH__ROLE__ROLE_MEMBER;
-    notice.member_count = store_chat_size(c->chat);
+    notice.member_count = store_chat_displayed_size(c->chat);
     notice.roster_version = c->queue->roster_version;
     return notice;
 }
@@ -126,6 +126,7 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
     notice.own = strcmp(by, user) == 0;
     mesh_qid adder_chat;
     if (!notice.own) {
+        notice.assigned = fsm->api_key != NULL;
         notice.adder_chat = store_blocks_direct_chat(user, by, &adder_chat);
     }
     /* The entry that ends a membership may not be appended yet. An inbox rejects a notice that is older than it. */

@@ -46,7 +46,7 @@ static bool is_in_time(const store_fsm *fsm, const change *c)
 
 static bool moderates(const change *c)
 {
-    return c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP && store_permissions_manages(c->by);
+    return c->by->admin || (c->chat->kind == MESH__CHAT_KIND__CHAT_GROUP && store_permissions_manages(c->by));
 }
 
 /* A forwarded message cannot be edited, because it is attributed to another user. */
@@ -220,7 +220,11 @@ static mesh_fault find(store_fsm *fsm, change *c)
         fsm->error = MESH_CORRUPT;
         return FAULT_UNAVAILABLE;
     }
-    c->by = err == MESH_OK ? store_subscriber_lookup(fsm, fsm->arena, c->chat, c->request->user) : NULL;
+    if (err == MESH_OK) { /* only a real member can delete a message for themselves */
+        c->by = c->request->op == MESH__CHANGE_OP__CHANGE_HIDE
+                    ? store_subscriber_lookup(fsm, fsm->arena, c->chat, c->request->user)
+                    : store_subscriber_lookup_requester(fsm, fsm->arena, c->chat, c->request->user);
+    }
     if (c->by == NULL) {
         return FAULT_NOT_FOUND;
     }
@@ -286,7 +290,7 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     c.entry->chat = request->chat;
     mesh_fault fault = find(fsm, &c);
     bool writes = request->op == MESH__CHANGE_OP__CHANGE_EDIT || request->op == MESH__CHANGE_OP__CHANGE_REACT;
-    if (fault == FAULT_NONE && writes && !store_bans_allow_write(fsm, c.chat, request->user, answer)) {
+    if (fault == FAULT_NONE && writes && !c.by->admin && !store_bans_allow_write(fsm, c.chat, request->user, answer)) {
         return;
     }
     fault = fault == FAULT_NONE ? change_message(fsm, &c) : fault;

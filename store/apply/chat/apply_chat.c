@@ -7,6 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/app_members.h"
 #include "store/apply/chat/apply_rules.h"
 #include "store/apply/chat/convert.h"
 #include "store/apply/chat/direct_chat.h"
@@ -119,7 +120,7 @@ static mesh_fault check_remove(store_fsm *fsm, edit *e)
             e->subscribers[e->n_subscribers++] = user;
             continue;
         }
-        if (member->role == MESH__ROLE__ROLE_OWNER ||
+        if ((member->role == MESH__ROLE__ROLE_OWNER && !e->by->admin) ||
             (member->role == MESH__ROLE__ROLE_ADMIN && e->by->role != MESH__ROLE__ROLE_OWNER)) {
             return FAULT_DENIED;
         }
@@ -234,7 +235,7 @@ static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
     return successor;
 }
 
-/* Announces the new owner with a role entry in the name of the departing owner. */
+/* Announces the new owner with a role entry in the name of the requester. */
 static void announce_owner(store_fsm *fsm, const edit *e, store_member *successor)
 {
     Mesh__Entry *entry =
@@ -254,9 +255,9 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     bool add = e->request->op == MESH__EDIT_OP__EDIT_ADD;
     store_receipts_change marks;
     if (e->n_users > 0) {
-        store_receipts_chat_begin(e->chat, NULL, &marks);
+        store_receipts_chat_begin(fsm, e->chat, NULL, &marks);
     }
-    bool owner_leaves = leaves(e->request) && e->by->role == MESH__ROLE__ROLE_OWNER;
+    bool owner_leaves = false;
     for (size_t i = 0; i < e->n_users; i++) {
         store_member *member = store_chat_member(e->chat, e->users[i]);
         if (add) {
@@ -266,8 +267,9 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
             if (member->read_count < entry->count) {
                 member->read_count = entry->count; /* earlier messages are not unread for a new member */
             }
-            member->app = store_chat_quota_is_app(fsm, member->user);
+            store_chat_set_app(e->chat, member, store_chat_quota_is_app(fsm, member->user));
         } else {
+            owner_leaves = owner_leaves || member->role == MESH__ROLE__ROLE_OWNER;
             store_chat_part(e->chat, member, entry->seq);
             store_roster_log_removal(fsm, e->chat, member->user);
         }
@@ -331,11 +333,12 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
         renames(request) ? request->name : mesh_arena_strdup(fsm->arena, e->chat->name);
     entry->metadata = request->op == MESH__EDIT_OP__EDIT_ADD ? store_chat_metadata(e->chat, fsm->arena) : request->op == MESH__EDIT_OP__EDIT_RENAME ? request->metadata : empty;
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {
-        store_apply_rules_change(fsm, e->chat, e->by, request, entry);
+        store_apply_rules_change(fsm, e->chat, request, entry);
     }
     if (request->op == MESH__EDIT_OP__EDIT_PICTURE) {
         put_picture(fsm, request, entry);
     }
+    store_app_members_list(fsm, e->chat, entry);
     store_entry_append(fsm, e->chat, entry);
     store_apply_rules_appended(fsm, e->chat, entry);
     change_members(fsm, e, entry);
@@ -410,7 +413,10 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    e.by = err == MESH_OK ? store_subscriber_lookup(fsm, fsm->arena, e.chat, request->user) : NULL;
+    if (err == MESH_OK) { /* only a real member can leave */
+        e.by = leaves(request) ? store_subscriber_lookup(fsm, fsm->arena, e.chat, request->user)
+                               : store_subscriber_lookup_requester(fsm, fsm->arena, e.chat, request->user);
+    }
     if (leaves_silently(fsm, &e)) {
         store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, e.chat->head_seq);
         store_entry_respond_head(fsm, e.chat, request->client_msg_id, answer);

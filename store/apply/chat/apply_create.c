@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/apply/channel/roster.h"
+#include "store/apply/chat/app_members.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -45,6 +46,7 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     entry->users = users;
     entry->n_users = n_members;
     entry->chat_kind = create->kind;
+    store_app_members_list(fsm, chat, entry);
     store_entry_append(fsm, chat, entry);
     for (size_t i = n_members; i < n; i++) {
         store_roster_add(fsm, chat, users[i], empty, create->user);

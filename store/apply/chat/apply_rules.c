@@ -43,7 +43,7 @@ static mesh_fault check_role(store_fsm *fsm, const store_chat *chat, const store
         return !*changes || has_room_in_staff(chat, edit) ? FAULT_NONE : FAULT_TOO_MANY_MEMBERS;
     }
     if (by->role == MESH__ROLE__ROLE_OWNER) {
-        return member == by && *changes ? FAULT_DENIED : FAULT_NONE;
+        return member->role == MESH__ROLE__ROLE_OWNER && *changes ? FAULT_DENIED : FAULT_NONE;
     }
     return resigns ? FAULT_NONE : FAULT_DENIED;
 }
@@ -159,11 +159,11 @@ mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const
                                                 : check_rules(chat, by, edit, changes);
 }
 
-static void change_role(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit)
+static void change_role(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit)
 {
     if (store_subscriber_get(fsm, fsm->arena, chat, edit->members[0]) != NULL) {
         store_receipts_change receipts;
-        store_receipts_chat_begin(chat, NULL, &receipts);
+        store_receipts_chat_begin(fsm, chat, NULL, &receipts);
         store_roster_promote(fsm, chat, edit->members[0], edit->role, chat->head_seq + 1);
         store_receipts_chat_members_changed(fsm, chat, &receipts, edit->members, 1);
     }
@@ -173,17 +173,20 @@ static void change_role(store_fsm *fsm, store_chat *chat, store_member *by, cons
     }
     member->role = edit->role;
     store_chat_save_member(chat, member, fsm->rows);
-    if (edit->role == MESH__ROLE__ROLE_OWNER) {
-        by->role = MESH__ROLE__ROLE_ADMIN;
-        store_chat_save_member(chat, by, fsm->rows);
+    for (size_t i = 0; i < chat->n_members && edit->role == MESH__ROLE__ROLE_OWNER; i++) {
+        store_member *previous = chat->members[i];
+        if (previous != member && previous->role == MESH__ROLE__ROLE_OWNER) {
+            previous->role = MESH__ROLE__ROLE_ADMIN;
+            store_chat_save_member(chat, previous, fsm->rows);
+        }
     }
 }
 
-void store_apply_rules_change(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit,
+void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit,
                               Mesh__Entry *entry)
 {
     if (edit->op == MESH__EDIT_OP__EDIT_ROLE) {
-        change_role(fsm, chat, by, edit);
+        change_role(fsm, chat, edit);
         entry->users = edit->members;
         entry->n_users = 1;
         entry->role = edit->role;
@@ -212,7 +215,7 @@ void store_apply_rules_appended(store_fsm *fsm, store_chat *chat, const Mesh__En
     store_member *member = store_chat_member(chat, entry->users[0]);
     if (!member->app) {
         store_receipts_change receipts;
-        store_receipts_chat_begin(chat, NULL, &receipts);
+        store_receipts_chat_begin(fsm, chat, NULL, &receipts);
         store_roster_demote(fsm, chat, member, entry->seq);
         store_receipts_chat_end(fsm, chat, &receipts);
     }

@@ -17,6 +17,7 @@
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/chat_quota.h"
 
@@ -90,6 +91,9 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
         fsm->error = err;
         return FAULT_UNAVAILABLE;
     }
+    if (store_admin_allows(fsm, send->chat, send->user)) {
+        return FAULT_NONE;
+    }
     if ((*chat_p)->kind == MESH__CHAT_KIND__CHAT_DIRECT && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         return store_direct_chat_may_write(*chat_p, send->user);
     }
@@ -125,6 +129,10 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_fault(fsm->arena, answer, FAULT_REFUSED);
         return;
     }
+    if (send->system && !store_admin_allows(fsm, send->chat, send->user) && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
+        return;
+    }
     store_chat *chat;
     /* A forward without a sender means that router/forward.c did not find the original message. */
     bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
@@ -136,8 +144,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         reject(fsm, send, fault, answer);
         return;
     }
-    if (!store_bans_allow_write(fsm, chat, send->user, answer) ||
-        (!past && !store_post_limits_allow(fsm, chat, send->user, answer))) {
+    const store_member *admin = store_admin_member(fsm, fsm->arena, chat, send->user);
+    if (admin == NULL && (!store_bans_allow_write(fsm, chat, send->user, answer) ||
+                          (!past && !store_post_limits_allow(fsm, chat, send->user, answer)))) {
         return;
     }
     /* Messages can be imported only until the chat has its first regular message. Imported messages therefore always
@@ -156,8 +165,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     entry->metadata = mesh_content_metadata_after(entry->metadata, send->metadata);
     entry->n_attachments = send->n_attachments;
     entry->attachments = send->attachments;
+    entry->system = send->system && admin != NULL;
     if (msg->body_case != MESH__MSG__BODY_SEND) {
-        const store_member *by = chat->channel ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
+        const store_member *by = admin != NULL ? admin : chat->channel ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
                                                : store_chat_ensure_member(chat, send->user);
         fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
     }
@@ -168,12 +178,12 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
-    if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
+    if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && (admin == NULL || store_chat_member(chat, send->user) != NULL)) {
         store_direct_chat_on_write(fsm, chat, send->user);
     }
     store_entry_append(fsm, chat, entry);
     store_subscriber_on_post(fsm, chat, entry);
-    if (!past) {
+    if (!past && admin == NULL) {
         store_post_limits_record(fsm, chat, send->user);
     }
     store_notices_posted(fsm, chat, entry);

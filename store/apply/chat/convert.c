@@ -48,7 +48,7 @@ void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *ent
     append_rules(fsm, chat, entry);
     /* An edge may still have viewers from an earlier time as a channel. Removals from a group are not logged. */
     store_roster_log_removal(fsm, chat, "");
-    store_receipts_chat_begin(chat, NULL, &receipts);
+    store_receipts_chat_begin(fsm, chat, NULL, &receipts);
     for (size_t i = 0; i < chat->n_members; i++) {
         store_member *member = chat->members[i];
         if (store_member_present(member) && !is_staff(member)) {
@@ -86,7 +86,7 @@ static mesh_fault to_group(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     if (!store_roster_may_promote(chat, users, n)) {
         return FAULT_TOO_MANY_MEMBERS;
     }
-    store_receipts_chat_begin(chat, NULL, &receipts);
+    store_receipts_chat_begin(fsm, chat, NULL, &receipts);
     for (size_t i = 0; i < n; i++) {
         store_roster_promote(fsm, chat, users[i], MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1);
     }
@@ -121,11 +121,11 @@ static mesh_fault find_as_owner(store_fsm *fsm, const Mesh__ChatConvert *request
         fsm->error = MESH_CORRUPT;
         return FAULT_UNAVAILABLE;
     }
-    const store_member *by = err == MESH_OK ? store_subscriber_lookup(fsm, fsm->arena, *chat_p, request->user) : NULL;
+    const store_member *by = err == MESH_OK ? store_subscriber_lookup_requester(fsm, fsm->arena, *chat_p, request->user) : NULL;
     if (by == NULL) {
         return FAULT_NOT_FOUND;
     }
-    return by->role == MESH__ROLE__ROLE_OWNER ? FAULT_NONE : FAULT_DENIED;
+    return by->role == MESH__ROLE__ROLE_OWNER && (*chat_p)->kind != MESH__CHAT_KIND__CHAT_DIRECT ? FAULT_NONE : FAULT_DENIED;
 }
 
 static void reject(store_fsm *fsm, const Mesh__ChatConvert *request, mesh_fault fault, Mesh__Msg *answer)

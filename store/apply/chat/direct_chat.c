@@ -151,7 +151,7 @@ void store_direct_chat_add_member(store_fsm *fsm, store_chat *chat, const char *
 {
     store_member *member = store_chat_ensure_member(chat, user);
     member->block = block;
-    member->app = store_chat_quota_is_app(fsm, user);
+    store_chat_set_app(chat, member, store_chat_quota_is_app(fsm, user));
     if (!is_odd(block) && store_chat_join(chat, user, role, 1, &member) != MESH_OK) {
         return; /* unreachable: a new chat is below the limits */
     }
@@ -174,7 +174,7 @@ mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user)
 static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t request)
 {
     store_receipts_change change;
-    store_receipts_chat_begin(chat, member, &change);
+    store_receipts_chat_begin(fsm, chat, member, &change);
     member->request = request;
     store_chat_save_member(chat, member, fsm->rows);
     store_receipts_chat_end(fsm, chat, &change);
@@ -192,7 +192,7 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
     }
     /* older member rows were written without the `app` flag */
     if (!member->app && store_chat_quota_is_app(fsm, user)) {
-        member->app = true;
+        store_chat_set_app(chat, member, true);
         store_chat_save_member(chat, member, fsm->rows);
     }
 }

@@ -59,7 +59,7 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
         return;
     }
     Mesh__Sent *sent = answer->sent;
-    const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, user);
+    const store_member *member = store_subscriber_lookup_requester(fsm, fsm->arena, chat, user);
     uint64_t end = member != NULL ? store_member_end(member, sent->seq) : 0;
     /* A former subscriber has no membership span that covers their own entries. */
     if (end >= sent->seq || acks_own_entry(fsm, chat, user, sent)) {

@@ -61,7 +61,8 @@ bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t no
     store_chat *chat;
     bool posts = msg->body_case == MESH__MSG__BODY_SEND || msg->body_case == MESH__MSG__BODY_SEND_MORE ||
                  msg->body_case == MESH__MSG__BODY_SEND_JUDGED;
-    if (!posts || mesh_id_is_direct(msg->send->chat) ||
+    /* Requests with admin access are exempt. The log entry handler decides whether the key has it. */
+    if (!posts || (msg->api_key != NULL && msg->api_key->admin) || mesh_id_is_direct(msg->send->chat) ||
         (chat = store_chats_cached(fsm->chats, msg->send->chat)) == NULL) {
         return false;
     }

@@ -2,6 +2,7 @@
  * lowest position among the members advances. */
 #include "store/apply/chat/receipts_chat.h"
 
+#include "mesh/version.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/webhook_queue.h"
 
@@ -20,19 +21,25 @@ static bool is_silent(const store_member *member)
     return member == NULL || !store_member_present(member) || member->request % 2 == 1;
 }
 
-/* Returns the member's delivery position, or NONE if the member is not counted. */
-static uint64_t delivered_of(const store_member *member)
+/* An app in a group receives the receipts of the others, but its own position does not hold back theirs. */
+static bool is_ignored(const store_chat *chat, const store_member *member)
 {
-    if (is_silent(member)) {
+    return is_silent(member) || (chat->lowest_ignores_apps && !store_chat_counts_member(chat, member));
+}
+
+/* Returns the member's delivery position, or NONE if the member is not counted. */
+static uint64_t delivered_of(const store_chat *chat, const store_member *member)
+{
+    if (is_ignored(chat, member)) {
         return NONE;
     }
     uint64_t before = member->spans[member->n_spans - 1].from - 1; /* entries from before joining count as delivered */
     return mesh_max(mesh_max(member->delivered_seq, member->read_seq), before);
 }
 
-static uint64_t read_of(const store_member *member)
+static uint64_t read_of(const store_chat *chat, const store_member *member)
 {
-    if (is_silent(member) || member->hide % 2 == 1) {
+    if (is_ignored(chat, member) || member->hide % 2 == 1) {
         return NONE;
     }
     return mesh_max(member->read_seq, member->spans[member->n_spans - 1].from - 1);
@@ -80,8 +87,8 @@ static void count_members(store_chat *chat)
     }
     chat->delivered = chat->read = (store_lowest){ .first = NONE, .second = NONE };
     for (size_t i = 0; i < chat->n_members; i++) {
-        lowest_add(&chat->delivered, delivered_of(chat->members[i]));
-        lowest_add(&chat->read, read_of(chat->members[i]));
+        lowest_add(&chat->delivered, delivered_of(chat, chat->members[i]));
+        lowest_add(&chat->read, read_of(chat, chat->members[i]));
     }
     chat->lowest_known = true;
 }
@@ -133,9 +140,9 @@ static void find_rise(rise *r, const store_lowest *before, const store_lowest *a
 static void notify_author(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change,
                           const store_member *author)
 {
-    uint64_t delivered = delivered_of(author), read = read_of(author);
+    uint64_t delivered = delivered_of(chat, author), read = read_of(chat, author);
     Mesh__Marks marks = MESH__MARKS__INIT;
-    if (author == change->member || delivered == NONE) {
+    if (author == change->member || is_silent(author)) {
         return;
     }
     uint64_t after = others(&chat->delivered, delivered);
@@ -182,20 +189,23 @@ static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_r
 
 /* ---- changes ---- */
 
-void store_receipts_chat_begin(store_chat *chat, const store_member *member, store_receipts_change *change)
+void store_receipts_chat_begin(const store_fsm *fsm, store_chat *chat, const store_member *member, store_receipts_change *change)
 {
+    bool ignores_apps = fsm->level >= STORE_GROUP_LEVEL_CHANNELS;
+    chat->lowest_known = chat->lowest_known && chat->lowest_ignores_apps == ignores_apps;
+    chat->lowest_ignores_apps = ignores_apps;
     count_members(chat);
     change->delivered = chat->delivered;
     change->read = chat->read;
     change->member = member;
-    change->member_delivered = delivered_of(member);
-    change->member_read = read_of(member);
+    change->member_delivered = delivered_of(chat, member);
+    change->member_read = read_of(chat, member);
 }
 
 void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_receipts_change *change)
 {
     rise r = { .above = NONE };
-    uint64_t delivered = delivered_of(change->member), read = read_of(change->member);
+    uint64_t delivered = delivered_of(chat, change->member), read = read_of(chat, change->member);
     chat->lowest_known = chat->lowest_known && lowest_move(&chat->delivered, change->member_delivered, delivered) &&
                          lowest_move(&chat->read, change->member_read, read);
     count_members(chat);
@@ -223,8 +233,8 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
     marks.read_seq = member->read_seq;
     marks.read_count = member->read_count;
     if (member->n_spans > 1) {
-        uint64_t delivered = others(&chat->delivered, delivered_of(member));
-        uint64_t read = others(&chat->read, read_of(member));
+        uint64_t delivered = others(&chat->delivered, delivered_of(chat, member));
+        uint64_t read = others(&chat->read, read_of(chat, member));
         marks.others_delivered_seq = delivered != NONE ? delivered : 0;
         marks.others_read_seq = read != NONE ? read : 0;
     }
@@ -282,7 +292,7 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
         return err;
     }
     if (notify_authors) {
-        store_receipts_chat_begin(chat, member, &change);
+        store_receipts_chat_begin(fsm, chat, member, &change);
     }
     member->read_seq = seq;
     if (err == MESH_NOT_FOUND) { /* the entry is missing, so read_count cannot be derived from it */
@@ -308,7 +318,7 @@ static void apply_delivered(store_fsm *fsm, store_chat *chat, store_member *memb
 {
     store_receipts_change change;
     if (seq > mesh_max(member->delivered_seq, member->read_seq) && !store_direct_chat_is_away(chat, member)) {
-        store_receipts_chat_begin(chat, member, &change);
+        store_receipts_chat_begin(fsm, chat, member, &change);
         member->delivered_seq = seq;
         store_chat_save_member(chat, member, fsm->rows);
         store_receipts_chat_end(fsm, chat, &change);
@@ -319,7 +329,7 @@ static void apply_hide(store_fsm *fsm, store_chat *chat, store_member *member, u
 {
     store_receipts_change change;
     if (hide > member->hide) {
-        store_receipts_chat_begin(chat, member, &change);
+        store_receipts_chat_begin(fsm, chat, member, &change);
         member->hide = hide;
         store_chat_save_member(chat, member, fsm->rows);
         store_receipts_chat_end(fsm, chat, &change);

@@ -12,6 +12,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/common/webhook_queue.h"
+#include "store/apply/model/admin.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 
@@ -278,6 +279,9 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     entry->channel = chat->channel &&
                      (entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED ||
                       entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES);
+    if (fsm->api_key != NULL) {
+        store_admin_mark_entry(fsm, chat, entry);
+    }
     store_retention_rules_copy_to_entry(fsm, chat, entry);
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;
     store_entry_save(fsm, chat, entry);

@@ -37,3 +37,11 @@ store_member *store_admin_member(const store_fsm *fsm, mesh_arena *arena, const 
     member->spans[member->n_spans++] = (store_span){ 1, 0 };
     return member;
 }
+
+void store_admin_mark_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
+{
+    const store_member *sender = store_chat_member(chat, entry->sender);
+    entry->by_admin =
+        store_admin_allows(fsm, chat->id, entry->sender) && (sender == NULL || !store_member_present(sender));
+    entry->assigned = entry->seq == 1 || entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED;
+}

@@ -46,7 +46,7 @@ typedef struct store_member {
     uint64_t frozen_read_seq; /* read_seq when the member left or blocked this direct chat; the peer sees this value */
     char *name;               /* display name; NULL if unknown */
     uint32_t name_version;    /* version of the profile name; 0 if the name came from the member's own entries */
-    bool app;                 /* the member is an API key's user, for whom no `undelivered` webhook event is sent */
+    bool app;                 /* the member is an API key's user; set it with store_chat_set_app */
     bool subscriber;          /* a temporary record without a member row; see store/apply/channel/subscriber.h */
     bool admin;               /* a temporary record for admin access; see store/apply/model/admin.h */
     uint64_t posted_ms;       /* time of the member's last message in slow mode */
@@ -72,6 +72,7 @@ typedef struct store_chat {
     char *name, *creator;
     char *metadata;        /* JSON text; NULL if there is none */
     uint32_t member_count; /* current members only */
+    uint32_t app_count;    /* the current members that store_chat_counts_member excludes */
     uint64_t created_ms;
     uint64_t head_seq, head_count, head_id, head_ts; /* fields of the last entry; 0 if there is none */
     uint64_t preview_seq; /* last entry that is not an edit, reaction or other change; previewed in the chat list */
@@ -110,6 +111,7 @@ typedef struct store_chat {
     size_t cache_weight;    /* the amount that this chat counts toward STORE_CHATS_MEMBERS_MAX */
     /* the cached lowest positions `delivered` and `read` are up to date; see store/apply/chat/receipts_chat.c */
     bool lowest_known;
+    bool lowest_ignores_apps; /* they were computed without the users of API keys */
     store_lowest delivered, read;
     uint64_t cleanup_ms, cleanup_steps; /* see ChatRow in proto/store.proto */
     mesh_buf cleanup_at;
@@ -147,6 +149,12 @@ MESH_MUST mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, m
 
 /* Returns the number of current members and subscribers. */
 uint32_t store_chat_size(const store_chat *chat);
+/* Returns false for the user of an API key in a group or channel. Receipts and the displayed size ignore that user. In
+ * a direct chat it counts, because it is the peer. */
+bool store_chat_counts_member(const store_chat *chat, const store_member *member);
+/* Returns the member count that clients show: store_chat_size without the users of API keys. */
+uint32_t store_chat_displayed_size(const store_chat *chat);
+void store_chat_set_app(store_chat *chat, store_member *member, bool app);
 /* Returns a current or former member, or NULL if the user never was one. */
 store_member *store_chat_member(const store_chat *chat, const char *user);
 /* Returns the user's member record, creating it if needed. Creating a record does not make the user a member. Unlike

@@ -42,6 +42,30 @@ uint32_t store_chat_size(const store_chat *chat)
     return chat->member_count + chat->subscribers;
 }
 
+bool store_chat_counts_member(const store_chat *chat, const store_member *member)
+{
+    return !member->app || chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
+}
+
+uint32_t store_chat_displayed_size(const store_chat *chat)
+{
+    return store_chat_size(chat) - chat->app_count;
+}
+
+/* Returns the member's contribution to chat->app_count. */
+static uint32_t app_weight(const store_chat *chat, const store_member *member)
+{
+    return store_member_present(member) && !store_chat_counts_member(chat, member) ? 1 : 0;
+}
+
+void store_chat_set_app(store_chat *chat, store_member *member, bool app)
+{
+    chat->app_count -= app_weight(chat, member);
+    member->app = app;
+    chat->app_count += app_weight(chat, member);
+    chat->lowest_known = false;
+}
+
 size_t store_chat_index_after(const store_chat *chat, const char *user)
 {
     bool found;
@@ -95,6 +119,7 @@ mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, ui
     span_add(member, seq, 0);
     member->role = role;
     chat->member_count++;
+    chat->app_count += app_weight(chat, member);
     *member_p = member;
     return MESH_OK;
 }
@@ -103,6 +128,7 @@ void store_chat_part(store_chat *chat, store_member *member, uint64_t seq)
 {
     assert(store_member_present(member));
     chat->lowest_known = false;
+    chat->app_count -= app_weight(chat, member);
     member->spans[member->n_spans - 1].to = seq;
     member->role = MESH__ROLE__ROLE_NONE;
     chat->member_count--;
@@ -235,5 +261,6 @@ mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, mesh_slice 
     for (size_t i = 0; i < row->n_spans; i++) {
         span_add(member, row->spans[i]->from, row->spans[i]->to);
     }
+    chat->app_count += app_weight(chat, member);
     return MESH_OK;
 }

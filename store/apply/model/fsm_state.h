@@ -142,8 +142,8 @@ typedef struct store_fsm {
     Mesh__RoomCheck quota_check;    /* how to check the chat limits of users on other shards */
     bool registered_only;           /* the current message may only add registered users to a chat */
     const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
-    const Mesh__Fault *quota_fault; /* the error to return for an exhausted daily quota, or NULL */
-    char **fault_users;             /* users to report in an ask_room or no_such_user error */
+    const Mesh__Fault *quota_fault; /* the error to return for a quota or a rejected new member, or NULL */
+    char **fault_users;             /* users to report in an ask_room error */
     size_t n_fault_users;
     mesh_slot slot; /* slot of the current message's key */
     /* wall-clock time of the read request being served; log entry handlers must use `stamp` instead */

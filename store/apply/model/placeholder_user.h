@@ -10,7 +10,8 @@
  * inbox rows continue to get them.
  *
  * Loading a placeholder reads all of its positions. A placeholder with many chats, such as an application that only
- * receives webhooks, is therefore converted to a regular user ("woken"). */
+ * receives webhooks, is therefore converted to a regular user ("woken"). So is one who has written in a chat and
+ * gets a read receipt there. */
 #ifndef STORE_PLACEHOLDER_USER_H
 #define STORE_PLACEHOLDER_USER_H
 

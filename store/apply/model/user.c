@@ -142,6 +142,7 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     user->chats = row->chats;
     user->answered_chats = row->answered;
     user->unanswered_chats = row->asked;
+    user->assigned_requests = row->assigned_requests;
     user->name_version = row->name_version;
     user->blocked_ever = row->blocked_ever;
     user->n_push_devices = row->n_push_devices;
@@ -311,6 +312,7 @@ void store_user_save(const store_user *user, store_rows *rows)
     row.chats = user->chats;
     row.answered = user->answered_chats;
     row.asked = user->unanswered_chats;
+    row.assigned_requests = user->assigned_requests;
     row.name_version = user->name_version;
     row.blocked_ever = user->blocked_ever;
     row.n_push_devices = user->n_push_devices;

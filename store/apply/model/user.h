@@ -72,7 +72,8 @@ typedef enum store_standing {
     STORE_STANDING_OLD = 0,
     STORE_STANDING_ASKED = 1,
     STORE_STANDING_ANSWERED = 2,
-    STORE_STANDING_LEFT = 3
+    STORE_STANDING_LEFT = 3,
+    STORE_STANDING_ASSIGNED = 4
 } store_standing;
 
 /* Danger: these values are stored on disk. */
@@ -101,6 +102,7 @@ typedef struct store_user {
     uint64_t chats;   /* chats in the user's list ('u' rows) */
     /* numbers of the user's answered and unanswered chats; see store/apply/user/blocks.h */
     uint32_t answered_chats, unanswered_chats;
+    bool assigned_requests; /* see UserRow in proto/store.proto */
     uint32_t name_version;  /* number of name changes */
     bool name_from_token;   /* the name comes from a token */
     uint32_t blocked_ever;  /* number of users ever blocked */

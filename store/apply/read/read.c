@@ -104,8 +104,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->read_seq = member->read_seq;
     if (store_member_present(member)) {
         bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
-        summary->member_count = direct ? (uint32_t)chat->n_members : store_chat_size(chat);
         summary->metadata = store_chat_metadata(chat, arena);
+        summary->member_count = direct ? (uint32_t)chat->n_members : store_chat_displayed_size(chat);
         summary->n_pinned = chat->n_pinned;
         summary->pinned = mesh_arena_alloc(arena, (chat->n_pinned + 1) * sizeof *summary->pinned);
         for (size_t i = 0; i < chat->n_pinned; i++) {

@@ -100,7 +100,7 @@ static mesh_err fill_page(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         err = err == MESH_OK ? fill_entries(fsm, arena, chat, ask->after, page) : err;
     }
     if (ask->counts && err == MESH_OK) {
-        page->member_count = store_chat_size(chat);
+        page->member_count = store_chat_displayed_size(chat);
         err = fill_reactions(fsm, arena, chat, page);
     }
     return err != MESH_OK ? err : fsm->error;

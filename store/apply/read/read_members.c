@@ -51,6 +51,7 @@ static void fill_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
         m->user = mesh_arena_strdup(arena, member->user);
         m->role = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? MESH__ROLE__ROLE_MEMBER : member->role;
         m->read_seq = store_member_visible_read_seq(member, ask->user);
+        m->app = member->app;
         m->name = store_names_member(fsm, arena, member);
         list->members[list->n_members++] = m;
     }
@@ -61,7 +62,7 @@ void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     const Mesh__Members *ask = msg->members;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, ask->chat, &chat);
-    const store_member *by = err == MESH_OK ? store_subscriber_lookup(fsm, arena, chat, ask->user) : NULL;
+    const store_member *by = err == MESH_OK ? store_subscriber_lookup_requester(fsm, arena, chat, ask->user) : NULL;
     if ((err != MESH_OK && err != MESH_NOT_FOUND) || fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;

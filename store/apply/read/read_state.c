@@ -42,7 +42,7 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     return has;
 }
 
-/* Lists the current members who may see the message, except its author. */
+/* Lists the current members who may see the message, except its author and the apps of a group. */
 static void list_who(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *author,
                      const Mesh__Who *ask, Mesh__WhoList *list)
 {
@@ -52,7 +52,7 @@ static void list_who(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, 
         const store_member *member = chat->members[i];
         bool shown = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ||
                      (store_member_present(member) && store_member_entitled(member, ask->seq));
-        if (!shown || strcmp(member->user, author) == 0) {
+        if (!shown || !store_chat_counts_member(chat, member) || strcmp(member->user, author) == 0) {
             continue;
         }
         if (list->n_users == limit) {
@@ -69,7 +69,7 @@ void store_read_who(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mes
     store_chat *chat;
     Mesh__Entry *entry;
     mesh_err err = store_chats_get(fsm->chats, ask->chat, &chat);
-    const store_member *by = err == MESH_OK ? store_subscriber_lookup(fsm, arena, chat, ask->user) : NULL;
+    const store_member *by = err == MESH_OK ? store_subscriber_lookup_requester(fsm, arena, chat, ask->user) : NULL;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;

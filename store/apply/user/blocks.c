@@ -113,15 +113,19 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *dire
 }
 
 /* Handles a chat that another user has added this user to, and marks it as a message request if needed. */
-static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *adder_chat,
+static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *adder_chat, bool assigned,
                 Store__UserChatRow *position)
 {
     const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
-    set_standing(fsm, user, position, STORE_STANDING_ASKED);
+    set_standing(fsm, user, position, assigned ? STORE_STANDING_ASSIGNED : STORE_STANDING_ASKED);
     if (item != NULL && item->row.settings->requests && !is_odd(position->request) &&
         is_stranger(fsm, user, adder_chat)) {
         notify_request(fsm, user, chat, ++position->request);
         update_feed(fsm, user, chat, true, false);
+        if (assigned && !user->assigned_requests) {
+            user->assigned_requests = true;
+            store_user_save(user, fsm->rows);
+        }
     }
 }
 
@@ -177,7 +181,7 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         answer(fsm, user, entry->chat, position, STORE_STANDING_ANSWERED);
     } else if (is_new_member(position) || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
         mesh_qid direct;
-        ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct), position);
+        ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct), entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
     } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
         notify_request(fsm, user, entry->chat, position->request); /* a chat records requests only for its members */
     }
@@ -195,7 +199,7 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
         answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
     } else if (joins) {
         /* adder_chat is empty if a later notice overtook the first one. The sender then counts as unknown. */
-        ask(fsm, user, chat, notice->adder_chat, position);
+        ask(fsm, user, chat, notice->adder_chat, notice->assigned, position);
     }
     if (joins) {
         notify_name(fsm, user, chat);

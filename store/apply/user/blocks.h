@@ -9,6 +9,7 @@
  *
  * On the user's shard, the row for each chat has a "standing" that determines which limit the chat counts toward:
  *   asked      another user added this user to it (STORE_USER_ASKED_MAX)
+ *   assigned   the backend added this user to it with an API key; it counts toward no limit
  *   answered   the user created it, wrote in it or accepted it (STORE_USER_CHATS_MAX)
  *   left       it counts toward no limit
  *

@@ -7,29 +7,46 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/user/account.h"
 
-static bool is_below_limit(const store_fsm *fsm, const store_user *user, bool own, bool group)
+/* Returns the FAULT_DETAIL_* keyword of the limit that the user has reached, or NULL. */
+static char *limit_reached(const store_fsm *fsm, const store_user *user, const Mesh__Room *ask)
 {
+    static char own[] = FAULT_DETAIL_OWN_CHATS, asked[] = FAULT_DETAIL_ASKED, invited[] = FAULT_DETAIL_INVITED;
     if (fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
-        return user->chats < STORE_USER_CHATS_MAX;
+        return user->chats < STORE_USER_CHATS_MAX ? NULL : own;
     }
-    uint32_t asked_max = group ? STORE_USER_INVITED_MAX : STORE_USER_ASKED_MAX;
-    return own ? user->answered_chats < STORE_USER_CHATS_MAX : user->unanswered_chats < asked_max;
+    if (strcmp(user->id, ask->by) == 0) {
+        return user->answered_chats < STORE_USER_CHATS_MAX ? NULL : own;
+    }
+    if (ask->assigned || user->unanswered_chats < (ask->group ? STORE_USER_INVITED_MAX : STORE_USER_ASKED_MAX)) {
+        return NULL;
+    }
+    return ask->group ? invited : asked;
 }
 
-/* Checks whether a user on this shard may be added to the chat. Returns FAULT_UNAVAILABLE if a row is unreadable. */
-static mesh_fault check_user(store_fsm *fsm, mesh_arena *arena, const char *id, const char *by, bool group, bool known)
+/* Checks whether a user on this shard may be added to the chat. Returns NULL, or the error, which names the user. The
+ * error is FAULT_UNAVAILABLE if a row is unreadable. */
+static Mesh__Fault *check_user(store_fsm *fsm, mesh_arena *arena, const char *id, const Mesh__Room *ask)
 {
     store_user *user;
-    bool own = strcmp(id, by) == 0;
     bool registered = true; /* the requester has a valid token and so counts as registered */
     mesh_err err = store_users_get(fsm->users, id, &user);
-    if (err == MESH_OK && known && !own) {
+    if (err == MESH_OK && ask->known && strcmp(id, ask->by) != 0) {
         err = store_account_is_registered(fsm, arena, user, &registered);
     }
-    return err != MESH_OK                           ? FAULT_UNAVAILABLE
-           : !registered                            ? FAULT_NO_SUCH_USER
-           : !is_below_limit(fsm, user, own, group) ? FAULT_TOO_MANY_CHATS
-                                                    : FAULT_NONE;
+    Mesh__Msg answer = MESH__MSG__INIT;
+    if (err != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, &answer);
+        return answer.fault;
+    }
+    char *limit = registered ? limit_reached(fsm, user, ask) : NULL;
+    if (registered && limit == NULL) {
+        return NULL;
+    }
+    store_entry_respond_fault(arena, &answer, registered ? FAULT_TOO_MANY_CHATS : FAULT_NO_SUCH_USER);
+    answer.fault->detail = registered ? limit : answer.fault->detail;
+    answer.fault->users = mesh_arena_alloc(arena, sizeof *answer.fault->users);
+    answer.fault->users[answer.fault->n_users++] = mesh_arena_strdup(arena, id);
+    return answer.fault;
 }
 
 bool store_chat_quota_is_app(const store_fsm *fsm, const char *user)
@@ -81,16 +98,17 @@ mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *co
     bool counts =
         fsm->quotas != NULL && (!fsm->quotas->apps_known || fsm->quotas->chats > 0 || fsm->quotas->invitations > 0);
     mesh_fault fault = counts && n > 0 ? charge_quotas(fsm, by, users, n, group, asks) : FAULT_NONE;
+    Mesh__Room ask = MESH__ROOM__INIT;
+    ask.by = (char *)(uintptr_t)by;
+    ask.group = group;
+    ask.known = fsm->registered_only;
+    ask.assigned = fsm->api_key != NULL;
     for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
         if (!store_fsm_owns_id(fsm, users[i]) || store_chat_quota_is_app(fsm, users[i])) {
             continue;
         }
-        fault = check_user(fsm, fsm->arena, users[i], by, group, fsm->registered_only);
-        if (fault == FAULT_NO_SUCH_USER) {
-            fsm->fault_users[0] = (char *)(uintptr_t)users[i];
-            fsm->n_fault_users = 1;
-        }
-        fsm->error = fault == FAULT_UNAVAILABLE ? MESH_CORRUPT : fsm->error;
+        fsm->quota_fault = check_user(fsm, fsm->arena, users[i], &ask);
+        fault = fsm->quota_fault != NULL ? (mesh_fault)fsm->quota_fault->code : FAULT_NONE;
     }
     return fault == FAULT_NONE && asks && fsm->n_fault_users > 0 ? FAULT_ASK_ROOM : fault;
 }
@@ -102,15 +120,10 @@ void store_chat_quota_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
             continue; /* the slot has moved in the meantime, so skip the check for this user */
         }
-        mesh_fault fault = check_user(fsm, arena, ask->users[i], ask->by, ask->group, ask->known);
-        if (fault == FAULT_UNAVAILABLE) {
-            store_entry_respond_corrupt(fsm, arena, answer);
-            return;
-        }
-        if (fault != FAULT_NONE) {
-            store_entry_respond_fault(arena, answer, fault);
-            answer->fault->users = &ask->users[i];
-            answer->fault->n_users = fault == FAULT_NO_SUCH_USER ? 1 : 0;
+        Mesh__Fault *fault = check_user(fsm, arena, ask->users[i], ask);
+        if (fault != NULL) {
+            answer->body_case = MESH__MSG__BODY_FAULT;
+            answer->fault = fault;
             return;
         }
     }

@@ -6,8 +6,9 @@
 
 /* Checks whether `by` may add each of these users to one more chat. Chats that have not reached a user's inbox yet are
  * not counted, and users of API keys have no limit (Begin.apps). Errors:
- * - FAULT_TOO_MANY_CHATS: one of the users is at the limit.
- * - FAULT_NO_SUCH_USER: fsm->registered_only is set and a user is not registered. fsm->fault_users holds that user.
+ * - FAULT_TOO_MANY_CHATS: one of the users is at the limit. fsm->quota_fault names the user and the limit. The limits
+ *   on unanswered chats do not apply to a request with an API key.
+ * - FAULT_NO_SUCH_USER: fsm->registered_only is set and a user is not registered. fsm->quota_fault names that user.
  * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->quotas). fsm->quota_fault holds the error with the retry
  *   time.
  * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h).

@@ -9,6 +9,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/hidden_messages.h"
 #include "store/apply/user/presence.h"
@@ -98,6 +99,20 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     set_mentions(item, &position);
 }
 
+/* A placeholder user has no state feed to hold a read receipt. A user who wrote in the chat over HTTP, or through the
+ * backend, must still see the receipt on the first device, so that user becomes a regular one. */
+static void wake_author(store_fsm *fsm, store_user *user, const char *chat)
+{
+    Store__UserChatRow position;
+    store_key key;
+    store_key_user_chat(&key, user->slot, user->id, chat);
+    if (store_entry_user_chat(fsm, fsm->arena, &key, true, &position) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    } else if (position.standing == STORE_STANDING_ANSWERED) {
+        store_placeholder_user_wake(user, fsm->rows);
+    }
+}
+
 void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
 {
     store_user *user;
@@ -116,6 +131,9 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
     if (marks->left_seq != 0) {
         store_blocks_apply_leave(fsm, user, marks);
         return;
+    }
+    if (user->is_placeholder && marks->others_read_seq > 0 && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
+        wake_author(fsm, user, marks->chat);
     }
     store_hidden_messages_apply(fsm, user, marks);
     if (user->is_placeholder && marks->read_count > 0 && fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
@@ -348,7 +366,7 @@ static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *c
 {
     Store__UserChatRow row;
     store_key key;
-    if (user->unanswered_chats == 0 || fsm->level < STORE_GROUP_LEVEL_APPS) {
+    if ((user->unanswered_chats == 0 && !user->assigned_requests) || fsm->level < STORE_GROUP_LEVEL_APPS) {
         return 0;
     }
     store_key_user_chat(&key, user->slot, user->id, chat);

@@ -42,6 +42,7 @@ export const credentials = [
     PERMISSIONS.filter((name) => name !== 'as'),
   ),
   key('an API key for a removed member', PERMISSIONS, { relation: 'removed' }),
+  key('an admin key acting as a non-member', ['read', 'send', 'manage', 'as', 'admin'], { relation: 'outsider' }),
   key('an API key of another tenant', PERMISSIONS, { foreign: true }),
   key('a revoked API key', PERMISSIONS, { rejected: 'unauthorized' }),
 ];
