@@ -256,7 +256,7 @@ function applyMembership(chat, entry, me) {
   if (entry.kind === 'created' && chat.channel) chat.outdated = true;
   if (entry.kind !== 'role') return;
   if (users.includes(me)) chat.role = entry.role ?? 'member';
-  else if (entry.role === 'owner' && entry.sender === me) chat.role = 'admin';
+  else if (entry.role === 'owner' && (entry.sender === me || chat.role === 'owner')) chat.role = 'admin';
 }
 
 /**
