@@ -12,6 +12,7 @@
 #include <sys/resource.h>
 
 #include "edge/api/login.h"
+#include "edge/api/revocation_check.h"
 #include "edge/auth/key_files.h"
 #include "edge/auth/password_worker.h"
 #include "edge/common/timezones.h"
@@ -91,7 +92,9 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         handle_command(s, from, msg);
         return;
     }
-    edge_core_message(s->core, from, msg, packed, now, s->out);
+    if (!edge_media_conns_on_response(s->files, msg)) {
+        edge_core_message(s->core, from, msg, packed, now, s->out);
+    }
 }
 
 static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
@@ -321,6 +324,12 @@ static mesh_err start_http(serve *s)
     return err;
 }
 
+static uint64_t check_uploader(void *arg, const char *user)
+{
+    serve *s = arg;
+    return edge_revocation_check_ban(s->core, user, s->out);
+}
+
 static void start_files(serve *s)
 {
     uv_loop_t *uv = mesh_loop_uv(s->loop);
@@ -329,7 +338,7 @@ static void start_files(serve *s)
         s->media_gc = edge_media_gc_new(uv, s->media, s->core, s->out);
     }
     if (edge_media_get_dir(s->media) != NULL) {
-        edge_media_conns_conf conf = { .uv = uv, .media = s->media, .release = on_release, .release_arg = s };
+        edge_media_conns_conf conf = { .uv = uv, .media = s->media, .release = on_release, .release_arg = s, .check_user = check_uploader };
         s->files = edge_media_conns_new(&conf);
     }
 }

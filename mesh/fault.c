@@ -20,6 +20,7 @@ static const mesh_fault_info faults[] = {
     { FAULT_REPLACED, "replaced", MESH_RETRY_NO, 0, "A newer session of this device has replaced this one." },
     { FAULT_NO_SUCH_USER, "no_such_user", MESH_RETRY_NO, 0, "The user does not exist." },
     { FAULT_REFUSED, "refused", MESH_RETRY_NO, 0, "The message was rejected by moderation." },
+    { FAULT_BANNED, "banned", MESH_RETRY_NO, 0, "This user is banned." },
     { FAULT_CONFLICT, "conflict", MESH_RETRY_NO, 0, "This client_msg_id was already used with different content." },
     { FAULT_TOO_MANY_MEMBERS, "too_many_members", MESH_RETRY_NO, 0, "The chat would exceed the member limit." },
     { FAULT_TOO_MANY_CHATS, "too_many_chats", MESH_RETRY_NO, 0, "The user would exceed the chat limit." },

@@ -33,6 +33,7 @@ typedef enum mesh_fault {
     FAULT_REPLACED = 204,     /* replaced by a newer session of the same device */
     FAULT_NO_SUCH_USER = 205, /* cluster.users = known, and the user is not registered */
     FAULT_REFUSED = 206,      /* rejected by the moderation webhook */
+    FAULT_BANNED = 207,       /* the user is banned from the tenant */
     /* conflicts and limits */
     FAULT_CONFLICT = 300, /* this client_msg_id was already used with different content */
     FAULT_TOO_MANY_MEMBERS = 301,
@@ -74,6 +75,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
 /* denied: the requester is banned from the chat, or the user in Fault.users is, who therefore cannot be added */
 #define FAULT_DETAIL_BANNED "banned"
+#define FAULT_DETAIL_CREATE "create" /* denied: only the backend may create chats in this tenant */
 #define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */
 #define FAULT_DETAIL_POSTS "posts"     /* rate_limited: the subscribers of the channel exceed store.channel_posts */
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */

@@ -40,6 +40,8 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_FILE_ASK] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_FILE_ASK_SENT] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_REPORT] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_REPORT_DONE] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_TENANT_SCAN] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_WHO] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_CHAT_JOIN] = { ROW(EDGE, FORWARD), .chat_quota = true },
     [MESH__MSG__BODY_CHAT_PEEK] = { ROW(EDGE, FORWARD) },

@@ -7,6 +7,7 @@
 #include "mesh/msg/wide_values.h"
 #include "mesh/version.h"
 #include "store/apply/chat/former_member.h"
+#include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/common/entry.h"
@@ -115,6 +116,7 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     /* `level` is 0 while any voter is unreachable. So that receipts keep working during that time, also accept the
      * level recorded in the log, which all voters support. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
+    form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
         attach.marks = marks && attach.receipts;
@@ -138,7 +140,7 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
         begin = *msg->begin;
         begin.apps_known = true;
         form.begin = &begin;
-    } else {
+    } else if (form.group_presence == msg->group_presence) {
         return packed;
     }
     mesh_buf_clear(&core->scratch);

@@ -10,6 +10,7 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
+#include "edge/session/user_ban.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
@@ -99,6 +100,7 @@ static bool add(struct edge_export_page *to, const Client__Exported *part)
         to->page.messages[to->page.n_messages++] = from->messages[i];
     }
     to->page.state = from->state != NULL ? from->state : to->page.state;
+    to->page.ban = from->ban != NULL ? from->ban : to->page.ban;
     return true;
 }
 
@@ -131,6 +133,7 @@ static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at
         state.user = user;
         state.era = at->era;
         state.after = at->seq;
+        state.with_ban = true;
         msg.body_case = MESH__MSG__BODY_STATE_READ;
         msg.state_read = &state;
         answer = MESH__MSG__BODY_STATE_PAGE;
@@ -182,6 +185,7 @@ static void take_state(const mesh_turn *turn, const Mesh__StatePage *from, Clien
     state->era = from->era;
     state->state_seq = from->n_items > 0 ? from->items[from->n_items - 1]->state_seq : from->head;
     page->state = state;
+    page->ban = edge_user_ban_event(turn->arena, from->ban);
     *next = from->has_more ? (place){ 's', state->era, state->state_seq, "" } : (place){ .kind = 'c' };
 }
 

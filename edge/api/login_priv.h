@@ -23,6 +23,8 @@ struct edge_login_request { /* state of one account request */
      * password requests in progress. While this is false, edge_login_drop decrements the count instead. */
     bool job_started;
     mesh_ms revoked_ms;
+    bool banned;
+    uint64_t banned_until_ms; /* 0 for a permanent ban */
     edge_jwt_claims code; /* claims of the one-time code being exchanged */
 };
 

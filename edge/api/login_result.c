@@ -7,7 +7,9 @@
 
 #include "edge/codec/json.h"
 #include "edge/handler/app_user.h"
+#include "edge/handler/moderation.h"
 #include "edge/session/core_state.h"
+#include "edge/session/user_ban.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
@@ -18,6 +20,8 @@ static void take_account(struct edge_login_request *in, const Mesh__Account *acc
 {
     in->exists = account->password[0] != '\0';
     in->revoked_ms = (mesh_ms)account->revoked_ms;
+    in->banned = account->ban != NULL;
+    in->banned_until_ms = in->banned ? account->ban->until_ms : 0;
     if (in->exists) {
         free(in->name);
         in->name = mesh_strdup(mesh_content_name(account->name, MESH_USER_NAME_MAX) ? account->name : "");
@@ -149,7 +153,7 @@ static void create_account(const edge_ctx *ctx, char *hash)
     add.name = ctx->session->web->login->name;
     add.password = hash;
     MESH_MSG(msg, USER_ADD, user_add, &add);
-    edge_login_send(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
+    edge_moderation_submit_profile(ctx, &msg, edge_login_on_response);
 }
 
 /* Sets the first password of a user that the backend created. */
@@ -191,6 +195,9 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
             set_first_password(&ctx, job->new_hash);
         } else if (!job->matches || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
+        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && in->banned) {
+            /* This follows the password check, so that a login reveals the ban only to the account's owner. */
+            edge_ctx_error(&ctx, FAULT_BANNED, edge_user_ban_message(turn.arena, in->banned_until_ms));
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
             /* An API key acts as this user, so a password login is not allowed, even if the account is older than
              * the key. */

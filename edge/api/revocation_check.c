@@ -80,6 +80,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     }
     Mesh__Token about = MESH__TOKEN__INIT;
     about.issued_ms = (uint64_t)s->issued_ms;
+    about.api_key = s->by_key;
     about.jti = s->jti != NULL ? s->jti : (char *)"";
     about.device = s->token_device != NULL ? s->token_device : (char *)"";
     Mesh__Blocks blocks = MESH__BLOCKS__INIT;
@@ -154,4 +155,24 @@ void edge_revocation_check_drop(edge_core *core, edge_session *s)
         free(s->web->held);
         s->web->held = NULL;
     }
+}
+
+uint64_t edge_revocation_check_ban(edge_core *core, const char *user, mesh_out *out)
+{
+    mesh_peer peer = edge_pending_router(core, user);
+    if (peer == MESH_NO_PEER) {
+        return 0;
+    }
+    Mesh__Token newest = MESH__TOKEN__INIT;
+    newest.issued_ms = INT64_MAX; /* no revocation covers it */
+    Mesh__Blocks blocks = MESH__BLOCKS__INIT;
+    blocks.user = (char *)(uintptr_t)user;
+    blocks.limit = 1;
+    blocks.token = &newest;
+    MESH_MSG(msg, BLOCKS, blocks, &blocks);
+    msg.corr = edge_pending_corr(core);
+    msg.ttl_ms = (uint32_t)core->ttl_ms;
+    edge_pending_stamp(core, &msg, user);
+    mesh_out_put(out, peer, &msg);
+    return msg.corr;
 }

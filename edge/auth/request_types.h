@@ -193,6 +193,14 @@ typedef enum edge_request_flag {
       "Create a user or update their name and profile. Omitted fields keep their values.")                             \
     X(USER_REVOKE, user_revoke, edge_api_users_revoke, USERS, WRITE, 0, "done", "user",                                \
       "Revoke the tokens issued to a user so far: all of them, those of one device, or a single one.")                 \
+    X(USER_BAN, user_ban, edge_api_moderation_ban, USERS, WRITE, 0, "done", "user",                                    \
+      "Ban a user from the tenant, permanently or until a time, or lift the ban.")                                     \
+    X(USER_BANS, user_bans, edge_api_moderation_bans, USERS, READ, 0, "user_bans", "",                                 \
+      "List the users who are banned from the tenant, paginated: pass `next` of a page as `after`.")                   \
+    X(REPORTS, reports, edge_api_moderation_reports, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "reports", "",            \
+      "List the open reports of the tenant, paginated: pass `next` of a page as `after`.")                             \
+    X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN, WRITE, 0, "done", "chat seq",                \
+      "Close the report of a message.")                                                                                \
     X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE, 0, "user_erased", "user",                            \
       "Erase everything that a user has written. Repeating the request returns the progress.")                         \
     X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, 0, "user_erased", "user",                          \

@@ -43,3 +43,63 @@ bool edge_unicode_is_name(const char *name, size_t max)
 {
     return mesh_content_name(name, max) && edge_unicode_characters(name) <= max;
 }
+
+/* ---- emoji ---- */
+
+#define EMOJI_POINTS_MAX 10 /* the longest emoji in Unicode 15: a kiss with two skin tones */
+#define ZWJ 0x200d
+#define EMOJI_STYLE 0xfe0f
+#define KEYCAP 0x20e3
+#define BLACK_FLAG 0x1f3f4
+#define CANCEL_TAG 0xe007f
+
+static bool is_in(utf8proc_int32_t point, utf8proc_int32_t first, utf8proc_int32_t last)
+{
+    return point >= first && point <= last;
+}
+
+/* In the following functions, the code points end with 0. */
+static bool is_flag(const utf8proc_int32_t *p)
+{
+    if (p[0] != BLACK_FLAG) {
+        return is_in(p[0], 0x1f1e6, 0x1f1ff) && is_in(p[1], 0x1f1e6, 0x1f1ff) && p[2] == 0;
+    }
+    size_t n = 1;
+    while (is_in(p[n], 0xe0061, 0xe007a)) { /* tag letters name a region such as Scotland */
+        n++;
+    }
+    return n > 1 && p[n] == CANCEL_TAG && p[n + 1] == 0;
+}
+
+static bool is_keycap(const utf8proc_int32_t *p)
+{
+    size_t n = p[1] == EMOJI_STYLE ? 2 : 1;
+    return (is_in(p[0], '0', '9') || p[0] == '#' || p[0] == '*') && p[n] == KEYCAP && p[n + 1] == 0;
+}
+
+static bool is_pictograph_sequence(const utf8proc_int32_t *p)
+{
+    while (utf8proc_get_property(*p++)->boundclass == UTF8PROC_BOUNDCLASS_EXTENDED_PICTOGRAPHIC) {
+        p += *p == EMOJI_STYLE ? 1 : 0;
+        p += is_in(*p, 0x1f3fb, 0x1f3ff) ? 1 : 0; /* skin tone */
+        if (*p != ZWJ) {
+            return *p == 0;
+        }
+        p++;
+    }
+    return false;
+}
+
+bool edge_unicode_is_emoji(const char *text)
+{
+    utf8proc_int32_t points[EMOJI_POINTS_MAX + 1] = { 0 };
+    const utf8proc_uint8_t *at = (const utf8proc_uint8_t *)text;
+    for (size_t n = 0; *at != '\0'; n++) {
+        utf8proc_ssize_t size = n < EMOJI_POINTS_MAX ? utf8proc_iterate(at, -1, &points[n]) : -1;
+        if (size <= 0) {
+            return false;
+        }
+        at += size;
+    }
+    return is_flag(points) || is_keycap(points) || is_pictograph_sequence(points);
+}

@@ -90,6 +90,7 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_CHAT_LIST:
     case MESH__MSG__BODY_WHO_LIST:
     case MESH__MSG__BODY_BLOCK_LIST:
+    case MESH__MSG__BODY_TENANT_PAGE:
     case MESH__MSG__BODY_CONTACT_LIST:
     case MESH__MSG__BODY_PUSH_TOLD:
     case MESH__MSG__BODY_ACCOUNT:

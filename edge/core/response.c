@@ -10,12 +10,14 @@
 #include "edge/common/metrics.h"
 #include "edge/core/dispatch.h"
 #include "edge/handler/handle_media.h"
+#include "edge/handler/policy.h"
 #include "edge/inbox/attach.h"
 #include "edge/inbox/state_feed.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
+#include "edge/session/user_ban.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
@@ -196,12 +198,16 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_RULES, "read can be anyone only in a channel, and grow requires the history rule all" },
         { FAULT_DETAIL_JOINS, "members: one of these users has joined this chat 64 times, which is the limit" },
         { FAULT_DETAIL_BANNED, "You are banned from this chat." },
+        { FAULT_DETAIL_CREATE, EDGE_POLICY_CREATE_DENIED },
         { FAULT_DETAIL_MUTED, "You are muted in this chat." },
         { FAULT_DETAIL_SLOW, "This chat is in slow mode. Wait before you send another message." },
         { FAULT_DETAIL_POSTS, "This channel is receiving too many posts. Try again shortly." },
         { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },
         { FAULT_DETAIL_INVITES, "chat: the chat has 100 invite links, which is the limit; revoke one first" },
     };
+    if (fault->code == FAULT_BANNED) {
+        return edge_user_ban_message(turn->arena, fault->until_ms);
+    }
     bool names_user = fault->n_users == 1 && mesh_qid_valid(fault->users[0]);
     if (names_user && fault->code == FAULT_TOO_MANY_CHATS) {
         return chat_limit_of(turn, fault);
@@ -330,6 +336,8 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
         if (done.on_response == NULL || !done.on_response(&ctx, msg, mesh_buf_slice(&done.saved))) {
             put_answer(&ctx, msg);
         }
+    } else if (fault && msg->fault->code == FAULT_BANNED) {
+        edge_attach_banned(turn, core, ctx.session, msg->fault->until_ms);
     } else if (fault) {
         edge_attach_failed(turn, core, ctx.session, msg->fault->code);
     } else {

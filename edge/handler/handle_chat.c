@@ -8,6 +8,7 @@
 #include "edge/handler/handle_media.h"
 #include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
+#include "edge/handler/policy.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -100,6 +101,9 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     }
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
+        return;
+    }
+    if (!edge_policy_allows_create(ctx)) {
         return;
     }
     if (create->channel && !edge_handle_channels_ready(ctx)) {

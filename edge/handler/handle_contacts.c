@@ -4,6 +4,7 @@
 
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/handle_state.h"
+#include "edge/handler/moderation.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/content_check.h"
@@ -113,5 +114,9 @@ void edge_handle_status(const edge_ctx *ctx, const Client__Status *status)
     is.until_ms = status->until_ms;
     to.op = MESH__STATE_OP__STATE_STATUS;
     to.status = &is;
-    edge_handle_state_set(ctx, &to);
+    to.user = ctx->session->user;
+    MESH_MSG(msg, STATE_SET, state_set, &to);
+    if (edge_upstream_charge(ctx, &msg)) {
+        edge_moderation_submit_profile(ctx, &msg, NULL);
+    }
 }

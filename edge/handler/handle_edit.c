@@ -10,6 +10,7 @@
 #include "edge/handler/handle_chat.h"
 #include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
+#include "edge/handler/policy.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
@@ -86,6 +87,9 @@ void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *
 {
     if (!edge_field_check_is_name(ctx->core, react->reaction, MESH_REACTION_MAX)) {
         edge_upstream_invalid(ctx, edge_field_check_name(ctx, "reaction", react->reaction, MESH_REACTION_MAX));
+        return;
+    }
+    if (!react->off && !edge_policy_allows_reaction(ctx, react->reaction)) {
         return;
     }
     Mesh__Change to = MESH__CHANGE__INIT;

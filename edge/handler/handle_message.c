@@ -9,6 +9,7 @@
 #include "edge/handler/handle_media.h"
 #include "edge/handler/metadata.h"
 #include "edge/handler/moderation.h"
+#include "edge/handler/policy.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/presence/focus.h"
 #include "edge/session/client_event.h"
@@ -124,6 +125,9 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
     edge_focus_sent(s, to.chat);
     MESH_MSG(msg, SEND, send, &to);
     edge_daily_quota_begin(ctx->turn, ctx->core, s, direct, false, &msg);
+    if (direct && !edge_policy_allows_direct(ctx, &msg)) {
+        return;
+    }
     if (send->ts_ms != 0) {
         msg.body_case = MESH__MSG__BODY_SEND_PAST;
     } else if (edge_handle_has_more(send)) {
@@ -278,9 +282,7 @@ void edge_handle_profile(const edge_ctx *ctx, const Client__Profile *profile)
     to.user = ctx->session->user;
     to.name = profile->name;
     MESH_MSG(msg, PROFILE, profile, &to);
-    edge_request *r = edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
-    if (r != NULL) {
-        r->on_response = on_profile_stored;
-        mesh_buf_put(&r->saved, profile->name, strlen(profile->name) + 1);
+    if (edge_policy_allows_rename(ctx) && edge_upstream_charge(ctx, &msg)) {
+        edge_moderation_submit_profile(ctx, &msg, on_profile_stored);
     }
 }

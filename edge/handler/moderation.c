@@ -30,6 +30,7 @@ struct edge_held_message {
     edge_verdict_kind kind;
     /* the replacement text, rejection reason or error; see edge_verdict */
     char *text;
+    edge_on_response *on_response; /* see edge_moderation_submit_profile */
     TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
     TAILQ_ENTRY(edge_held_message) asked;      /* link in the list of messages that have no verdict yet */
     TAILQ_ENTRY(edge_held_message) call;       /* link in the list of messages not yet passed to the I/O layer */
@@ -83,6 +84,15 @@ static bool is_edit(const Mesh__Msg *msg)
 static bool is_of_chat(const Mesh__Msg *msg)
 {
     return is_edit(msg) || msg->body_case == MESH__MSG__BODY_CHAT_CREATE;
+}
+
+/* Returns the display name or status text that msg sets, or NULL if msg is addressed to a chat. */
+static const char *profile_text(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_PROFILE     ? msg->profile->name
+           : msg->body_case == MESH__MSG__BODY_USER_ADD  ? msg->user_add->name
+           : msg->body_case == MESH__MSG__BODY_STATE_SET ? msg->state_set->status->text
+                                                         : NULL;
 }
 
 /* ---- circuit breaker ---- */
@@ -226,12 +236,23 @@ static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, cons
     return pass(ctx, &judged);
 }
 
-static void decide_by_default(const edge_ctx *ctx, Mesh__Msg *msg)
+static void allow(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
+{
+    const char *text = profile_text(msg);
+    edge_request *r =
+        text == NULL ? pass(ctx, msg) : edge_upstream_send(ctx, msg, ctx->session->user, MESH__MSG__BODY_DONE);
+    if (r != NULL && text != NULL) {
+        r->on_response = on_response;
+        mesh_buf_put(&r->saved, text, strlen(text) + 1);
+    }
+}
+
+static void decide_by_default(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
 {
     const edge_moderation *b = ctx->core->moderation;
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
     if (b->hook->before_default == MESH_MODERATION_ALLOW) {
-        (void)pass(ctx, msg);
+        allow(ctx, msg, on_response);
     } else { /* Fail with a temporary error. The client retries, so the message is not lost. */
         mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
         edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_BACKOFF_MS));
@@ -248,12 +269,12 @@ static bool on_rejected(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     return true;
 }
 
-static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict)
+static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict, edge_on_response *on_response)
 {
     edge_request *r;
     switch (verdict->kind) {
     case EDGE_VERDICT_ALLOW:
-        (void)pass(ctx, msg);
+        allow(ctx, msg, on_response);
         break;
     case EDGE_VERDICT_CHANGE:
         mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_CHANGED, 1);
@@ -261,6 +282,10 @@ static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdic
         break;
     case EDGE_VERDICT_REFUSE:
         mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
+        if (profile_text(msg) != NULL) { /* it has no client_msg_id, so there is no earlier attempt to look for */
+            edge_ctx_error(ctx, FAULT_REFUSED, verdict->text[0] != '\0' ? verdict->text : NULL);
+            break;
+        }
         r = pass_judged(ctx, msg, NULL);
         if (r != NULL) {
             r->on_response = on_rejected;
@@ -269,7 +294,7 @@ static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdic
         break;
     case EDGE_VERDICT_NONE:
     default:
-        decide_by_default(ctx, msg);
+        decide_by_default(ctx, msg, on_response);
         break;
     }
 }
@@ -330,16 +355,19 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
         Mesh__Msg *msg = unpack(held, turn->arena);
         uint64_t id = held->id;
         edge_verdict verdict = { held->kind, mesh_arena_strdup(turn->arena, held->text) };
+        edge_on_response *on_response = held->on_response;
         drop(core, held);
-        apply_verdict(&(edge_ctx){ turn, core, s, id }, msg, &verdict);
+        apply_verdict(&(edge_ctx){ turn, core, s, id }, msg, &verdict, on_response);
     }
 }
 
-static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
+/* Holds msg. If `checked` is false, msg only waits for the session's earlier messages. */
+static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
     edge_moderation *b = ctx->core->moderation;
     edge_held_message *held = mesh_alloc(sizeof *held);
-    bool asks = may_ask(b, ctx->turn->now.mono);
+    bool asks = checked && may_ask(b, ctx->turn->now.mono);
+    held->on_response = on_response;
     held->session = ctx->session;
     held->id = ctx->id;
     mesh_wire_pack(msg, &held->msg);
@@ -353,10 +381,10 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    /* The circuit breaker is open, so the webhook is not called. The message is held only to keep it behind the
-     * session's earlier messages. */
+    /* The circuit breaker is open or there is nothing to check, so the webhook is not called. The message is held only
+     * to keep it behind the session's earlier messages. */
     if (!asks) {
-        settle(ctx->core, held, EDGE_VERDICT_NONE, "");
+        settle(ctx->core, held, checked ? EDGE_VERDICT_NONE : EDGE_VERDICT_ALLOW, "");
     }
 }
 
@@ -388,20 +416,41 @@ static bool needs_moderation(const edge_core *core, const edge_session *s, const
     return core->moderation->hook != NULL && !s->by_key && writes_something(core, msg) && !is_probe(s, msg);
 }
 
-void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg)
+static void moderate(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
-    edge_moderation *b = ctx->core->moderation;
-    if (!edge_upstream_charge(ctx, msg)) {
-        return;
-    }
-    if (!needs_moderation(ctx->core, ctx->session, msg)) {
-        (void)pass(ctx, msg);
-    } else if (!may_ask(b, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
-        decide_by_default(ctx, msg);
+    const edge_moderation *b = ctx->core->moderation;
+    if (!may_ask(b, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
+        decide_by_default(ctx, msg, on_response);
     } else if (b->n >= EDGE_MODERATION_MAX || b->bytes >= EDGE_MODERATION_BYTES) {
         edge_upstream_busy(ctx);
     } else {
-        hold(ctx, msg);
+        hold(ctx, msg, on_response, checked);
+    }
+}
+
+void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg)
+{
+    if (!edge_upstream_charge(ctx, msg)) {
+        return;
+    }
+    if (needs_moderation(ctx->core, ctx->session, msg)) {
+        moderate(ctx, msg, NULL, true);
+    } else {
+        (void)pass(ctx, msg);
+    }
+}
+
+void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
+{
+    const mesh_hook_conf *hook = ctx->core->moderation->hook;
+    const char *text = profile_text(msg);
+    bool checked = text != NULL && text[0] != '\0';
+    /* A status without text must not overtake a held status, which would then replace it. */
+    if (hook != NULL && hook->before_profiles != 0 && !ctx->session->by_key &&
+        (checked || !TAILQ_EMPTY(&ctx->session->held))) {
+        moderate(ctx, msg, on_response, checked);
+    } else {
+        allow(ctx, msg, on_response);
     }
 }
 
@@ -409,7 +458,7 @@ void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg)
 static bool is_valid_text(const Mesh__Msg *msg, const char *text)
 {
     mesh_slice body = { (const uint8_t *)text, strlen(text) };
-    if (is_of_chat(msg)) {
+    if (is_of_chat(msg) || profile_text(msg) != NULL) {
         return false;
     }
     bool has_files = !is_change(msg) && msg->send->n_attachments > 0;

@@ -2,8 +2,9 @@
  * changes its text, or rejects it.
  *
  * The webhook checks users' messages and edits. With the setting `before_chats`, it also checks the names and avatars
- * of groups. Requests with an API key are exempt. The held messages of a session are sent to the mesh in their original
- * order. Other requests and other sessions do not wait for them.
+ * of groups, and with `before_profiles`, display names and status texts. Requests with an API key are exempt. The held
+ * messages of a session are sent to the mesh in their original order. Other requests and other sessions do not wait
+ * for them.
  *
  * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
  * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. The message is then
@@ -23,6 +24,7 @@
 #define EDGE_MODERATION_H
 
 #include "edge/session/ctx.h"
+#include "edge/upstream/pending.h"
 
 #define EDGE_MODERATION_MAX 1000                  /* maximum held messages; further ones get FAULT_BUSY */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* maximum total size of the held messages */
@@ -68,6 +70,9 @@ void edge_moderation_fini(edge_core *core); /* all sessions must have been freed
 /* Charges the rate limit for msg and sends it to a router. If moderation applies to msg, it is first held for the
  * webhook's verdict. msg is a send, change, chat_edit or chat_create. On failure, responds with an error. */
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
+/* Like edge_moderation_submit, for a profile, the user_add of a sign-up, or a state_set with a status. The caller
+ * charges the rate limit. on_response may be NULL. Its `saved` is the name or status text, NUL-terminated. */
+void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
 void edge_moderation_forget(edge_core *core, edge_session *s); /* drops the held messages of s */
 /* handles webhook timeouts; returns the next deadline */
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core);

@@ -42,6 +42,7 @@ typedef struct transfer {
     mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */
     mesh_buf request;    /* `head` points into this buffer */
     edge_http_head head;
+    uint64_t check; /* correlation ID of the ban check that the upload waits for until `deadline`; 0 if none */
 } transfer;
 
 TAILQ_HEAD(transfer_list, transfer);
@@ -50,6 +51,7 @@ struct edge_media_conns {
     edge_media_conns_conf conf;
     struct transfer_list all, ready;
     size_t count;
+    size_t checking; /* transfers that wait for a ban check */
     unsigned jobs;
     bool stopping;
     mesh_ms scan_at;
@@ -278,6 +280,42 @@ static unsigned count_uploads(const edge_media_conns *set, const char *id)
     return n;
 }
 
+/* Returns true if the upload must wait for the response. */
+static bool begin_check(transfer *t)
+{
+    const edge_media_conns_conf *conf = &t->set->conf;
+    if (conf->check_user != NULL && mesh_qid_valid(t->m.link.user)) {
+        t->check = conf->check_user(conf->release_arg, t->m.link.user);
+        t->deadline = mesh_clock_now().mono + EDGE_MEDIA_CHECK_MS;
+        t->set->checking += t->check != 0;
+    }
+    return t->check != 0;
+}
+
+static void end_check(transfer *t, bool banned)
+{
+    t->check = 0;
+    t->set->checking--;
+    t->reserves_space = !banned;
+    banned ? refuse(t, FAULT_BANNED, 0, NULL) : move(t, EDGE_MEDIA_OPEN);
+}
+
+bool edge_media_conns_on_response(edge_media_conns *set, const Mesh__Msg *msg)
+{
+    bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
+    if (set == NULL || set->checking == 0 || msg->corr == 0 ||
+        (!fault && msg->body_case != MESH__MSG__BODY_BLOCK_LIST)) {
+        return false;
+    }
+    for (transfer *t = TAILQ_FIRST(&set->all); t != NULL; t = TAILQ_NEXT(t, all)) {
+        if (t->check == msg->corr) {
+            end_check(t, fault && msg->fault->code == FAULT_BANNED);
+            return true;
+        }
+    }
+    return false;
+}
+
 static void validate_request(transfer *t)
 {
     bool upload = t->head.method == EDGE_PUT;
@@ -291,7 +329,9 @@ static void validate_request(transfer *t)
         refuse(t, FAULT_BUSY, 0, "too many concurrent uploads to this URL");
     } else {
         t->reserves_space = upload;
-        move(t, EDGE_MEDIA_OPEN);
+        if (!begin_check(t)) {
+            move(t, EDGE_MEDIA_OPEN);
+        }
     }
 }
 
@@ -371,7 +411,9 @@ mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
     }
     for (transfer *t = TAILQ_FIRST(&set->all), *after; t != NULL; t = after) {
         after = TAILQ_NEXT(t, all);
-        if (t->is_waiting && now >= t->deadline) {
+        if (t->check != 0 && now >= t->deadline) {
+            end_check(t, false);
+        } else if (t->is_waiting && now >= t->deadline) {
             uv_poll_stop(&t->poll);
             move(t, EDGE_MEDIA_CLOSE);
         }

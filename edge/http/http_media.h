@@ -16,11 +16,15 @@
 #include "edge/http/http_media_io.h"
 #include "edge/media/media.h"
 #include "edge/net/conn_limit.h"
+#include "mesh/wire.h"
 
 #define EDGE_MEDIA_JOBS 2            /* maximum concurrent I/O jobs; leaves two of libuv's four threads free */
 #define EDGE_MEDIA_UPLOADS_PER_URL 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */
 #define EDGE_MEDIA_IDLE_MS 30000
 #define EDGE_MEDIA_LINGER_MS 5000
+/* Time that an upload waits for the ban check. Without a response it proceeds, because a banned user cannot send a
+ * message with the file. */
+#define EDGE_MEDIA_CHECK_MS 2000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */
 
 typedef struct edge_media_conns edge_media_conns;
@@ -30,6 +34,9 @@ typedef struct edge_media_conns_conf {
     const edge_media *media;                              /* must use directory storage */
     void (*release)(void *arg, edge_conn_limit *address); /* called after a socket is closed */
     void *release_arg;
+    /* Asks the user's store whether the user of an upload is banned, and returns the correlation ID of that request.
+     * Returns 0 if it cannot ask. It gets release_arg, and may be NULL. */
+    uint64_t (*check_user)(void *arg, const char *user);
 } edge_media_conns_conf;
 
 edge_media_conns *edge_media_conns_new(const edge_media_conns_conf *conf);
@@ -40,6 +47,8 @@ void edge_media_conns_destroy(edge_media_conns **conns_p);
 void edge_media_conns_add(edge_media_conns *conns, int fd, edge_conn_limit *address, mesh_slice request);
 /* Returns the number of transfers in progress. Here and in the functions below, conns may be NULL. */
 size_t edge_media_conns_count(const edge_media_conns *conns);
+/* Returns true if msg is the response to a request of check_user, and then starts or rejects that upload. */
+bool edge_media_conns_on_response(edge_media_conns *conns, const Mesh__Msg *msg);
 mesh_ms edge_media_conns_tick(edge_media_conns *conns, mesh_ms now);
 void edge_media_conns_print_stats(edge_media_conns *conns, const char *node, mesh_buf *out);
 

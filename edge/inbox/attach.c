@@ -17,6 +17,7 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_types.h"
+#include "edge/session/user_ban.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
 #include "mesh/backoff.h"
@@ -40,9 +41,8 @@ void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
     }
 }
 
-void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s)
+static void refuse_token(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_jwt_refusal *refusal)
 {
-    const edge_jwt_refusal *refusal = edge_jwt_refusal_get(EDGE_JWT_REVOKED);
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
              s->device != NULL ? s->device : "none", refusal->name);
@@ -54,6 +54,17 @@ void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s
     }
     edge_session_error(turn, core, s, s->attached_once ? 0 : s->hello_id, refusal->fault, refusal->message);
     edge_session_close(turn, core, s, EDGE_CLOSE_UNAUTHORIZED);
+}
+
+void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    refuse_token(turn, core, s, edge_jwt_refusal_get(EDGE_JWT_REVOKED));
+}
+
+void edge_attach_banned(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t until_ms)
+{
+    const edge_jwt_refusal refusal = { FAULT_BANNED, "banned", edge_user_ban_message(turn->arena, until_ms) };
+    refuse_token(turn, core, s, &refusal);
 }
 
 static void retry_in(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_ms ms)

@@ -321,7 +321,7 @@ bool edge_media_is_write_once(const edge_media *media)
     return media->write_once;
 }
 
-mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *type, uint64_t size, mesh_ms wall,
+mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type, uint64_t size, mesh_ms wall,
                               mesh_buf *url)
 {
     mesh_ms begin = edge_media_signed_url_begin(wall);
@@ -338,6 +338,7 @@ mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const cha
     } else {
         edge_media_signed_url link = { .upload = true, .until = until, .size = size };
         snprintf(link.id, sizeof link.id, "%s", id);
+        snprintf(link.user, sizeof link.user, "%s", user);
         edge_media_signed_url_put(edge_media_key(media), &link, url);
     }
     return until;

@@ -38,6 +38,10 @@ void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link
     mesh_buf_printf(out, EDGE_MEDIA_PATH "%s?until=%" PRId64, link->id, link->until);
     if (link->upload) {
         mesh_buf_printf(out, "&size=%" PRIu64, link->size);
+        if (link->user[0] != '\0') {
+            mesh_buf_puts(out, "&user=");
+            edge_media_put_escaped(link->user, out);
+        }
     } else {
         mesh_buf_puts(out, "&type=");
         edge_media_put_escaped(link->type, out);
@@ -101,6 +105,9 @@ const char *edge_media_signed_url_read(mesh_slice key, bool upload, mesh_slice p
                    : take(query, "type", got.type, sizeof got.type) && take(query, "name", got.name, sizeof got.name));
     if (!good) {
         return "this URL is malformed";
+    }
+    if (!upload || !take(query, "user", got.user, sizeof got.user)) {
+        got.user[0] = '\0';
     }
     got.until = strtoll(until, NULL, 10);
     got.size = strtoull(size, NULL, 10);

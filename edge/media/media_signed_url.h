@@ -1,14 +1,15 @@
 /* Signed URLs for files in `media.dir`. They work on any edge that shares the directory. Does no I/O.
  *
- *   PUT  /v1/media/<id>?until=<ms>&size=<bytes>&sig=<hmac>
+ *   PUT  /v1/media/<id>?until=<ms>&size=<bytes>[&user=<qid>]&sig=<hmac>
  *   GET  /v1/media/<id>?until=<ms>&type=<type>&name=<name>&sig=<hmac>
  *
  * The signature covers the method and everything before "&sig". The URL grants access without a token until it
- * expires. */
+ * expires. An upload URL names the user who requested it, so that a ban of that user can end it early. */
 #ifndef EDGE_MEDIA_SIGNED_URL_H
 #define EDGE_MEDIA_SIGNED_URL_H
 
 #include "edge/media/media_ref.h"
+#include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
 /* Interval to which the expiry of a signed URL is rounded. A URL is valid for between one and two intervals. A file's
@@ -21,6 +22,7 @@ typedef struct edge_media_signed_url {
     mesh_ms until; /* expiry (wall clock) */
     char id[EDGE_MEDIA_ID + 1];
     uint64_t size;                        /* uploads only */
+    char user[MESH_QID_MAX + 1];          /* uploads only; empty if an API key requested the URL */
     char type[MESH_CONTENT_TYPE_MAX + 1]; /* type and name apply to downloads only */
     char name[4 * MESH_ATTACHMENT_NAME + 1];
 } edge_media_signed_url;

@@ -31,20 +31,21 @@ static void put_message(edge_json_schemas *to, mesh_buf *out)
 /* Ends a webhook definition that begin_call started, by closing the JSON objects up to and including requestBody. */
 #define END_CALL "}}}}}"
 
-/* Begins the definition of the webhook `name`. about is its description, and fields are its specific properties. */
-static void begin_call(const char *name, const char *about, const char *fields, mesh_buf *out)
+/* Begins the definition of the webhook `name`. about is its description, and fields are its specific properties.
+ * has_chat is true if every call belongs to a chat. */
+static void begin_call(const char *name, bool has_chat, const char *about, const char *fields, mesh_buf *out)
 {
     mesh_buf_printf(out,
                     "\"%s\":{\"post\":{\"operationId\":\"hook_%s\",\"description\":\"%s\",\"requestBody\":{\"content\":"
-                    "{\"application/json\":{\"schema\":{\"type\":\"object\",\"required\":[\"hook\",\"tenant\",\"chat\","
-                    "\"kind\",\"%s\"],\"properties\":{\"hook\":{\"type\":\"string\"},\"tenant\":{\"type\":\"string\"},"
+                    "{\"application/json\":{\"schema\":{\"type\":\"object\",\"required\":[\"hook\",\"tenant\","
+                    "%s\"%s\"],\"properties\":{\"hook\":{\"type\":\"string\"},\"tenant\":{\"type\":\"string\"},"
                     "\"chat\":{\"type\":\"string\"},\"kind\":{\"enum\":[\"direct\",\"group\"]},%s",
-                    name, name, about, name, fields);
+                    name, name, about, has_chat ? "\"chat\",\"kind\"," : "", name, fields);
 }
 
 static void put_events(edge_json_schemas *to, mesh_buf *out)
 {
-    begin_call("events", "Delivers the events of a chat. Respond with 2xx to acknowledge them.",
+    begin_call("events", true, "Delivers the events of a chat. Respond with 2xx to acknowledge them.",
                "\"name\":{\"type\":\"string\"},\"member_count\":{\"type\":\"integer\"},\"era\":{\"type\":\"string\"},"
                "\"channel\":{\"type\":\"boolean\"},"
                "\"members\":{\"type\":\"array\",\"items\":",
@@ -64,9 +65,10 @@ static void put_events(edge_json_schemas *to, mesh_buf *out)
 
 static void put_before(edge_json_schemas *to, mesh_buf *out)
 {
-    begin_call("before", "Moderation webhook: called before a message, an edit, or a group's name or avatar is stored.",
-               "\"before\":{\"type\":\"object\",\"required\":[\"kind\",\"sender\",\"client_msg_id\"],\"properties\":{"
-               "\"kind\":{\"enum\":[\"text\",\"edited\",\"renamed\",\"created\"]},\"to\":{\"type\":\"string\"},"
+    begin_call("before", false, "Moderation webhook: called before a message, an edit, a group's name or avatar, a display name or a status text is stored. The last two have no chat.",
+               "\"before\":{\"type\":\"object\",\"required\":[\"kind\",\"sender\"],\"properties\":{"
+               "\"kind\":{\"enum\":[\"text\",\"edited\",\"renamed\",\"created\",\"profile\",\"status\"]},"
+               "\"text\":{\"type\":\"string\"},\"to\":{\"type\":\"string\"},"
                "\"reply_to\":{\"type\":\"integer\"},\"forward\":{\"type\":\"object\"}",
                out);
     put_message(to, out);

@@ -26,7 +26,7 @@ void edge_token_cache_fini(edge_core *core)
 static edge_token_cache_entry *slot_of(const edge_core *core, const edge_session *s, uint64_t *token)
 {
     char text[MESH_QID_MAX + MESH_ID_MAX + MESH_JTI_MAX + 32];
-    (void)snprintf(text, sizeof text, "%s %" PRId64 " %s %s", s->user, s->issued_ms,
+    (void)snprintf(text, sizeof text, "%s %" PRId64 " %d %s %s", s->user, s->issued_ms, s->by_key,
                    s->token_device != NULL ? s->token_device : "", s->jti != NULL ? s->jti : "");
     *token = mesh_id_hash(mesh_conf_hash_key(core->conf), text);
     return &core->token_cache[*token % EDGE_TOKEN_CACHE_SLOTS];

@@ -76,6 +76,12 @@ static const mesh_setting settings[] = {
     INT("edge.grow_groups", "0", 0, 1,
         "1 creates groups with the rule grow on, so that they become channels at 1,000 members. Existing groups keep "
         "their rule."),
+    { "edge.create_chats", MESH_SETTING_CREATORS, "anyone", 0, 0,
+      "Who may create chats, including direct chats: anyone, or only your backend." },
+    { "edge.change_name", MESH_SETTING_SWITCH, "on", 0, 0,
+      "Whether users may change their own display name: on or off. Your backend can always change it." },
+    { "edge.reactions", MESH_SETTING_REACTIONS, "any", 0, 0,
+      "What users may react with. any: any short text. emoji: exactly one emoji." },
     INT("edge.receipts", "1", 0, 1,
         "1 enables delivery and read receipts, and clears unread badges on all of a user's devices; 0 disables both."),
     { "edge.origins", MESH_SETTING_ORIGINS, "", 0, 0,
@@ -192,6 +198,8 @@ static const mesh_setting settings[] = {
     INT("store.forget_s", "21600", 0, 31536000,
         "Time within which deleted message text is purged from the Raft log and LevelDB's files, in seconds. With 0, "
         "it remains until enough new data has been written."),
+    { "store.group_presence", MESH_SETTING_SWITCH, "off", 0, 0,
+      "If on, the members of a group with at most 10 members see each other's presence." },
     INT("store.last_seen_step_s", "60", 1, 86400,
         "Granularity of the last-seen times that other users see, in seconds."),
     INT("store.lease_ms", "2500", 500, 60000,
@@ -352,6 +360,22 @@ static bool level_valid(const char *text)
            strcmp(text, "error") == 0;
 }
 
+const char *mesh_conf_choice_word(mesh_setting_type type, bool value)
+{
+    return type == MESH_SETTING_SWITCH      ? (value ? "on" : "off")
+           : type == MESH_SETTING_USERS     ? (value ? "known" : "any")
+           : type == MESH_SETTING_CREATORS  ? (value ? "backend" : "anyone")
+           : type == MESH_SETTING_REACTIONS ? (value ? "emoji" : "any")
+                                            : NULL;
+}
+
+bool mesh_conf_choice_parse(mesh_setting_type type, const char *text, int64_t *number)
+{
+    const char *one = mesh_conf_choice_word(type, true), *zero = mesh_conf_choice_word(type, false);
+    *number = one != NULL && strcmp(text, one) == 0;
+    return *number != 0 || (zero != NULL && strcmp(text, zero) == 0);
+}
+
 static bool value_valid(const mesh_setting *setting, const char *text, int64_t *number)
 {
     mesh_allow ranges;
@@ -375,11 +399,10 @@ static bool value_valid(const mesh_setting *setting, const char *text, int64_t *
     case MESH_SETTING_LEVEL:
         return level_valid(text);
     case MESH_SETTING_SWITCH:
-        *number = strcmp(text, "on") == 0;
-        return *number != 0 || strcmp(text, "off") == 0;
     case MESH_SETTING_USERS:
-        *number = strcmp(text, "known") == 0;
-        return *number != 0 || strcmp(text, "any") == 0;
+    case MESH_SETTING_CREATORS:
+    case MESH_SETTING_REACTIONS:
+        return mesh_conf_choice_parse(setting->type, text, number);
     case MESH_SETTING_ACCOUNTS:
         *number = strcmp(text, "known") == 0 ? 2 : strcmp(text, "on") == 0;
         return *number != 0 || strcmp(text, "off") == 0;
@@ -470,8 +493,8 @@ void mesh_conf_destroy(mesh_conf **conf_p)
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name)
 {
     size_t i = index_of(name);
-    assert(i < SETTINGS && (settings[i].type == MESH_SETTING_INT || settings[i].type == MESH_SETTING_SWITCH ||
-                            settings[i].type == MESH_SETTING_USERS || settings[i].type == MESH_SETTING_ACCOUNTS));
+    assert(i < SETTINGS && (settings[i].type == MESH_SETTING_INT || settings[i].type == MESH_SETTING_ACCOUNTS ||
+                            mesh_conf_choice_word(settings[i].type, false) != NULL));
     return conf->values[i].number;
 }
 

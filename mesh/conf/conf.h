@@ -77,6 +77,8 @@ typedef enum mesh_setting_type {
     MESH_SETTING_LEVEL,   /* debug, info, warn, error */
     MESH_SETTING_SWITCH,  /* on (1) or off (0) */
     MESH_SETTING_USERS,   /* known (1) or any (0) */
+    MESH_SETTING_CREATORS, /* backend (1) or anyone (0) */
+    MESH_SETTING_REACTIONS, /* emoji (1) or any (0) */
     MESH_SETTING_ACCOUNTS /* off (0), on (1) or known (2) */
 } mesh_setting_type;
 
@@ -109,6 +111,7 @@ typedef struct mesh_hook_conf {
     mesh_moderation_default before_default;
     uint32_t before_ms;
     uint32_t before_chats; /* if 1, the moderation webhook also checks group names and avatars */
+    uint32_t before_profiles; /* if 1, it also checks display names and status texts */
     /* seconds without delivery after which a message triggers an `undelivered` event; 0 disables the event */
     uint32_t undelivered_s;
     char tenant[MESH_TENANT_MAX + 1]; /* tenant whose events the webhook receives; empty for all tenants */
@@ -124,6 +127,11 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_INVITATIONS,
     MESH_TENANT_LOOKUPS,
     MESH_TENANT_UPLOADS, /* uploads, in MiB */
+    /* Policies; each is 0 or 1 */
+    MESH_TENANT_BACKEND_CREATES, /* only the backend may create chats */
+    MESH_TENANT_CHANGE_NAME,     /* users may change their display name */
+    MESH_TENANT_EMOJI_ONLY,      /* a reaction must be an emoji */
+    MESH_TENANT_GROUP_PRESENCE,  /* the members of a small group see each other's presence */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 

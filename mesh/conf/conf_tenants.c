@@ -1,5 +1,5 @@
-/* Per-tenant overrides of rate limits and quotas: the `tenant` section of the config. edge/limit/rate_tenant.c enforces
- * them. */
+/* Per-tenant overrides of rate limits, quotas and policies: the `tenant` section of the config.
+ * edge/limit/rate_tenant.c and edge/handler/policy.c enforce them. */
 #include "mesh/conf/conf_priv.h"
 
 #include <stdlib.h>
@@ -20,6 +20,10 @@ static const struct {
     [MESH_TENANT_INVITATIONS] = { "invitations", "edge.invitations" },
     [MESH_TENANT_LOOKUPS] = { "lookups", "edge.lookups" },
     [MESH_TENANT_UPLOADS] = { "user_mib", "media.user_mib" },
+    [MESH_TENANT_BACKEND_CREATES] = { "create_chats", "edge.create_chats" },
+    [MESH_TENANT_CHANGE_NAME] = { "change_name", "edge.change_name" },
+    [MESH_TENANT_EMOJI_ONLY] = { "reactions", "edge.reactions" },
+    [MESH_TENANT_GROUP_PRESENCE] = { "group_presence", "store.group_presence" },
 };
 
 static const mesh_setting *setting_of(mesh_tenant_limit limit)
@@ -36,6 +40,9 @@ static const mesh_setting *setting_of(mesh_tenant_limit limit)
 static bool parse(mesh_tenant_limit limit, const char *text, int64_t *out)
 {
     const mesh_setting *setting = setting_of(limit);
+    if (setting != NULL && setting->type != MESH_SETTING_INT) {
+        return mesh_conf_choice_parse(setting->type, text, out);
+    }
     size_t digits = strspn(text, "0123456789");
     if (digits == 0 || digits > 9 || text[digits] != '\0') {
         return false;
@@ -105,7 +112,11 @@ void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to)
         const mesh_tenant_conf *t = &conf->tenants[i];
         (void)fprintf(to, "%s    %s\n", i == 0 ? "tenant\n" : "", t->name);
         for (unsigned limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
-            if (t->limits[limit] != MESH_TENANT_UNSET) {
+            const mesh_setting *setting = setting_of((mesh_tenant_limit)limit);
+            const char *word = setting != NULL ? mesh_conf_choice_word(setting->type, t->limits[limit] == 1) : NULL;
+            if (t->limits[limit] != MESH_TENANT_UNSET && word != NULL) {
+                (void)fprintf(to, "        %s = %s\n", limits[limit].key, word);
+            } else if (t->limits[limit] != MESH_TENANT_UNSET) {
                 (void)fprintf(to, "        %s = %lld\n", limits[limit].key, (long long)t->limits[limit]);
             }
         }

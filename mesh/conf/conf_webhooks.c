@@ -58,7 +58,7 @@ static bool purpose_valid(const mesh_hook_conf *hook)
 {
     bool moderates = hook->before_default != MESH_MODERATION_NONE;
     return moderates ? hook->events == 0 && hook->undelivered_s == 0 && hook->tenant[0] == '\0'
-                     : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0;
+                     : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0 && hook->before_profiles == 0;
 }
 
 static bool are_in_conflict(const mesh_hook_conf *a, const mesh_hook_conf *b)
@@ -176,6 +176,9 @@ bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const cha
     if (is(key, "before_chats")) {
         return number_field(&hook->before_chats, 0, 1, value);
     }
+    if (is(key, "before_profiles")) {
+        return number_field(&hook->before_profiles, 0, 1, value);
+    }
     if (is(key, "before_default")) {
         hook->before_default = is(value, "allow")    ? MESH_MODERATION_ALLOW
                                : is(value, "refuse") ? MESH_MODERATION_REFUSE
@@ -192,6 +195,7 @@ const char *mesh_conf_webhooks_expected(const char *key)
            : is(key, "undelivered")    ? "expected 10 to 2592000 seconds"
            : is(key, "before_ms")      ? "expected 50 to 5000 milliseconds"
            : is(key, "before_chats")   ? "expected 0 or 1"
+           : is(key, "before_profiles") ? "expected 0 or 1"
            : is(key, "before_default") ? "expected allow or refuse"
            : is(key, "tenant")         ? "expected a tenant name"
                                        : "too long, or has indented lines below it";
@@ -217,6 +221,7 @@ void mesh_conf_webhooks_dump(const mesh_hook_conf *hook, FILE *to)
         (void)fprintf(to, "        before_default = %s\n        before_ms = %u\n",
                       hook->before_default == MESH_MODERATION_ALLOW ? "allow" : "refuse", hook->before_ms);
         (void)fprintf(to, "%s", hook->before_chats != 0 ? "        before_chats = 1\n" : "");
+        (void)fprintf(to, "%s", hook->before_profiles != 0 ? "        before_profiles = 1\n" : "");
     }
     if (hook->tenant[0] != '\0') {
         mesh_conf_dump_value(to, "        tenant", hook->tenant);

@@ -367,11 +367,35 @@ static json_t *moderation_of_create(const Mesh__ChatCreate *create)
     return payload;
 }
 
+/* A display name or status text belongs to no chat, so the payload has neither `chat` nor its kind. */
+static void put_profile_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
+{
+    bool status = msg->body_case == MESH__MSG__BODY_STATE_SET, sign_up = msg->body_case == MESH__MSG__BODY_USER_ADD;
+    const char *user = status ? msg->state_set->user : sign_up ? msg->user_add->user : msg->profile->user;
+    json_t *root = json_object(), *payload = json_object();
+    put_string(root, "hook", hook);
+    put_text(root, "tenant", user, strcspn(user, "/"));
+    put_string(payload, "kind", status ? "status" : "profile");
+    put_string(payload, "sender", mesh_qid_bare(user));
+    if (status) {
+        put_string(payload, "text", msg->state_set->status->text);
+    } else {
+        put_string(payload, "name", sign_up ? msg->user_add->name : msg->profile->name);
+    }
+    json_object_set_new(root, "before", payload);
+    finish(root, out);
+}
+
 void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
 {
     const char *chat;
     json_t *payload;
     switch (msg->body_case) {
+    case MESH__MSG__BODY_PROFILE:
+    case MESH__MSG__BODY_USER_ADD:
+    case MESH__MSG__BODY_STATE_SET:
+        put_profile_moderation(hook, msg, out);
+        return;
     case MESH__MSG__BODY_CHANGE:
         chat = msg->change->chat;
         payload = moderation_of_edit(msg->change);

@@ -17,6 +17,7 @@
 #include "mesh/version.h"
 #include "store/apply/chat/erase_chat.h"
 #include "store/apply/chat/former_member.h"
+#include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
@@ -110,7 +111,9 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         fsm->quota_fault = NULL;
         fsm->registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         store_admin_begin(fsm, msg);
+        size_t first_pending = fsm->n_pending;
         type->apply(fsm, msg, answer);
+        store_group_presence_update(fsm, msg, first_pending);
         store_former_member_limit_ack(fsm, msg, answer);
         fsm->api_key = NULL;
         mark_channel(fsm, answer);

@@ -25,6 +25,7 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_push.h"
+#include "store/apply/read/read_tenant.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_device.h"
 #include "store/apply/user/apply_inbox.h"
@@ -96,7 +97,7 @@ static uint32_t append_level(const Mesh__Msg *msg)
     }
     size_t n_marks = msg->append->entry != NULL ? msg->append->entry->n_marks : 0;
     for (size_t i = 0; i < n_marks; i++) {
-        if (msg->append->entry->marks[i]->channel_notice != NULL) {
+        if (msg->append->entry->marks[i]->channel_notice != NULL || msg->append->entry->marks[i]->peers != NULL) {
             return STORE_GROUP_LEVEL_CHANNELS;
         }
     }
@@ -114,6 +115,11 @@ static uint32_t chat_edit_level(const Mesh__Msg *msg)
     bool is_new = rules != NULL && (rules->join != 0 || rules->read != 0 || rules->grow != 0 || rules->slow_s != 0 ||
                                     rules->no_slow || rules->notify != 0);
     return is_new ? STORE_GROUP_LEVEL_CHANNELS : 0;
+}
+
+static uint32_t revoke_level(const Mesh__Msg *msg)
+{
+    return msg->revoke->ban != NULL ? STORE_GROUP_LEVEL_CHANNELS : 0;
 }
 
 static uint32_t hooks_level(const Mesh__Msg *msg)
@@ -204,7 +210,9 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_REVOKE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_revoke, .keyed = true, .validate = store_validate_revoke,
-        .level = STORE_GROUP_LEVEL_CONVERSATION },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = revoke_level },
+    [MESH__MSG__BODY_TENANT_SCAN] = {
+        .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_read_tenant_validate },
     [MESH__MSG__BODY_CODE_USE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_code_use, .keyed = true, .validate = store_validate_code_use,
         .level = STORE_GROUP_LEVEL_CONVERSATION },

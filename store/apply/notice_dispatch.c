@@ -6,6 +6,7 @@
 #include "mesh/num.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/chat/erase_chat.h"
+#include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -18,6 +19,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     fsm->notice_work++;
     if (marks->claim != NULL) {
         store_push_apply_claim(fsm, marks);
+    } else if (marks->peers != NULL) {
+        store_group_presence_apply_notice(fsm, marks);
     } else if (marks->erasing != NULL) {
         store_erase_chat_apply_notice(fsm, marks);
     } else if (marks->user[0] != '\0') {

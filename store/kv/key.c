@@ -295,6 +295,28 @@ void store_key_reports(store_key *key)
     start(key, 'q');
 }
 
+void store_key_user_ban(store_key *key, mesh_slot slot, const char *user)
+{
+    one(key, 'J', slot, user);
+}
+
+void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat)
+{
+    one(key, 'K', slot, chat);
+}
+
+void store_key_user_peers(store_key *key, mesh_slot slot, const char *user, const char *chat)
+{
+    pair(key, 'K', slot, user, chat);
+}
+
+void store_key_user_peer(store_key *key, mesh_slot slot, const char *user, const char *peer, const char *chat)
+{
+    prefix(key, 'K', slot, user);
+    put_id_end(key, peer);
+    put_id(key, chat[0] != '\0' ? mesh_qid_bare(chat) : chat);
+}
+
 void store_key_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
     numbered(key, 'n', slot, chat, seq);

@@ -23,6 +23,11 @@
 
 #define ORDER_CHECK_ROWS 32 /* entries searched for the message that precedes an imported one */
 
+static bool may_not_create(const store_fsm *fsm)
+{
+    return fsm->quotas != NULL && fsm->quotas->existing_only;
+}
+
 /* Creates the direct chat for the first message to a user. Both users are members from seq 1. */
 static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
 {
@@ -33,6 +38,9 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
     mesh_id_direct(send->user, send->peer, &direct);
     if (strcmp(direct.s, send->chat) != 0) {
         return FAULT_INVALID;
+    }
+    if (may_not_create(fsm)) {
+        return FAULT_DENIED;
     }
     const char *const users[2] = { send->user, send->peer };
     uint32_t blocks[2];
@@ -108,13 +116,14 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
                                                                                               : FAULT_DENIED;
 }
 
-/* Responds with an error. In a direct chat, FAULT_DENIED can only mean that the sender blocks the peer. */
+/* Responds with an error. In a direct chat, FAULT_DENIED means that the sender blocks the peer, or may not create the
+ * chat. */
 static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
-    static char blocked[] = FAULT_DETAIL_BLOCKED;
+    static char blocked[] = FAULT_DETAIL_BLOCKED, create[] = FAULT_DETAIL_CREATE;
     store_entry_respond_fault(fsm->arena, answer, fault);
     if (fault == FAULT_DENIED && mesh_id_is_direct(send->chat)) {
-        answer->fault->detail = blocked;
+        answer->fault->detail = may_not_create(fsm) && store_chats_cached(fsm->chats, send->chat) == NULL ? create : blocked;
     }
 }
 

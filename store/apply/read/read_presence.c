@@ -2,6 +2,7 @@
  * user's contacts. The user's router caches the permits. */
 #include "store/apply/user/presence.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "mesh/num.h"
@@ -16,6 +17,7 @@ typedef struct relation {
     bool blocked; /* either user blocks the other */
     bool contact; /* the watcher is one of the user's contacts */
     bool wrote;   /* the user has written to the watcher */
+    bool peer;    /* both are in a small group, and the tenant has the policy `group_presence` */
 } relation;
 
 /* Always reads all four rows, so that the response time reveals nothing about the relationship. */
@@ -43,6 +45,34 @@ static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user
     return err;
 }
 
+#define SHARED_GROUPS_MAX 8 /* groups examined per watcher */
+
+/* Sets r->peer (store/apply/chat/group_presence.h). A group that is a pending message request for the user does not
+ * count. */
+static mesh_err find_shared_group(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *watcher,
+                                  relation *r)
+{
+    store_key prefix, key;
+    mesh_err err = MESH_OK;
+    size_t n = 0;
+    store_key_user_peer(&prefix, user->slot, user->id, watcher, "");
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
+    for (store_kv_iter_first(it); err == MESH_OK && !r->peer && n < SHARED_GROUPS_MAX && store_kv_iter_valid(it);
+         store_kv_iter_next(it), n++) {
+        mesh_qid chat;
+        Store__UserChatRow row;
+        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
+        (void)snprintf(chat.s, sizeof chat.s, "%.*s%.*s", (int)(mesh_qid_bare(user->id) - user->id), user->id,
+                       (int)id.size, (const char *)id.data);
+        store_key_user_chat(&key, user->slot, user->id, chat.s);
+        err = store_entry_user_chat(fsm, arena, &key, false, &row);
+        r->peer = err == MESH_OK && row.request % 2 == 0;
+    }
+    err = err == MESH_OK ? store_kv_iter_status(it) : err;
+    store_kv_iter_destroy(&it);
+    return err;
+}
+
 /* ---- visibility ---- */
 
 static bool is_excepted(const Mesh__Shown *shown, const char *watcher)
@@ -61,7 +91,7 @@ static bool is_visible_to(const Mesh__Shown *shown, const relation *r, const cha
     if (shown->to == MESH__CIRCLE__CIRCLE_NOBODY) {
         return is_excepted(shown, watcher);
     }
-    return (r->contact || (r->wrote && shown->to == MESH__CIRCLE__CIRCLE_KNOWN)) && !is_excepted(shown, watcher);
+    return (r->contact || ((r->wrote || r->peer) && shown->to == MESH__CIRCLE__CIRCLE_KNOWN)) && !is_excepted(shown, watcher);
 }
 
 static uint32_t visibility(const Mesh__Audience *audience, const relation *r, const char *user, const char *watcher)
@@ -100,6 +130,7 @@ void store_read_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     store_user *user;
     Mesh__Audience audience;
     uint32_t any = 0;
+    bool in_groups = store_presence_is_shared_in_groups(fsm, ask->user);
     Mesh__Permits *permits = mesh_arena_alloc(arena, sizeof *permits);
     mesh__permits__init(permits);
     permits->user = ask->user;
@@ -109,6 +140,7 @@ void store_read_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     for (size_t i = 0; i < ask->n_watchers && err == MESH_OK; i++) {
         relation r = { 0 };
         err = relate(fsm, arena, user, ask->watchers[i], &r);
+        err = err == MESH_OK && in_groups ? find_shared_group(fsm, arena, user, ask->watchers[i], &r) : err;
         any |= permits->may[permits->n_may++] = visibility(&audience, &r, user->id, ask->watchers[i]);
     }
     err = err == MESH_OK ? fill(fsm, arena, user, any, permits) : err;

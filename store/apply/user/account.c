@@ -9,6 +9,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/user_ban.h"
 
 /* Loads the user's 'z' row. If it does not exist, all fields are empty. Errors: MESH_CORRUPT. */
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_user *user, Store__PersonRow *row)
@@ -167,7 +168,8 @@ void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     store_user *user;
     Mesh__Account *account = mesh_arena_alloc(arena, sizeof *account);
     mesh__account__init(account);
-    if (store_users_get(fsm->users, ask->user, &user) != MESH_OK || load(fsm, arena, user, &row) != MESH_OK) {
+    if (store_users_get(fsm->users, ask->user, &user) != MESH_OK || load(fsm, arena, user, &row) != MESH_OK ||
+        store_user_ban_get(fsm, arena, user, fsm->read_ms, &account->ban) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

@@ -18,6 +18,7 @@
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
+#include "store/apply/user/user_ban.h"
 
 /* For this long after a device's last use, an attach with a lower connection attempt number is rejected as outdated.
  * The value matches how long an edge keeps an idle socket. Danger: this value affects how log entries are applied. To
@@ -139,6 +140,10 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (user == NULL || !raise_fence(fsm, user->slot, epoch, answer)) {
         return;
     }
+    if (!store_user_ban_admits(fsm, fsm->arena, user, fsm->stamp, answer)) {
+        fsm->needs_purge = fsm->needs_purge || user->erasing != NULL; /* as for a revoked token */
+        return;
+    }
     if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
         fsm->needs_purge =
             fsm->needs_purge || user->erasing != NULL; /* the rejected attach wrote an erased user's name to the log */
@@ -222,6 +227,16 @@ void store_apply_attach_once(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- revoke ---- */
 
+/* Push notifications contain message text, so a ban also ends them. */
+static void apply_ban(store_fsm *fsm, store_user *user, const Mesh__UserBan *ban)
+{
+    store_user_ban_set(fsm, user, ban);
+    if (!ban->off && user->n_push_devices > 0) {
+        store_push_unregister(fsm, user, "");
+        store_user_save(user, fsm->rows);
+    }
+}
+
 /* After a revocation, the router that sent it must close the user's sessions. Only the router that currently owns the
  * user can do that, so a request from an outdated router is rejected. */
 void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -237,6 +252,12 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     bool never;
     if (store_account_is_unused(fsm, user, &never) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
+        return;
+    }
+    if (msg->revoke->ban != NULL) {
+        apply_ban(fsm, user, msg->revoke->ban);
+        store_entry_respond_done(fsm->arena, answer);
+        answer->done->never_came = never;
         return;
     }
     mesh_fault fault = store_account_change(fsm, user, msg->revoke);
@@ -257,7 +278,7 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 void store_apply_code_use(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_user *user = find_user(fsm, msg->code_use->user, false, answer);
-    if (user == NULL) {
+    if (user == NULL || !store_user_ban_admits(fsm, fsm->arena, user, fsm->stamp, answer)) {
         return;
     }
     mesh_fault fault = store_revoked_tokens_use(user, msg->code_use, fsm->stamp);

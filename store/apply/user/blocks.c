@@ -14,6 +14,7 @@
 #include "store/apply/user/account.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/receipts_user.h"
+#include "store/apply/user/user_ban.h"
 
 static bool is_odd(uint32_t number)
 {
@@ -370,6 +371,10 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
         (ask_for->token != NULL && ask_for->check_registered &&
          store_account_is_registered(fsm, arena, user, &registered) != MESH_OK)) {
         store_entry_respond_corrupt(fsm, arena, answer_p);
+        return;
+    }
+    if (ask_for->token != NULL && !ask_for->token->api_key &&
+        !store_user_ban_admits(fsm, arena, user, fsm->read_ms, answer_p)) {
         return;
     }
     if (ask_for->token != NULL && store_revoked_tokens_contains(user, NULL, ask_for->token)) {

@@ -16,6 +16,7 @@
 #include "store/apply/user/erase.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/user_ban.h"
 
 /* ---- batches ---- */
 
@@ -215,6 +216,7 @@ static void begin(store_fsm *fsm, store_user *user)
     user->name_from_token = false;
     store_blocks_rename_user(fsm, user, "");
     store_account_erase(fsm, user);
+    store_user_ban_erase(fsm, user);
     run_batch(fsm, user);
 }
 

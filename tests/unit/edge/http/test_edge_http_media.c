@@ -127,7 +127,7 @@ TEST(file_is_uploaded_and_downloaded)
     uint8_t *bytes = make_bytes();
     char length[64];
     snprintf(length, sizeof length, "Content-Length: %u\r\n", SIZE);
-    edge_media_put_upload(f->media, ID, "image/png", SIZE, wall, &up);
+    edge_media_put_upload(f->media, ID, "", "image/png", SIZE, wall, &up);
     edge_media_put_download(f->media, ID, "image/png", "cat.png", wall, &down);
     talk(f, request(f, "GET", &down, "", ""), NULL, 0, &answer);
     expect(&answer, "HTTP/1.1 404 ");
@@ -158,7 +158,7 @@ static size_t files(const fixture *f)
 static int begin_half(fixture *f)
 {
     mesh_buf up = { 0 };
-    edge_media_put_upload(f->media, ID, "image/png", 10, mesh_clock_now().wall, &up);
+    edge_media_put_upload(f->media, ID, "", "image/png", 10, mesh_clock_now().wall, &up);
     int fd = request(f, "PUT", &up, "Content-Length: 10\r\nExpect: 100-continue\r\n", "");
     char go_on[64] = "";
     while (recv(fd, go_on, sizeof go_on - 1, 0) < 0) {
@@ -207,7 +207,7 @@ TEST(concurrent_uploads_per_url_are_limited)
     mesh_buf up = { 0 };
     mesh_buf answer = { 0 };
     int fds[EDGE_MEDIA_UPLOADS_PER_URL];
-    edge_media_put_upload(f->media, ID, "image/png", 4, mesh_clock_now().wall, &up);
+    edge_media_put_upload(f->media, ID, "", "image/png", 4, mesh_clock_now().wall, &up);
     for (size_t i = 0; i < EDGE_MEDIA_UPLOADS_PER_URL; i++) {
         fds[i] = request(f, "PUT", &up, "Content-Length: 4\r\n", "");
     }

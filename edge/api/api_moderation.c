@@ -1,0 +1,237 @@
+/* Handlers for `user.ban`, `user.bans`, `reports` and `report.resolve`.
+ *
+ * A list is read slot by slot, with one store read for each run of slots that a shard owns. Its cursor is the position
+ * of TenantPage in hex: two bytes for the slot, and then `after`. */
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "edge/handler/handle_channel.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
+#include "edge/session/user_ban.h"
+#include "edge/upstream/upstream.h"
+
+#define PAGE_BYTES (32u * 1024) /* a page of this size is returned without reading further shards */
+#define CURSOR_MAX (2 + MESH_QID_MAX)
+
+static const char *validate_ban(const edge_ctx *ctx, const Client__UserBan *ban)
+{
+    if (!mesh_id_user_valid(ban->user)) {
+        return edge_field_check_user(ctx, "user", ban->user);
+    }
+    if (ban->off && (ban->until_ms != 0 || ban->reason[0] != '\0')) {
+        return "off: cannot be combined with until_ms or reason";
+    }
+    if (ban->until_ms != 0 && ban->until_ms <= (uint64_t)ctx->turn->now.wall) {
+        return "until_ms: must be in the future, in milliseconds since 1970; omit it for a permanent ban";
+    }
+    return edge_field_check_text(ctx, "reason", ban->reason, EDGE_REASON_MAX);
+}
+
+void edge_api_moderation_ban(const edge_ctx *ctx, const Client__UserBan *request)
+{
+    const char *error = validate_ban(ctx, request);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
+        return;
+    }
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    ban.until_ms = request->until_ms;
+    ban.reason = request->reason;
+    ban.off = request->off;
+    Mesh__Revoke to = MESH__REVOKE__INIT;
+    to.user = edge_upstream_qualify_user(ctx, request->user);
+    to.ban = &ban;
+    MESH_MSG(msg, REVOKE, revoke, &to);
+    if (edge_handle_channels_ready(ctx)) {
+        edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_DONE);
+    }
+}
+
+void edge_api_moderation_resolve(const edge_ctx *ctx, const Client__ReportResolve *request)
+{
+    Mesh__ReportDone to = MESH__REPORT_DONE__INIT;
+    to.chat = edge_upstream_qualify(ctx, request->chat);
+    to.seq = request->seq;
+    MESH_MSG(msg, REPORT_DONE, report_done, &to);
+    if (to.chat == NULL || to.seq == 0) {
+        edge_upstream_invalid(ctx, to.chat == NULL ? edge_field_check_id(ctx, "chat", request->chat)
+                                                   : "seq: must be greater than 0");
+    } else if (edge_handle_channels_ready(ctx)) {
+        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_DONE);
+    }
+}
+
+/* ---- lists ---- */
+
+typedef struct listing { /* saved with each store read, followed by the packed TenantPage so far */
+    uint32_t limit;
+    uint32_t reports; /* 0 for bans */
+} listing;
+
+/* Finds an ID of the session's tenant in the slot, because routers forward by key. It takes MESH_SLOTS attempts on
+ * average. */
+static void key_in_slot(const edge_ctx *ctx, uint32_t slot, mesh_qid *key)
+{
+    int tenant = (int)(mesh_qid_bare(ctx->session->user) - ctx->session->user);
+    unsigned n = 0;
+    do {
+        (void)snprintf(key->s, sizeof key->s, "%.*s%u", tenant, ctx->session->user, n++);
+    } while (mesh_ring_slot(ctx->core->ring, key->s) != slot);
+}
+
+static edge_on_response on_page;
+
+static void ask(const edge_ctx *ctx, listing list, const Mesh__TenantPage *page)
+{
+    mesh_qid key;
+    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    scan.reports = list.reports != 0;
+    scan.after = page->after;
+    scan.limit = list.limit - (uint32_t)(page->n_bans + page->n_reports);
+    MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
+    key_in_slot(ctx, page->slot, &key);
+    edge_request *r = edge_upstream(ctx, &msg, key.s, MESH__MSG__BODY_TENANT_PAGE);
+    if (r != NULL) {
+        r->on_response = on_page;
+        mesh_buf_put(&r->saved, &list, sizeof list);
+        mesh_wire_pack(page, &r->saved);
+    }
+}
+
+static char *cursor_of(mesh_arena *arena, const Mesh__TenantPage *page)
+{
+    size_t size = 2 * (2 + page->after.len) + 1;
+    char *text = mesh_arena_alloc(arena, size);
+    text[0] = '\0';
+    if (page->slot < MESH_SLOTS) {
+        (void)snprintf(text, size, "%04x", (unsigned)page->slot);
+    }
+    if (page->slot < MESH_SLOTS && page->after.len > 0) {
+        sodium_bin2hex(text + 4, size - 4, page->after.data, page->after.len);
+    }
+    return text;
+}
+
+static void put_bans(const edge_ctx *ctx, const Mesh__TenantPage *page)
+{
+    Client__TenantBanList list = CLIENT__TENANT_BAN_LIST__INIT;
+    list.bans = mesh_arena_alloc(ctx->turn->arena, page->n_bans * sizeof *list.bans + 1);
+    for (; list.n_bans < page->n_bans; list.n_bans++) {
+        list.bans[list.n_bans] = edge_user_ban_event(ctx->turn->arena, page->bans[list.n_bans]);
+    }
+    list.next = cursor_of(ctx->turn->arena, page);
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_USER_BANS;
+    event.user_bans = &list;
+    edge_ctx_reply(ctx, &event);
+}
+
+static Client__OpenReport *report_of(mesh_arena *arena, const Mesh__ReportItem *item)
+{
+    Client__OpenReport *report = mesh_arena_alloc(arena, sizeof *report);
+    client__open_report__init(report);
+    report->chat = edge_client_event_bare(item->entry->chat);
+    report->seq = item->entry->seq;
+    report->message = mesh_arena_alloc(arena, sizeof *report->message);
+    edge_client_event_message(arena, item->entry, EDGE_FORM_FULL, report->message);
+    report->n_reporters = item->n_complaints;
+    report->reporters = mesh_arena_alloc(arena, item->n_complaints * sizeof *report->reporters + 1);
+    for (size_t i = 0; i < item->n_complaints; i++) {
+        Client__Reporter *reporter = report->reporters[i] = mesh_arena_alloc(arena, sizeof *reporter);
+        client__reporter__init(reporter);
+        reporter->user = edge_client_event_bare(item->complaints[i]->user);
+        reporter->ts_ms = item->complaints[i]->ts_ms;
+        reporter->reason = item->complaints[i]->reason;
+    }
+    return report;
+}
+
+static void put_reports(const edge_ctx *ctx, const Mesh__TenantPage *page)
+{
+    Client__ReportList list = CLIENT__REPORT_LIST__INIT;
+    list.reports = mesh_arena_alloc(ctx->turn->arena, page->n_reports * sizeof *list.reports + 1);
+    for (size_t i = 0; i < page->n_reports; i++) {
+        if (page->reports[i]->entry != NULL) {
+            list.reports[list.n_reports++] = report_of(ctx->turn->arena, page->reports[i]);
+        }
+    }
+    list.next = cursor_of(ctx->turn->arena, page);
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_REPORTS;
+    event.reports = &list;
+    edge_ctx_reply(ctx, &event);
+}
+
+/* Returns `part` with the rows of `before` in front of its own. */
+static Mesh__TenantPage join(mesh_arena *arena, const Mesh__TenantPage *before, const Mesh__TenantPage *part)
+{
+    Mesh__TenantPage page = *part;
+    page.n_bans += before->n_bans;
+    page.n_reports += before->n_reports;
+    page.bans = mesh_arena_alloc(arena, page.n_bans * sizeof *page.bans + 1);
+    page.reports = mesh_arena_alloc(arena, page.n_reports * sizeof *page.reports + 1);
+    for (size_t i = 0; i < page.n_bans; i++) {
+        page.bans[i] = i < before->n_bans ? before->bans[i] : part->bans[i - before->n_bans];
+    }
+    for (size_t i = 0; i < page.n_reports; i++) {
+        page.reports[i] = i < before->n_reports ? before->reports[i] : part->reports[i - before->n_reports];
+    }
+    return page;
+}
+
+static bool on_page(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    listing list;
+    ProtobufCMessage *message;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    memcpy(&list, saved.data, sizeof list);
+    mesh_slice packed = { saved.data + sizeof list, saved.size - sizeof list };
+    if (mesh_wire_unpack(&mesh__tenant_page__descriptor, packed, ctx->turn->arena, &message) != MESH_OK) {
+        edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
+        return true;
+    }
+    const Mesh__TenantPage *before = (const Mesh__TenantPage *)message;
+    Mesh__TenantPage page = join(ctx->turn->arena, before, response->tenant_page);
+    if (!page.full && page.slot > before->slot && page.slot < MESH_SLOTS && page.n_bans + page.n_reports < list.limit &&
+        mesh_wire_size(&page) < PAGE_BYTES) {
+        ask(ctx, list, &page);
+    } else if (list.reports != 0) {
+        put_reports(ctx, &page);
+    } else {
+        put_bans(ctx, &page);
+    }
+    return true;
+}
+
+static void begin_list(const edge_ctx *ctx, bool reports, const char *after, uint32_t limit)
+{
+    uint8_t cursor[CURSOR_MAX] = { 0 };
+    size_t size = 2;
+    bool is_hex =
+        after[0] == '\0' || sodium_hex2bin(cursor, sizeof cursor, after, strlen(after), NULL, &size, NULL) == 0;
+    Mesh__TenantPage page = MESH__TENANT_PAGE__INIT;
+    page.slot = (uint32_t)cursor[0] << 8 | cursor[1];
+    if (!is_hex || size < 2 || page.slot >= MESH_SLOTS) {
+        edge_upstream_invalid(ctx, "after: must be the `next` value of a previous page");
+    } else if (limit > EDGE_PAGE_MAX) {
+        edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", limit, EDGE_PAGE_MAX));
+    } else if (edge_handle_channels_ready(ctx)) {
+        page.after = (ProtobufCBinaryData){ size - 2, cursor + 2 };
+        ask(ctx, (listing){ limit == 0 ? EDGE_PAGE_MAX : limit, reports }, &page);
+    }
+}
+
+void edge_api_moderation_bans(const edge_ctx *ctx, const Client__UserBans *request)
+{
+    begin_list(ctx, false, request->after, request->limit);
+}
+
+void edge_api_moderation_reports(const edge_ctx *ctx, const Client__Reports *request)
+{
+    begin_list(ctx, true, request->after, request->limit);
+}

@@ -1,0 +1,52 @@
+/* Enforces the tenant's policies. */
+#include "edge/handler/policy.h"
+
+#include "edge/common/unicode.h"
+#include "edge/handler/handle_channel.h"
+#include "edge/limit/rate_tenant.h"
+#include "edge/upstream/upstream.h"
+
+static bool is_restricted(const edge_session *s, mesh_tenant_limit policy, uint64_t restrictive_value)
+{
+    return !s->by_key && !s->app_claim && s->tenant != NULL && edge_rate_tenant_limit(s, policy) == restrictive_value;
+}
+
+bool edge_policy_allows_create(const edge_ctx *ctx)
+{
+    if (is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {
+        edge_ctx_error(ctx, FAULT_DENIED, EDGE_POLICY_CREATE_DENIED);
+        return false;
+    }
+    return true;
+}
+
+bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg)
+{
+    if (!is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {
+        return true;
+    }
+    if (msg->begin == NULL) {
+        msg->begin = mesh_arena_alloc(ctx->turn->arena, sizeof *msg->begin);
+        mesh__begin__init(msg->begin);
+    }
+    msg->begin->existing_only = true;
+    return edge_handle_channels_ready(ctx); /* an older store would ignore the flag */
+}
+
+bool edge_policy_allows_rename(const edge_ctx *ctx)
+{
+    if (is_restricted(ctx->session, MESH_TENANT_CHANGE_NAME, 0)) {
+        edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may change display names.");
+        return false;
+    }
+    return true;
+}
+
+bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction)
+{
+    if (is_restricted(ctx->session, MESH_TENANT_EMOJI_ONLY, 1) && !edge_unicode_is_emoji(reaction)) {
+        edge_upstream_invalid(ctx, "reaction: must be exactly one emoji");
+        return false;
+    }
+    return true;
+}

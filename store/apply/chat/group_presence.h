@@ -1,0 +1,32 @@
+/* Lets the members of a small group see each other's presence (the tenant policy `group_presence`).
+ *
+ * A user's shard decides who may see that user, but it does not know the members of the user's groups. A group
+ * therefore sends its list of members, the peers, to each of them whenever the list changes.
+ * store/apply/read/read_presence.c looks them up. The 'K' rows:
+ *
+ *   chat              -> mesh.GroupPeers   the list last sent; only groups with this row send lists
+ *   user, chat        -> mesh.GroupPeers   the newest list received; its seq rejects late notices
+ *   user, peer, chat  -> empty             the index for lookups
+ *
+ * Replicas may have different configs, so the leader puts the policy into the log entry (Msg.group_presence). It does
+ * so for requests that create, edit, join or read a chat. A group from before the policy thus starts to send its list
+ * when a member next reads it. A group that has started continues even if the policy is turned off, so that no list is
+ * outdated when the policy returns. */
+#ifndef STORE_GROUP_PRESENCE_H
+#define STORE_GROUP_PRESENCE_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Maximum members of a small group, not counting the users of API keys. Danger: this value affects how log entries are
+ * applied. To change it, follow rule 6 in proto/README.md. */
+#define STORE_GROUP_PRESENCE_MAX 10
+
+/* Returns true if the leader should set Msg.group_presence in the log entry of this request. */
+bool store_group_presence_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg);
+/* Sends the lists that have changed. Call it after a message has been applied, with the value that fsm->n_pending had
+ * before. */
+void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t first_pending);
+/* Stores the list in marks->peers for the user marks->to. */
+void store_group_presence_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
+
+#endif

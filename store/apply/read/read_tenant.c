@@ -1,0 +1,134 @@
+/* Serves tenant_scan. */
+#include "store/apply/read/read_tenant.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/user/user_ban.h"
+
+typedef struct scan {
+    store_fsm *fsm;
+    mesh_arena *arena;
+    store_kv_iter *it;
+    char table;
+    mesh_slice tenant; /* including the slash */
+    size_t limit, steps, bytes;
+    Mesh__TenantPage *page; /* holds the current position */
+} scan;
+
+bool store_read_tenant_validate(const Mesh__Msg *msg)
+{
+    return mesh_qid_valid(msg->key) && msg->tenant_scan->after.len <= MESH_QID_MAX;
+}
+
+static void append(store_key *key, mesh_slice bytes)
+{
+    if (bytes.size > 0) {
+        memcpy(key->data + key->size, bytes.data, bytes.size);
+        key->size += bytes.size;
+    }
+}
+
+static bool starts_with(mesh_slice key, const store_key *prefix)
+{
+    return key.size >= prefix->size && memcmp(key.data, prefix->data, prefix->size) == 0;
+}
+
+static bool is_full(const scan *s)
+{
+    return s->page->n_bans + s->page->n_reports == s->limit || s->bytes >= STORE_READ_TENANT_BYTES ||
+           s->steps >= STORE_READ_TENANT_STEPS;
+}
+
+static mesh_err add_row(scan *s, mesh_slice value)
+{
+    ProtobufCMessage *row;
+    bool report = s->table == 'q';
+    if (mesh_wire_unpack(report ? &mesh__report_item__descriptor : &mesh__user_ban__descriptor, value, s->arena,
+                         &row) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    if (report && ((Mesh__ReportItem *)row)->entry != NULL) { /* a chat's counter row has no entry */
+        s->page->reports[s->page->n_reports++] = (Mesh__ReportItem *)row;
+        s->bytes += value.size;
+    } else if (!report && store_user_ban_is_current((Mesh__UserBan *)row, s->fsm->read_ms)) {
+        s->page->bans[s->page->n_bans++] = (Mesh__UserBan *)row;
+        s->bytes += value.size;
+    }
+    return MESH_OK;
+}
+
+/* Adds the tenant's rows of the current slot. Sets page->full if a row remains. */
+static mesh_err scan_slot(scan *s)
+{
+    store_key prefix, from;
+    mesh_err err = MESH_OK;
+    store_key_slot_rows(&prefix, s->table, (mesh_slot)s->page->slot);
+    append(&prefix, s->tenant);
+    from = prefix;
+    append(&from, (mesh_slice){ s->page->after.data, s->page->after.len });
+    append(&from, (mesh_slice){ (const uint8_t *)"", 1 }); /* the lowest key after the position */
+    for (store_kv_iter_seek(s->it, store_key_slice(&from));
+         err == MESH_OK && store_kv_iter_valid(s->it) && starts_with(store_kv_iter_key(s->it), &prefix);
+         store_kv_iter_next(s->it), s->steps++) {
+        if (is_full(s)) {
+            s->page->full = true;
+            break;
+        }
+        mesh_slice rest = store_key_rest(store_kv_iter_key(s->it), &prefix);
+        s->page->after = (ProtobufCBinaryData){ rest.size, mesh_arena_alloc(s->arena, rest.size + 1) };
+        memcpy(s->page->after.data, rest.data, rest.size);
+        err = add_row(s, store_kv_iter_value(s->it));
+    }
+    return err == MESH_OK ? store_kv_iter_status(s->it) : err;
+}
+
+/* Advances to the next slot that may have rows or that belongs to another shard. */
+static void next_slot(scan *s)
+{
+    uint32_t with_rows = MESH_SLOTS;
+    if (store_kv_iter_valid(s->it) && store_kv_iter_key(s->it).size >= STORE_KEY_SLOT) {
+        const uint8_t *key = store_kv_iter_key(s->it).data;
+        with_rows = (uint32_t)key[1] << 8 | key[2];
+    }
+    s->page->after.len = 0;
+    s->steps++;
+    do {
+        s->page->slot++;
+    } while (s->page->slot < with_rows && s->page->slot < MESH_SLOTS &&
+             store_fsm_owns(s->fsm, (mesh_slot)s->page->slot));
+}
+
+void store_read_tenant(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__TenantScan *ask = msg->tenant_scan;
+    Mesh__TenantPage *page = mesh_arena_alloc(arena, sizeof *page);
+    scan s = { .fsm = fsm,
+               .arena = arena,
+               .table = ask->reports ? 'q' : 'J',
+               .tenant = { (const uint8_t *)msg->key, strcspn(msg->key, "/") + 1 },
+               .limit = mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS),
+               .page = page };
+    mesh__tenant_page__init(page);
+    page->bans = mesh_arena_alloc(arena, s.limit * sizeof *page->bans);
+    page->reports = mesh_arena_alloc(arena, s.limit * sizeof *page->reports);
+    page->slot = mesh_id_slot(fsm->hash_key, msg->key);
+    page->after = ask->after;
+    s.it = store_kv_iter_new(fsm->kv, (mesh_slice){ (const uint8_t *)&s.table, 1 });
+    mesh_err err = MESH_OK;
+    while (err == MESH_OK && !page->full && page->slot < MESH_SLOTS && store_fsm_owns(fsm, (mesh_slot)page->slot)) {
+        err = scan_slot(&s);
+        if (!page->full) {
+            next_slot(&s);
+            page->full = s.steps >= STORE_READ_TENANT_STEPS;
+        }
+    }
+    store_kv_iter_destroy(&s.it);
+    if (err != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_TENANT_PAGE;
+    answer->tenant_page = page;
+}

@@ -1,0 +1,75 @@
+/* Stores and checks bans from the tenant. */
+#include "store/apply/user/user_ban.h"
+
+#include "store/apply/common/entry.h"
+
+bool store_user_ban_is_current(const Mesh__UserBan *ban, uint64_t now_ms)
+{
+    return ban->until_ms == 0 || now_ms < ban->until_ms;
+}
+
+mesh_err store_user_ban_get(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
+                            Mesh__UserBan **ban_p)
+{
+    store_key key;
+    mesh_slice value;
+    ProtobufCMessage *row;
+    *ban_p = NULL;
+    store_key_user_ban(&key, user->slot, user->id);
+    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+    if (err == MESH_NOT_FOUND) {
+        return MESH_OK;
+    }
+    if (err != MESH_OK || mesh_wire_unpack(&mesh__user_ban__descriptor, value, arena, &row) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    *ban_p = store_user_ban_is_current((Mesh__UserBan *)row, now_ms) ? (Mesh__UserBan *)row : NULL;
+    return MESH_OK;
+}
+
+bool store_user_ban_admits(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
+                           Mesh__Msg *answer)
+{
+    Mesh__UserBan *ban;
+    if (store_user_ban_get(fsm, arena, user, now_ms, &ban) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return false;
+    }
+    if (ban != NULL) {
+        store_entry_respond_fault(arena, answer, FAULT_BANNED);
+        answer->fault->until_ms = ban->until_ms;
+    }
+    return ban == NULL;
+}
+
+void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__UserBan *request)
+{
+    store_key key;
+    store_key_user_ban(&key, user->slot, user->id);
+    if (request->off) {
+        store_rows_remove(fsm->rows, &key);
+        return;
+    }
+    Mesh__UserBan row = MESH__USER_BAN__INIT;
+    row.user = user->id;
+    row.until_ms = request->until_ms;
+    row.reason = request->reason;
+    row.ts_ms = fsm->stamp;
+    store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
+}
+
+void store_user_ban_erase(store_fsm *fsm, const store_user *user)
+{
+    static char none[] = "";
+    store_key key;
+    Mesh__UserBan *ban;
+    store_key_user_ban(&key, user->slot, user->id);
+    if (store_user_ban_get(fsm, fsm->arena, user, 0, &ban) != MESH_OK) { /* at time 0, no ban has ended */
+        fsm->error = MESH_CORRUPT;
+    } else if (ban != NULL && store_user_ban_is_current(ban, fsm->stamp)) {
+        ban->reason = none;
+        store_rows_pack(fsm->rows, &key, ban, STORE_ROW_ENTRY);
+    } else if (ban != NULL) {
+        store_rows_remove(fsm->rows, &key);
+    }
+}

@@ -1,0 +1,25 @@
+/* Bans of users from their tenant.
+ *
+ * A ban is a 'J' row in the user's slot. It takes the path of a token revocation (store/apply/model/revoked_tokens.h):
+ * it arrives in a Revoke, which makes the user's sessions attach again, and it is checked wherever a token is. Unlike a
+ * revocation, it does not depend on the token, and the tokens are valid again when it ends.
+ *
+ * The row of a ban that has ended stays until the user is banned again, the ban is lifted, or the user is erased. */
+#ifndef STORE_USER_BAN_H
+#define STORE_USER_BAN_H
+
+#include "store/apply/model/fsm_state.h"
+
+bool store_user_ban_is_current(const Mesh__UserBan *ban, uint64_t now_ms);
+/* Sets *ban_p to the ban that is in effect at now_ms, or to NULL. Allocates from arena. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_user_ban_get(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
+                                      Mesh__UserBan **ban_p);
+/* Returns true if the user is not banned at now_ms. Otherwise puts the error into `answer`. */
+bool store_user_ban_admits(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
+                           Mesh__Msg *answer);
+/* Sets or lifts the user's ban. */
+void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__UserBan *request);
+/* Removes the reason of an erased user's ban. A current ban stays in effect, so that erasure is no way to evade it. */
+void store_user_ban_erase(store_fsm *fsm, const store_user *user);
+
+#endif
