@@ -114,9 +114,9 @@ class Column {
     this.#checkResponse(row, request, frame);
     if (!(frame.type === 'error' ? STATUS[frame.name] : [200])?.includes(status))
       this.#fail(row.name, `status ${status} for ${brief(frame)}`);
-    // Skip the leak check for user.export within the same tenant. It returns another user's data by design, whatever
-    // chats the caller belongs to.
-    if (frame.type !== 'user.export' || this.credential.foreign) this.#checkLeaks(row.name, frame);
+    // Skip the leak check for user.export and reports within the same tenant. They return other users' data by design,
+    // whatever chats the caller belongs to.
+    if (!['user.export', 'reports'].includes(frame.type) || this.credential.foreign) this.#checkLeaks(row.name, frame);
   }
 
   async #exchange(batch) {

@@ -115,6 +115,7 @@ export type ErrorName =
   | 'replaced'
   | 'no_such_user'
   | 'refused'
+  | 'banned'
   | 'conflict'
   | 'too_many_members'
   | 'too_many_chats'

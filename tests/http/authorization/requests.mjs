@@ -182,6 +182,10 @@ export const rows = [
   row('user.export', 'user.export', (f) => ({ user: f.peer }), backend('export'), { get: true }),
   row('user.erased', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { get: true }),
   row('user.revoke', 'done', (f) => ({ user: f.peer }), backend('users'), { stores: true }),
+  row('user.ban', 'done', (f) => ({ user: f.guest, off: true }), backend('users')),
+  row('user.bans', 'user.bans', none, backend('users'), { get: true }),
+  row('reports', 'reports', none, backend('admin'), { get: true }),
+  row('report.resolve', 'done', inChat({ seq: 1000 }), backend('admin'), { error: 'not_found' }),
   row('user.erase', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { stores: true }),
 
   // The account. An API key needs no password.
