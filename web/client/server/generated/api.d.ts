@@ -282,6 +282,16 @@ export interface Requests {
     request: { chat: string; seq: number; reason?: string; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { type: "done" };
   };
+  /** Close the report of a message. */
+  'report.resolve': {
+    request: { chat: string; seq: number; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** List the open reports of the tenant, paginated: pass `next` of a page as `after`. */
+  'reports': {
+    request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: ReportListData & IgnoredData & { type: "reports" };
+  };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
     request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
@@ -301,6 +311,16 @@ export interface Requests {
   'upload': {
     request: { chat?: string; to?: string; contentType: string; size: number; as?: string; asName?: string; strict?: boolean };
     response: protocol.Link & IgnoredData & { type: "link" };
+  };
+  /** Ban a user from the tenant, permanently or until a time, or lift the ban. */
+  'user.ban': {
+    request: { user: string; untilMs?: number; reason?: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** List the users who are banned from the tenant, paginated: pass `next` of a page as `after`. */
+  'user.bans': {
+    request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: TenantBanListData & IgnoredData & { type: "user.bans" };
   };
   /** Erase everything that a user has written. Repeating the request returns the progress. */
   'user.erase': {
@@ -336,7 +356,7 @@ export interface Requests {
 
 export interface Webhooks {
   events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; era?: string; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> }> };
-  before: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created"; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> } };
+  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status"; text?: string; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> } };
 }
 
 type AboutServerData = { accounts?: boolean; loginOnly?: boolean };
@@ -347,12 +367,17 @@ type DoneData = { neverCame?: boolean };
 type EdgeData = { url?: string; region?: string };
 type EdgesData = { edges?: Array<EdgeData> };
 type ErasedData = { user?: string; beganMs?: number; chats?: number; left?: number; done?: boolean };
-type ExportedData = { user?: string; state?: protocol.StateChanges; messages?: Array<protocol.Message>; next?: string };
+type ExportedData = { user?: string; state?: protocol.StateChanges; messages?: Array<protocol.Message>; next?: string; ban?: TenantBanData };
 type IgnoredData = { ignoredFields?: Array<string>; ignoredMore?: number };
 type ImportedData = { chat?: string; messages?: Array<protocol.Sent>; warning?: string };
 type MessageAtFields = { chat: string; seq: number };
 type OldMessageFields = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: Record<string, any> };
+type OpenReportData = { chat?: string; seq?: number; message?: protocol.Message; reporters?: Array<ReporterData> };
 type PongData = { inboxHead?: number; serverTimeMs?: number };
 type PushSettingsFields = { zone?: string; locale?: string; previews?: boolean; quiet?: Array<QuietHoursFields> };
 type QuietHoursFields = { from?: number; to?: number };
+type ReportListData = { reports?: Array<OpenReportData>; next?: string };
+type ReporterData = { user?: string; tsMs?: number; reason?: string };
 type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string> };
+type TenantBanData = { user?: string; untilMs?: number; reason?: string; tsMs?: number };
+type TenantBanListData = { bans?: Array<TenantBanData>; next?: string };
