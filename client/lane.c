@@ -36,6 +36,8 @@ static bool is_read_only(Client__Request__BodyCase kind)
     case CLIENT__REQUEST__BODY_UPLOAD:
     case CLIENT__REQUEST__BODY_DOWNLOAD:
     case CLIENT__REQUEST__BODY_HEADS:
+    case CLIENT__REQUEST__BODY_UNREAD:
+    case CLIENT__REQUEST__BODY_USER_SEARCH:
     case CLIENT__REQUEST__BODY_CHAT_PEEK:
         return true;
     default:

@@ -270,6 +270,9 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
     case ROUTER_HANDLE_WATCH:
         router_watch_handle(turn, core, from, msg);
         break;
+    case ROUTER_HANDLE_PRESENCE_QUERY:
+        router_presence_query(turn, core, from, msg);
+        break;
     case ROUTER_HANDLE_EDGE_STATE:
         router_edge_load_handle(turn, core, from, msg->edge_state);
         break;

@@ -37,6 +37,8 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_SPEND] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_ERASE] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_USER_CHATS] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_UNREAD_ASK] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_TENANT_SCAN] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_FILE_ASK] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_FILE_ASK_SENT] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_REPORT] = { ROW(EDGE, FORWARD) },
@@ -71,6 +73,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_TYPING] = { ROW(EDGE, TYPING) },
     [MESH__MSG__BODY_ACTIVITY] = { ROW(EDGE, ACTIVITY) },
     [MESH__MSG__BODY_WATCH] = { ROW(EDGE, WATCH) },
+    [MESH__MSG__BODY_PRESENCE_QUERY] = { ROW(EDGE, PRESENCE_QUERY) },
     [MESH__MSG__BODY_EDGE_STATE] = { ROW(EDGE, EDGE_STATE), .keyless = true },
 
     /* Messages from stores. */

@@ -99,6 +99,9 @@ void router_presence_edge_down(router_core *core, mesh_peer edge);
 /* Call when the write of the user's last-seen time has finished. */
 void router_presence_written(router_core *core, const char *user);
 
+/* Adds the users' connection states to a PresenceQuery, and forwards it to their store. */
+void router_presence_query(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+
 /* ---- subscriptions: called by router/watch.c ---- */
 /* Returns user->watched, creating it if needed. */
 router_watched *router_presence_watch(router_core *core, presence_user *user);

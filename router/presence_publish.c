@@ -63,6 +63,36 @@ static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *cor
     return now;
 }
 
+static void fill_connection_state(router_core *core, mesh_ms mono, Mesh__PersonNow *now)
+{
+    presence_user *user = presence_core_get(core->presence->core, now->user, mono);
+    if (user->state == PRESENCE_OFFLINE) {
+        now->state = MESH__PRESENCE_STATE__PRESENCE_OFFLINE;
+    } else if (user->state != PRESENCE_UNKNOWN) {
+        now->state = user->state == PRESENCE_AWAY ? MESH__PRESENCE_STATE__PRESENCE_AWAY
+                                                  : MESH__PRESENCE_STATE__PRESENCE_ONLINE;
+        now->since_ms = wall_of(core, user->since);
+    }
+    presence_core_release(core->presence->core, user);
+}
+
+void router_presence_query(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    Mesh__Msg filled = *msg;
+    Mesh__PresenceQuery query = *msg->presence_query;
+    filled.presence_query = &query;
+    query.users = mesh_arena_alloc(turn->arena, (query.n_users + 1) * sizeof *query.users);
+    for (size_t i = 0; i < query.n_users; i++) {
+        Mesh__PersonNow *now = query.users[i] = mesh_arena_alloc(turn->arena, sizeof *now);
+        mesh__person_now__init(now);
+        now->user = msg->presence_query->users[i]->user;
+        if (core->presence != NULL && mesh_qid_valid(now->user)) {
+            fill_connection_state(core, turn->now.mono, now);
+        }
+    }
+    (void)router_upstream_store(turn, core, ROUTER_FORWARD, &filled, from);
+}
+
 /* ---- publishing ---- */
 
 static bool publish_resubscribe(const mesh_turn *turn, router_core *core, const presence_user *user, mesh_peer edge)

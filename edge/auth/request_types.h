@@ -82,6 +82,8 @@ typedef enum edge_request_flag {
       "List the user's chats, ordered by their latest message, newest first.")                                         \
     X(CHAT_GET, chat_get, edge_handle_chat_get, READ, READ, 0, "chat", "chat",                                         \
       "Get the summary of one chat, including its metadata.")                                                          \
+    X(UNREAD, unread, edge_unread_totals_handle, READ, READ, 0, "unread", "",                                          \
+      "Get the total numbers of unread messages and mentions in all of the user's chats.")                             \
     X(MEMBERS, members, edge_handle_members, READ, READ, 0, "members", "chat",                                         \
       "List the members of a chat, ordered by user ID.")                                                               \
     X(CHAT_CREATE, chat_create, edge_handle_chat_create, MANAGE, WRITE, 0, "ack", "client_msg_id",                     \
@@ -131,6 +133,8 @@ typedef enum edge_request_flag {
       "Archive a chat until a new message arrives, or unarchive it.")                                                  \
     X(CHAT_UNREAD, chat_unread, edge_handle_chat_unread, OWN, WRITE, 0, "done", "chat",                                \
       "Mark a chat as unread, or clear that mark.")                                                                    \
+    X(CHAT_TAG, chat_tag, edge_chat_filter_set_tags, OWN, WRITE, 0, "done", "chat",                                    \
+      "Replace the user's private tags of a chat, by which `chats` can filter.")                                       \
     X(DRAFT, draft, edge_handle_draft, OWN, WRITE, 0, "done", "chat",                                                  \
       "Save the draft of a message and sync it to all of the user's devices.")                                         \
     X(SETTINGS, settings, edge_handle_settings, OWN, WRITE, 0, "done", "",                                             \
@@ -144,6 +148,8 @@ typedef enum edge_request_flag {
       "Get the public profile of a user.")                                                                             \
     X(CARDS, cards, edge_handle_cards, READ, READ, 0, "cards", "users",                                                \
       "Look up a list of user IDs and get the profiles of the registered ones.")                                       \
+    X(USER_SEARCH, user_search, edge_tenant_scan_search, READ, READ, 0, "users", "prefix",                             \
+      "Find users by the start of their name. Requires the setting `edge.user_search`.")                               \
     X(BLOCK, block, edge_handle_block, OWN, WRITE, 0, "done", "user",                                                  \
       "Block a user, or unblock them.")                                                                                \
     X(BLOCKS, blocks, edge_handle_blocks, READ, READ, 0, "blocks", "",                                                 \
@@ -191,6 +197,13 @@ typedef enum edge_request_flag {
     /* ---- Backend API ---- */                                                                                        \
     X(USER_SET, user_set, edge_api_users_set, USERS, WRITE, 0, "done", "user",                                         \
       "Create a user or update their name and profile. Omitted fields keep their values.")                             \
+    X(USER_LIST, user_list, edge_tenant_scan_users, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "users", "",               \
+      "List the tenant's users, paginated: pass `next` of a page as `after`.")                                         \
+    X(CHAT_LIST, chat_list, edge_tenant_scan_chats, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "chat_list", "",           \
+      "List the tenant's chats, paginated: pass `next` of a page as `after`.")                                         \
+    X(USER_PRESENCE, user_presence, edge_presence_query_handle, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS,                \
+      "presence", "users",                                                                                             \
+      "Get the current presence of up to 200 users.")                                                                  \
     X(USER_REVOKE, user_revoke, edge_api_users_revoke, USERS, WRITE, 0, "done", "user",                                \
       "Revoke the tokens issued to a user so far: all of them, those of one device, or a single one.")                 \
     X(USER_BAN, user_ban, edge_api_moderation_ban, USERS, WRITE, 0, "done", "user",                                    \

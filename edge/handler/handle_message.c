@@ -11,6 +11,7 @@
 #include "edge/handler/moderation.h"
 #include "edge/handler/policy.h"
 #include "edge/limit/daily_quota.h"
+#include "edge/list/chat_filter.h"
 #include "edge/presence/focus.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
@@ -230,6 +231,10 @@ void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
 {
     if (chats->limit > EDGE_CHATS_MAX) {
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", chats->limit, EDGE_CHATS_MAX));
+        return;
+    }
+    if (edge_chat_filter_is_set(chats)) {
+        edge_chat_filter_handle(ctx, chats);
         return;
     }
     request_chats(ctx, chats->before, chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit);

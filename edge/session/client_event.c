@@ -343,6 +343,8 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->pinned = from->pinned;
     to->archived = from->archived;
     to->marked_unread = from->marked_unread;
+    to->n_tags = from->n_tags;
+    to->tags = from->tags;
     mesh_slice draft = { from->draft.data, from->draft.len };
     if (draft.size > 0 && mesh_content_text(draft) == MESH_TEXT_VALID) {
         to->draft = mesh_arena_alloc(arena, draft.size + 1);

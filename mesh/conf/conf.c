@@ -69,6 +69,8 @@ static const mesh_setting settings[] = {
     INT("edge.burst", "500", 1, 1000000, "Burst size of the per-user rate limit (edge.rate), in messages."),
     INT("edge.lookups", "5000", 200, 1000000,
         "Daily quota of directory lookups (`cards`) per user, in user IDs per 24 hours."),
+    INT("edge.user_search", "0", 0, 1,
+        "Set to 1 to let users find each other by name (`user.search`). This exposes the tenant's user list."),
     INT("edge.new_chats", "5000", 0, 1000000,
         "Daily quota of new chats per user, in chats per 24 hours. 0 means unlimited."),
     INT("edge.invitations", "100000", 0, 1000000,

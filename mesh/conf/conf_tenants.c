@@ -19,6 +19,7 @@ static const struct {
     [MESH_TENANT_CHATS] = { "new_chats", "edge.new_chats" },
     [MESH_TENANT_INVITATIONS] = { "invitations", "edge.invitations" },
     [MESH_TENANT_LOOKUPS] = { "lookups", "edge.lookups" },
+    [MESH_TENANT_USER_SEARCH] = { "user_search", "edge.user_search" },
     [MESH_TENANT_UPLOADS] = { "user_mib", "media.user_mib" },
     [MESH_TENANT_BACKEND_CREATES] = { "create_chats", "edge.create_chats" },
     [MESH_TENANT_CHANGE_NAME] = { "change_name", "edge.change_name" },

@@ -7,6 +7,8 @@
 
 /* maximum chats in one list, including those still to be fetched from other shards */
 #define MESH_CHAT_LIST_MAX 200u
+/* Maximum tags that a user can give one chat. Danger: this value affects how log entries are applied. */
+#define MESH_CHAT_TAGS_MAX 10
 
 /* Shortens the list in place so that it is within the limits of mesh_wire_unpack. Returns the number of chat
  * summaries that it marked unavailable.

@@ -78,6 +78,11 @@ static uint32_t outbox_done_level(const Mesh__Msg *msg)
     return msg->outbox_done->level;
 }
 
+static uint32_t state_set_level(const Mesh__Msg *msg)
+{
+    return msg->state_set->op == MESH__STATE_OP__STATE_TAGS ? STORE_GROUP_LEVEL_CHANNELS : 0;
+}
+
 static uint32_t read_level(const Mesh__Msg *msg)
 {
     return msg->read->marks || msg->read->seen ? STORE_GROUP_LEVEL_CONVERSATION : 0;
@@ -201,7 +206,8 @@ static const store_message_type types[] = {
         .content = store_validate_content_profile },
     [MESH__MSG__BODY_STATE_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_state_set, .keyed = true, .validate = store_validate_state_set,
-        .content = store_validate_content_state_set, .level = STORE_GROUP_LEVEL_CONVERSATION },
+        .content = store_validate_content_state_set, .level = STORE_GROUP_LEVEL_CONVERSATION,
+        .body_level = state_set_level },
     [MESH__MSG__BODY_LAST_SEEN] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_last_seen, .keyed = true, .validate = store_validate_last_seen,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
@@ -292,6 +298,12 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_STATE_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_state, .validate = store_validate_state_read,
         .from_operator = true },
+    [MESH__MSG__BODY_UNREAD_ASK] = {
+        .kind = STORE_KIND_READ, .read = store_read_unread, .validate = store_validate_unread_ask },
+    [MESH__MSG__BODY_TENANT_SCAN] = {
+        .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_validate_tenant_scan },
+    [MESH__MSG__BODY_PRESENCE_QUERY] = {
+        .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query },
     [MESH__MSG__BODY_USER_CHATS] = {
         .kind = STORE_KIND_READ, .read = store_read_user_chats, .validate = store_validate_user_chats,
         .from_operator = true },

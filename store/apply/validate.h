@@ -73,6 +73,9 @@ store_field_validator store_validate_state_read;
 store_field_validator store_validate_state_set;
 store_field_validator store_validate_user_add;
 store_field_validator store_validate_user_chats;
+store_field_validator store_validate_unread_ask;
+store_field_validator store_validate_tenant_scan;
+store_field_validator store_validate_presence_query;
 store_field_validator store_validate_who;
 
 /* Checks user content against the limits that the edge also enforces (mesh/msg/content_check.h). Returns FAULT_NONE if

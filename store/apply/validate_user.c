@@ -28,13 +28,22 @@ static bool check_audience(const Mesh__Audience *m, const char *user)
     return m == NULL || (check_shown(m->online, user) && check_shown(m->last_seen, user));
 }
 
+static bool check_tags(const Mesh__StateSet *m)
+{
+    bool valid = m->n_tags <= MESH_CHAT_TAGS_MAX;
+    for (size_t i = 0; i < m->n_tags && valid; i++) {
+        valid = mesh_id_valid(m->tags[i]);
+    }
+    return valid || m->op != MESH__STATE_OP__STATE_TAGS;
+}
+
 bool store_validate_state_set(const Mesh__Msg *msg)
 {
     const Mesh__StateSet *m = msg->state_set;
     return mesh_qid_valid(m->user) && strcmp(msg->key, m->user) == 0 && m->text.len <= 4 * MESH_DRAFT_MAX &&
            (m->chat[0] == '\0' || (mesh_qid_chat_valid(m->chat) && same_tenant(m->user, m->chat))) &&
            (m->person[0] == '\0' || (mesh_qid_valid(m->person) && same_tenant(m->user, m->person))) &&
-           short_string(m->name, NAME_MAX_BYTES) && check_audience(m->audience, m->user) &&
+           short_string(m->name, NAME_MAX_BYTES) && check_audience(m->audience, m->user) && check_tags(m) &&
            (m->status == NULL || short_string(m->status->text, NAME_MAX_BYTES));
 }
 
@@ -201,6 +210,32 @@ bool store_validate_user_chats(const Mesh__Msg *msg)
         valid++;
     }
     return valid == m->n_selected && keyed_user(msg->key, m->user) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+}
+
+bool store_validate_unread_ask(const Mesh__Msg *msg)
+{
+    return keyed_user(msg->key, msg->unread_ask->user);
+}
+
+bool store_validate_tenant_scan(const Mesh__Msg *msg)
+{
+    const Mesh__TenantScan *m = msg->tenant_scan;
+    size_t size = strlen(m->tenant);
+    return mesh_qid_valid(msg->key) && size == (size_t)(mesh_qid_bare(msg->key) - msg->key) &&
+           strncmp(msg->key, m->tenant, size) == 0 && m->slot < MESH_SLOTS &&
+           (m->after[0] == '\0' || mesh_id_user_valid(m->after)) && m->limit <= MESH_CHAT_LIST_MAX &&
+           m->n_users + m->n_chats < m->limit && short_string(m->prefix, NAME_MAX_BYTES);
+}
+
+bool store_validate_presence_query(const Mesh__Msg *msg)
+{
+    const Mesh__PresenceQuery *m = msg->presence_query;
+    bool valid = m->n_users > 0 && m->n_users + m->n_rest + m->n_found <= STORE_PAGE_ROWS &&
+                 keyed_user(msg->key, m->users[0]->user);
+    for (size_t i = 1; i < m->n_users && valid; i++) {
+        valid = mesh_qid_valid(m->users[i]->user);
+    }
+    return valid;
 }
 
 bool store_validate_inbox_read(const Mesh__Msg *msg)

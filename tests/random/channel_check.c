@@ -220,6 +220,13 @@ static void check_user_shard(const channel_model *m, sim_client *c, const Client
         sim_violation(m->s, "channel: %s computes %" PRIu64 " unread posts, but the server reports %" PRIu64, c->name,
                       unread_on_device(m, c), listed->unread);
     }
+    if (e) {
+        Client__UnreadTotals sums = CLIENT__UNREAD_TOTALS__INIT;
+        for (size_t i = 0; i < e->chats->n_chats; i++) {
+            sim_add_to_totals(&sums, e->chats->chats[i]);
+        }
+        sim_check_totals(m->s, c, sums);
+    }
     bool exact = true; /* only the user's shard knows which messages a member has sent, or has seen deleted */
     for (size_t i = 0; i < c->n_got; i++) {
         exact = exact && c->got[i].message->notice != NULL;

@@ -151,9 +151,37 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     check_request(k, chat, u, sum->request);
 }
 
+void sim_check_totals(sim *s, sim_client *c, Client__UnreadTotals listed)
+{
+    Client__Unread unread = CLIENT__UNREAD__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_UNREAD;
+    request.unread = &unread;
+    sim_op *op = sim_ask(c, &request, true);
+    if (!SIM_WAIT(s, 10000, op->state != OP_WAITING) || op->state != OP_DONE) {
+        sim_violation(s, "%s cannot read the unread totals: %u", c->user, op->code);
+        return;
+    }
+    const Client__UnreadTotals *is = op->answer->unread;
+    if (is->unread != listed.unread || is->mentions != listed.mentions || is->chats != listed.chats) {
+        sim_violation(s,
+                      "%s has the totals %" PRIu64 "/%" PRIu64 "/%" PRIu64 ", but the chat list sums to %" PRIu64
+                      "/%" PRIu64 "/%" PRIu64 " (unread/mentions/chats)",
+                      c->user, is->unread, is->mentions, is->chats, listed.unread, listed.mentions, listed.chats);
+    }
+}
+
+void sim_add_to_totals(Client__UnreadTotals *totals, const Client__Summary *chat)
+{
+    totals->unread += chat->unread;
+    totals->mentions += chat->mentions;
+    totals->chats += chat->unread > 0;
+}
+
 void sim_check_list(check *k, size_t u)
 {
     size_t listed = 0, known = 0;
+    Client__UnreadTotals sums = CLIENT__UNREAD_TOTALS__INIT;
     for (uint64_t before = 0;;) {
         sim_op *op = sim_chats(k->reader[u], before);
         if (!SIM_WAIT(k->s, 10000, op->state != OP_WAITING) || op->state != OP_DONE) {
@@ -168,6 +196,7 @@ void sim_check_list(check *k, size_t u)
             }
             before = at;
             check_summary(k, u, list->chats[i]);
+            sim_add_to_totals(&sums, list->chats[i]);
             listed++;
         }
         if (!list->has_more || !list->n_chats) {
@@ -181,6 +210,7 @@ void sim_check_list(check *k, size_t u)
         }
         known += any;
     }
+    sim_check_totals(k->s, k->reader[u], sums);
     if (listed != known) {
         sim_violation(k->s, "%s lists %zu chats of %zu", k->users[u], listed, known);
     }

@@ -314,6 +314,9 @@ sim_op *sim_role(sim_client *c, const char *chat, const char *user, Client__Role
 /* Sets the role that each group action requires. ROLE_NONE leaves that action's rule unchanged. */
 sim_op *sim_rules(sim_client *c, const char *chat, Client__ChatRules rules);
 sim_op *sim_chats(sim_client *c, uint64_t before);
+/* Reports a violation unless the response to `unread` equals `listed`, the sums over the user's chat list. */
+void sim_check_totals(sim *s, sim_client *c, Client__UnreadTotals listed);
+void sim_add_to_totals(Client__UnreadTotals *totals, const Client__Summary *chat);
 sim_op *sim_profile(sim_client *c, const char *name);
 sim_op *sim_chat_mute(sim_client *c, const char *chat, uint64_t until_ms);
 sim_op *sim_chat_pin(sim_client *c, const char *chat, bool off);

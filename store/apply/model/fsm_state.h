@@ -116,6 +116,7 @@ typedef struct store_fsm {
     store_rows *rows;
     store_chats *chats;
     store_users *users;
+    store_totals *totals;
     /* random ID of the history of this shard's inboxes; 0 until the first log entry (genesis) is applied */
     uint64_t era;
     uint64_t applied, term, last_id;

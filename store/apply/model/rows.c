@@ -30,6 +30,7 @@ struct store_rows {
     mesh_buf packed;
     row **dirty; /* rows written by the current log entry */
     size_t n_dirty, cap_dirty;
+    store_totals *totals; /* may be NULL */
 };
 
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max)
@@ -40,6 +41,18 @@ store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t h
     rows->table = mesh_table_new(hash_key);
     rows->hot_max = hot_max;
     return rows;
+}
+
+void store_rows_watch(store_rows *rows, store_totals *totals)
+{
+    rows->totals = totals;
+}
+
+static void notify(const store_rows *rows, const store_key *key)
+{
+    if ((key->data[0] == 'u' || key->data[0] == 'k') && rows->totals != NULL) {
+        store_totals_row_changed(rows->totals, key);
+    }
 }
 
 static void row_free(row *r)
@@ -117,6 +130,7 @@ static void row_dirty(store_rows *rows, row *r)
 
 static void remember(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use)
 {
+    notify(rows, key);
     if (use == STORE_ROW_ONLY) {
         return;
     }
@@ -162,6 +176,7 @@ void store_rows_pack(store_rows *rows, const store_key *key, const void *message
 
 void store_rows_delete(store_rows *rows, const store_key *key)
 {
+    notify(rows, key);
     store_kv_batch_delete(rows->batch, store_key_slice(key));
 }
 

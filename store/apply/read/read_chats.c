@@ -4,6 +4,7 @@
 
 #include "mesh/num.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/import_order.h"
@@ -11,6 +12,7 @@
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
+#define FILTER_SCAN 1000 /* maximum chats that one filtered page examines */
 /* Limits on the rows read to load one user's chat list. An application user can have any number of chats. */
 #define NEWEST 2000u    /* newest inbox entries searched for recently active chats */
 #define ROWS_MAX 100000 /* chat rows, including chats that the user has left */
@@ -171,6 +173,64 @@ static void read_selected(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCha
     answer->user_chat_page = page;
 }
 
+static mesh_err has_tag(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, const char *chat, bool *has)
+{
+    Mesh__StateItem item;
+    store_key key;
+    store_key_state(&key, fsm->slot, ask->user, chat);
+    mesh_err err = store_state_feed_read(fsm, arena, &key, &item);
+    *has = false;
+    for (size_t i = 0; err == MESH_OK && item.chat != NULL && i < item.chat->n_tags; i++) {
+        *has = *has || strcmp(item.chat->tags[i], ask->filter->tag) == 0;
+    }
+    return err;
+}
+
+/* Sets *may unless the user's shard knows that the chat does not match the filter. */
+static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, const char *chat, bool *may)
+{
+    const Mesh__ChatFilter *filter = ask->filter;
+    Store__UserChatRow row;
+    store_key key;
+    *may = filter->kind == MESH__KIND_FILTER__KIND_ANY ||
+           (filter->kind == MESH__KIND_FILTER__KIND_DIRECT) == mesh_id_is_direct(chat);
+    if (!*may) {
+        return MESH_OK;
+    }
+    store_key_user_chat(&key, fsm->slot, ask->user, chat);
+    mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
+    *may = err == MESH_OK && !(row.archived ? filter->no_archived : filter->archived);
+    if (*may && filter->unread) {
+        store_totals_counts counts;
+        err = store_read_unread_counts(fsm, arena, ask->user, chat, &row, &counts);
+        *may = err == MESH_OK && (counts.unread > 0 || counts.unsure);
+    }
+    return *may && filter->tag[0] != '\0' ? has_tag(fsm, arena, ask, chat, may) : err;
+}
+
+/* Selects the chats of a filtered page, and sets the page's n_chats, has_more and next. */
+static mesh_err select_filtered(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, store_recent *recent,
+                                size_t limit, store_recent_chat *chats, Mesh__UserChatPage *page)
+{
+    store_recent_chat *all = mesh_arena_alloc_uninit(arena, (FILTER_SCAN + 1) * sizeof *all);
+    size_t n = store_recent_page(recent, ask->before, all, FILTER_SCAN + 1), i = 0;
+    for (; i < mesh_min(n, FILTER_SCAN); i++) {
+        bool may;
+        if (may_match(fsm, arena, ask, all[i].chat, &may) != MESH_OK) {
+            return MESH_CORRUPT;
+        }
+        if (may && page->n_chats == limit) {
+            break;
+        }
+        if (may) {
+            chats[page->n_chats++] = all[i];
+        }
+    }
+    page->has_more = i < n;
+    page->next = page->has_more ? all[i - 1].inbox_seq : 0;
+    return MESH_OK;
+}
+
 void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__UserChats *ask = msg->user_chats;
@@ -190,11 +250,16 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    size_t n = store_recent_page(user->recent, ask->before, chats, limit + 1); /* one extra, to detect has_more */
     Mesh__UserChatPage *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__user_chat_page__init(page);
-    page->has_more = n > limit;
-    page->n_chats = mesh_min(n, limit);
+    if (ask->filter == NULL) {
+        size_t n = store_recent_page(user->recent, ask->before, chats, limit + 1); /* one extra, to detect has_more */
+        page->has_more = n > limit;
+        page->n_chats = mesh_min(n, limit);
+    } else if (select_filtered(fsm, arena, ask, user->recent, limit, chats, page) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
     page->chats = mesh_arena_alloc(arena, (page->n_chats + 1) * sizeof *page->chats);
     for (size_t i = 0; i < page->n_chats; i++) {
         page->chats[i] = mesh_arena_alloc(arena, sizeof *page->chats[i]);

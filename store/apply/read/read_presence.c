@@ -157,6 +157,67 @@ void store_read_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     answer->permits = permits;
 }
 
+/* ---- queries by the backend ---- */
+
+/* Completes the router's connection state to what a watcher with full permission sees. */
+static mesh_err complete_presence(store_fsm *fsm, mesh_arena *arena, Mesh__PersonNow *now)
+{
+    Mesh__Permits stored = MESH__PERMITS__INIT;
+    store_user *user;
+    mesh_err err = store_users_get(fsm->users, now->user, &user);
+    err = err == MESH_OK ? fill(fsm, arena, user, STORE_MAY_ONLINE | STORE_MAY_LAST_SEEN, &stored) : err;
+    const Mesh__Status *status = stored.status;
+    if (status != NULL && (status->until_ms == 0 || status->until_ms > fsm->read_ms)) {
+        bool connected = now->state == MESH__PRESENCE_STATE__PRESENCE_ONLINE ||
+                         now->state == MESH__PRESENCE_STATE__PRESENCE_AWAY;
+        if (status->show == MESH__STATUS_SHOW__STATUS_INVISIBLE) {
+            now->state = MESH__PRESENCE_STATE__PRESENCE_OFFLINE;
+            now->since_ms = 0;
+        } else {
+            now->text = status->text;
+            now->until_ms = status->until_ms;
+        }
+        if (connected && status->show == MESH__STATUS_SHOW__STATUS_BUSY) {
+            now->state = MESH__PRESENCE_STATE__PRESENCE_BUSY;
+        } else if (connected && status->show == MESH__STATUS_SHOW__STATUS_AWAY) {
+            now->state = MESH__PRESENCE_STATE__PRESENCE_AWAY;
+        }
+    }
+    now->last_seen_ms = now->since_ms == 0 ? stored.last_seen_ms : 0;
+    return err;
+}
+
+/* The response borrows from the request, which outlives it. The first user (msg->key) is always on this shard, so every
+ * response makes progress. */
+void store_read_presence_query(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__PresenceQuery *ask = msg->presence_query;
+    Mesh__PresenceQuery *out = mesh_arena_alloc(arena, sizeof *out);
+    mesh__presence_query__init(out);
+    out->rest = mesh_arena_alloc(arena, (ask->n_rest + ask->n_users) * sizeof *out->rest);
+    out->found = mesh_arena_alloc(arena, (ask->n_found + ask->n_users) * sizeof *out->found);
+    for (; out->n_rest < ask->n_rest; out->n_rest++) {
+        out->rest[out->n_rest] = ask->rest[out->n_rest];
+    }
+    for (; out->n_found < ask->n_found; out->n_found++) {
+        out->found[out->n_found] = ask->found[out->n_found];
+    }
+    for (size_t i = 0; i < ask->n_users; i++) {
+        if (!store_fsm_owns_id(fsm, ask->users[i]->user)) {
+            out->rest[out->n_rest++] = ask->users[i]->user;
+            continue;
+        }
+        Mesh__PersonNow *now = out->found[out->n_found++] = mesh_arena_alloc(arena, sizeof *now);
+        *now = *ask->users[i];
+        if (complete_presence(fsm, arena, now) != MESH_OK) {
+            store_entry_respond_corrupt(fsm, arena, answer);
+            return;
+        }
+    }
+    answer->body_case = MESH__MSG__BODY_PRESENCE_QUERY;
+    answer->presence_query = out;
+}
+
 /* ---- contacts ---- */
 
 static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Mesh__ContactList *list)

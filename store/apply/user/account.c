@@ -239,9 +239,7 @@ void store_apply_card_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     store_entry_respond_done(fsm->arena, answer);
 }
 
-/* Reads a user's profile. If `known` is set, only registered users have a profile, and *card_p is NULL for any other
- * user. Errors: MESH_CORRUPT. */
-static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known, Mesh__Card **card_p)
+mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known, Mesh__Card **card_p)
 {
     Store__PersonRow row;
     store_user *user;
@@ -271,7 +269,7 @@ void store_account_read_profile(store_fsm *fsm, mesh_arena *arena, const Mesh__M
 {
     const Mesh__CardAsk *ask = msg->card_ask;
     Mesh__Card *card;
-    if (read_card(fsm, arena, ask->user, ask->known, &card) != MESH_OK) {
+    if (store_account_read_card(fsm, arena, ask->user, ask->known, &card) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
     } else if (card == NULL) {
         store_entry_respond_fault(arena, answer, FAULT_NO_SUCH_USER);
@@ -300,7 +298,7 @@ void store_account_read_profiles(store_fsm *fsm, mesh_arena *arena, const Mesh__
         Mesh__Card *card = NULL;
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
             response->rest[response->n_rest++] = ask->users[i];
-        } else if (read_card(fsm, arena, ask->users[i], true, &card) != MESH_OK) {
+        } else if (store_account_read_card(fsm, arena, ask->users[i], true, &card) != MESH_OK) {
             store_entry_respond_corrupt(fsm, arena, answer);
             return;
         } else if (card != NULL) {

@@ -55,4 +55,9 @@ store_fsm_handler store_apply_user_add;
 store_fsm_handler store_apply_card_set;
 store_fsm_handler store_apply_spend;
 
+/* Reads a user's profile. If `known` is set, only registered users have a profile, and *card_p is NULL for any other
+ * user. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known,
+                                           Mesh__Card **card_p);
+
 #endif

@@ -46,6 +46,18 @@ static void set_draft(const Mesh__StateSet *set, store_state_item *item)
     chat->draft_reply_to = reply_to;
 }
 
+static void set_tags(const Mesh__StateSet *set, store_state_item *item)
+{
+    Mesh__ChatState *chat = item->row.chat;
+    bool same = chat->n_tags == set->n_tags;
+    for (size_t i = 0; i < set->n_tags && same; i++) {
+        same = strcmp(chat->tags[i], set->tags[i]) == 0;
+    }
+    item->changed = item->changed || !same;
+    chat->tags = set->tags;
+    chat->n_tags = set->n_tags;
+}
+
 static mesh_fault set_chat(store_fsm *fsm, store_user *user, const Mesh__StateSet *set)
 {
     store_key key;
@@ -73,6 +85,9 @@ static mesh_fault set_chat(store_fsm *fsm, store_user *user, const Mesh__StateSe
     case MESH__STATE_OP__STATE_UNREAD:
         set_flag(&chat->marked_unread, on, &item->changed);
         chat->marked_ms = on ? fsm->stamp : 0;
+        break;
+    case MESH__STATE_OP__STATE_TAGS:
+        set_tags(set, item);
         break;
     default:
         set_draft(set, item);
@@ -124,6 +139,7 @@ static mesh_fault apply_set(store_fsm *fsm, store_user *user, const Mesh__StateS
     case MESH__STATE_OP__STATE_ARCHIVE:
     case MESH__STATE_OP__STATE_UNREAD:
     case MESH__STATE_OP__STATE_DRAFT:
+    case MESH__STATE_OP__STATE_TAGS:
         return set_chat(fsm, user, set);
     case MESH__STATE_OP__STATE_SETTINGS:
         return set->settings != NULL ? set_settings(fsm, user, set->settings) : FAULT_INVALID;

@@ -64,10 +64,11 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
     schedule_next_batch(fsm, user);
 }
 
-static void drop_draft(store_fsm *fsm, store_user *user, const char *chat)
+static void drop_draft_and_tags(store_fsm *fsm, store_user *user, const char *chat)
 {
     store_state_item *item = store_state_feed_chat(fsm, user, chat);
-    if (item != NULL && item->row.chat->draft.len > 0) {
+    if (item != NULL && (item->row.chat->draft.len > 0 || item->row.chat->n_tags > 0)) {
+        item->row.chat->n_tags = 0;
         item->row.chat->draft = (ProtobufCBinaryData){ 0 };
         item->row.chat->draft_reply_to = 0;
         item->changed = true;
@@ -92,7 +93,7 @@ static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
         user->erasing->chats++;
         user->erasing->unfinished_chats++;
     }
-    drop_draft(fsm, user, chat);
+    drop_draft_and_tags(fsm, user, chat);
     erasing.number = user->erasing->number;
     marks.to = chat;
     marks.user = user->id;

@@ -71,7 +71,10 @@ static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Mark
     drop_mentions(position, mesh_max(state != NULL ? state->read_seq : marks->read_seq, cleared));
     bool holds_position = position->deleted_unread > 0 || (state == NULL && store_entry_user_has_chat(position));
     bool moved = holds_position && store_unread_advance(position, marks->read_count);
-    if (moved || position->n_mentions < before) {
+    bool learned = fsm->level >= STORE_GROUP_LEVEL_CHANNELS && !position->has_position && position->last_seq > 0 &&
+                   marks->read_count >= position->count;
+    position->has_position = position->has_position || learned;
+    if (moved || learned || position->n_mentions < before) {
         store_rows_pack(fsm->rows, &key, position, STORE_ROW_HOT);
     }
     return true;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/common/state_feed.h"
 
 /* The read position is the highest of the values in the row and in the state feed, because a read normally updates
@@ -120,6 +121,9 @@ void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh_
 void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *row)
 {
     bool deletes = store_unread_is_deletion(entry, user->id);
+    if (!row->has_position && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
+        row->has_position = row->last_seq == 0 || store_unread_is_cleared_by(entry, user->id);
+    }
     /* Move the read position to this entry. For the user's own message, the caller already does that by setting
      * own_count, so advance here only if the list of deleted unread messages must be cleared. */
     if (store_unread_is_cleared_by(entry, user->id) &&

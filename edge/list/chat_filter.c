@@ -1,0 +1,101 @@
+/* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidates. This module then removes
+ * those whose summary does not match, because only the chat's shard knows the exact unread count and kind. */
+#include "edge/list/chat_filter.h"
+
+#include "edge/handler/handle_channel.h"
+#include "edge/handler/handle_state.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
+#include "edge/upstream/multi_step.h"
+#include "edge/upstream/upstream.h"
+#include "mesh/msg/chat_list.h"
+
+void edge_chat_filter_set_tags(const edge_ctx *ctx, const Client__ChatTag *tag)
+{
+    Mesh__StateSet to = MESH__STATE_SET__INIT;
+    to.op = MESH__STATE_OP__STATE_TAGS;
+    to.chat = edge_upstream_qualify(ctx, tag->chat);
+    to.tags = tag->tags;
+    to.n_tags = tag->n_tags;
+    const char *error = to.chat == NULL ? edge_field_check_id(ctx, "chat", tag->chat) : NULL;
+    if (tag->n_tags > MESH_CHAT_TAGS_MAX) {
+        error = edge_field_check_count(ctx, "tags", tag->n_tags, MESH_CHAT_TAGS_MAX);
+    }
+    for (size_t i = 0; i < tag->n_tags && error == NULL; i++) {
+        error = mesh_id_valid(tag->tags[i]) ? NULL : edge_field_check_id(ctx, "tags", tag->tags[i]);
+    }
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
+    } else if (edge_handle_channels_ready(ctx)) {
+        edge_handle_state_set(ctx, &to);
+    }
+}
+
+bool edge_chat_filter_is_set(const Client__Chats *chats)
+{
+    return chats->unread || chats->kind != CLIENT__KIND_FILTER__KIND_FILTER_ANY || chats->archived ||
+           chats->no_archived || chats->tag[0] != '\0';
+}
+
+/* A chat whose shard did not respond stays in the list, so that the client knows that the page may be inexact. */
+static bool matches(const Client__Chats *filter, const Mesh__Summary *chat)
+{
+    bool kind = filter->kind == CLIENT__KIND_FILTER__KIND_FILTER_ANY ||
+                (filter->kind == CLIENT__KIND_FILTER__KIND_FILTER_CHANNEL) == (chat->channel != 0);
+    return chat->unavailable || (kind && (!filter->unread || chat->unread > 0));
+}
+
+static bool on_candidates(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Client__Chats *filter = edge_multi_step_request(ctx, saved)->chats;
+    const Mesh__ChatList *from = response->chat_list;
+    Mesh__Summary **kept = mesh_arena_alloc(ctx->turn->arena, (from->n_chats + 1) * sizeof *kept);
+    Client__ChatList list = CLIENT__CHAT_LIST__INIT;
+    for (size_t i = 0; i < from->n_chats; i++) {
+        if (matches(filter, from->chats[i]) && edge_client_event_is_listed(ctx->session, from->chats[i])) {
+            kept[list.n_chats++] = from->chats[i];
+        }
+    }
+    list.chats = edge_client_event_summaries(ctx->turn->arena, ctx->session, kept, list.n_chats);
+    list.has_more = from->has_more;
+    list.next = from->next;
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_CHATS;
+    event.chats = &list;
+    edge_ctx_reply(ctx, &event);
+    return true;
+}
+
+void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats)
+{
+    if (chats->archived && chats->no_archived) {
+        edge_upstream_invalid(ctx, "archived, no_archived: at most one may be set");
+        return;
+    }
+    if (chats->tag[0] != '\0' && !mesh_id_valid(chats->tag)) {
+        edge_upstream_invalid(ctx, edge_field_check_id(ctx, "tag", chats->tag));
+        return;
+    }
+    Mesh__ChatFilter filter = MESH__CHAT_FILTER__INIT;
+    filter.unread = chats->unread;
+    filter.kind = (Mesh__KindFilter)chats->kind;
+    filter.archived = chats->archived;
+    filter.no_archived = chats->no_archived;
+    filter.tag = chats->tag;
+    Mesh__Chats to = MESH__CHATS__INIT;
+    to.user = ctx->session->user;
+    to.before = chats->before;
+    to.limit = chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit;
+    to.filter = &filter;
+    MESH_MSG(msg, CHATS, chats, &to);
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_CHATS;
+    request.chats = (Client__Chats *)(uintptr_t)chats;
+    if (edge_handle_channels_ready(ctx)) {
+        edge_multi_step_start(ctx, &request, &msg, to.user, MESH__MSG__BODY_CHAT_LIST, on_candidates);
+    }
+}

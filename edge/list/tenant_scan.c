@@ -1,0 +1,164 @@
+/* Handlers for `user.list`, `user.search` and `chat.list`. They scan the slots in order, one store at a time, until the
+ * page is full (store/apply/read/read_tenant.c). A cursor has the form SLOT.ID, where ID is the last one visited. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "edge/handler/handle_channel.h"
+#include "edge/limit/rate_tenant.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
+#include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
+
+#define STEPS_MAX 32        /* store requests per page */
+#define PREFIX_MAX 64       /* code points */
+#define KEY_TRIES (1 << 20) /* finding a key takes MESH_SLOTS tries on average */
+
+/* Returns an ID in the scan's slot, because messages are routed by ID. */
+static const char *routing_key(const edge_ctx *ctx, const Mesh__TenantScan *scan)
+{
+    char *key = mesh_arena_alloc(ctx->turn->arena, MESH_QID_MAX + 1);
+    (void)snprintf(key, MESH_QID_MAX + 1, "%s%s", scan->tenant, scan->after[0] != '\0' ? scan->after : "aaaaa");
+    char *id = key + strlen(scan->tenant);
+    for (unsigned n = 0; n < KEY_TRIES && mesh_ring_slot(ctx->core->ring, key) != scan->slot; n++) {
+        for (unsigned i = 0; i < 5; i++) {
+            id[i] = (char)('a' + (n >> 4 * i & 15));
+        }
+        id[5] = '\0';
+    }
+    return key;
+}
+
+static Client__ListedChat *listed_chat(mesh_arena *arena, const Mesh__ListedChat *from)
+{
+    Client__ListedChat *chat = mesh_arena_alloc(arena, sizeof *chat);
+    client__listed_chat__init(chat);
+    chat->chat = edge_client_event_bare(from->chat);
+    chat->kind = (Client__ChatKind)from->kind;
+    chat->channel = from->channel;
+    chat->name = from->name;
+    chat->member_count = from->member_count;
+    chat->creator = edge_client_event_bare(from->creator);
+    chat->created_ms = from->created_ms;
+    return chat;
+}
+
+static void reply(const edge_ctx *ctx, const Mesh__TenantScan *scan)
+{
+    mesh_arena *arena = ctx->turn->arena;
+    char next[MESH_QID_MAX + 16] = "";
+    Client__UserPage users = CLIENT__USER_PAGE__INIT;
+    Client__ChatPage chats = CLIENT__CHAT_PAGE__INIT;
+    if (scan->slot < MESH_SLOTS) {
+        (void)snprintf(next, sizeof next, "%u.%s", scan->slot, scan->after);
+    }
+    users.next = chats.next = next;
+    users.users = mesh_arena_alloc(arena, (scan->n_users + 1) * sizeof *users.users);
+    for (; users.n_users < scan->n_users; users.n_users++) {
+        Client__CardShown *card = users.users[users.n_users] = mesh_arena_alloc(arena, sizeof *card);
+        *card = edge_client_event_card(scan->users[users.n_users]);
+    }
+    chats.chats = mesh_arena_alloc(arena, (scan->n_chats + 1) * sizeof *chats.chats);
+    for (; chats.n_chats < scan->n_chats; chats.n_chats++) {
+        chats.chats[chats.n_chats] = listed_chat(arena, scan->chats[chats.n_chats]);
+    }
+    Client__Event event = CLIENT__EVENT__INIT;
+    if (scan->target == MESH__SCAN_TARGET__SCAN_CHATS) {
+        event.body_case = CLIENT__EVENT__BODY_CHAT_LIST;
+        event.chat_list = &chats;
+    } else {
+        event.body_case = CLIENT__EVENT__BODY_USERS;
+        event.users = &users;
+    }
+    edge_ctx_reply(ctx, &event);
+}
+
+static edge_on_response on_step;
+
+/* Later steps are charged to the rate limit by their responses, so that a scan does not fail halfway. */
+static void send_step(const edge_ctx *ctx, Mesh__TenantScan scan)
+{
+    char tenant[MESH_QID_MAX + 1];
+    const char *user = ctx->session->user;
+    (void)snprintf(tenant, sizeof tenant, "%.*s", (int)(mesh_qid_bare(user) - user), user);
+    scan.tenant = tenant;
+    MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
+    edge_request *r = (scan.steps == 0 ? edge_upstream : edge_upstream_send)(ctx, &msg, routing_key(ctx, &scan),
+                                                                             MESH__MSG__BODY_TENANT_SCAN);
+    if (r != NULL) {
+        r->on_response = on_step;
+    }
+}
+
+static bool on_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    (void)saved;
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Mesh__TenantScan *scan = response->tenant_scan;
+    if (scan->slot < MESH_SLOTS && scan->n_users + scan->n_chats < scan->limit && scan->steps < STEPS_MAX) {
+        send_step(ctx, *scan);
+    } else {
+        reply(ctx, scan);
+    }
+    return true;
+}
+
+static bool parse_cursor(char *cursor, Mesh__TenantScan *scan)
+{
+    size_t digits = strspn(cursor, "0123456789");
+    if (digits == 0 || digits > 4 || cursor[digits] != '.') {
+        return cursor[0] == '\0';
+    }
+    scan->slot = (uint32_t)strtoul(cursor, NULL, 10);
+    scan->after = cursor + digits + 1;
+    return scan->slot < MESH_SLOTS && (scan->after[0] == '\0' || mesh_id_user_valid(scan->after));
+}
+
+static void start(const edge_ctx *ctx, Mesh__TenantScan scan, char *cursor, uint32_t limit)
+{
+    scan.limit = limit == 0 ? EDGE_PAGE_DEFAULT : limit;
+    if (limit > EDGE_CHATS_MAX) {
+        edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", limit, EDGE_CHATS_MAX));
+    } else if (!parse_cursor(cursor, &scan)) {
+        edge_upstream_invalid(ctx, "after: must be the value of `next` from the previous page");
+    } else if (edge_handle_channels_ready(ctx)) {
+        send_step(ctx, scan);
+    }
+}
+
+void edge_tenant_scan_users(const edge_ctx *ctx, const Client__UserList *list)
+{
+    start(ctx, (Mesh__TenantScan)MESH__TENANT_SCAN__INIT, list->after, list->limit);
+}
+
+void edge_tenant_scan_chats(const edge_ctx *ctx, const Client__ChatListAll *list)
+{
+    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
+    scan.kind = (Mesh__KindFilter)list->kind;
+    start(ctx, scan, list->after, list->limit);
+}
+
+void edge_tenant_scan_search(const edge_ctx *ctx, const Client__UserSearch *search)
+{
+    if ((ctx->session->rights & EDGE_RIGHT_ADMIN) == 0 &&
+        edge_rate_tenant_limit(ctx->session, MESH_TENANT_USER_SEARCH) == 0) {
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "User search requires the setting edge.user_search = 1.");
+        return;
+    }
+    const char *error = search->prefix[0] == '\0' ? "prefix: must not be empty"
+                                                  : edge_field_check_text(ctx, "prefix", search->prefix, PREFIX_MAX);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
+        return;
+    }
+    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    scan.target = MESH__SCAN_TARGET__SCAN_NAMES;
+    scan.prefix = search->prefix;
+    scan.known = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
+    start(ctx, scan, search->after, search->limit);
+}

@@ -1,0 +1,107 @@
+/* Handler for `unread`. The user's store returns the sums, and the chats whose counts it does not know exactly, such as
+ * subscribed channels. A `heads` request then adds the counts of those chats. */
+#include <string.h>
+
+#include "edge/handler/handle_channel.h"
+#include "edge/session/client_event.h"
+#include "edge/session/core_state.h"
+#include "edge/session/handlers.h"
+#include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
+
+#define LOAD_STEPS_MAX 64 /* enough for the most chats that a store loads for one user */
+
+static void reply(const edge_ctx *ctx, Client__UnreadTotals *totals)
+{
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_UNREAD;
+    event.unread = totals;
+    edge_ctx_reply(ctx, &event);
+}
+
+static bool on_heads(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    Client__UnreadTotals totals;
+    memcpy(&totals, saved.data, sizeof totals);
+    for (size_t i = 0; i < response->chat_list->n_chats; i++) {
+        const Mesh__Summary *chat = response->chat_list->chats[i];
+        totals.approximate = totals.approximate || chat->unavailable;
+        if (edge_client_event_is_listed(ctx->session, chat)) {
+            totals.unread += chat->unread;
+            totals.mentions += chat->mentions;
+            totals.chats += chat->unread > 0;
+        }
+    }
+    reply(ctx, &totals);
+    return true;
+}
+
+static void verify(const edge_ctx *ctx, const Mesh__UnreadTotals *from, const Client__UnreadTotals *totals)
+{
+    Mesh__Heads to = MESH__HEADS__INIT;
+    to.user = ctx->session->user;
+    to.chats = mesh_arena_alloc(ctx->turn->arena, from->n_to_verify * sizeof *to.chats);
+    for (; to.n_chats < from->n_to_verify; to.n_chats++) {
+        Mesh__HeadAsk *ask = to.chats[to.n_chats] = mesh_arena_alloc(ctx->turn->arena, sizeof *ask);
+        mesh__head_ask__init(ask);
+        ask->chat = from->to_verify[to.n_chats];
+    }
+    MESH_MSG(msg, HEADS, heads, &to);
+    edge_request *r = edge_upstream_send(ctx, &msg, to.user, MESH__MSG__BODY_CHAT_LIST);
+    if (r != NULL) {
+        r->on_response = on_heads;
+        mesh_buf_put(&r->saved, totals, sizeof *totals);
+    }
+}
+
+static edge_on_response on_totals;
+
+/* Only the first step is charged to the rate limit. */
+static void ask_store(const edge_ctx *ctx, unsigned step)
+{
+    Mesh__UnreadAsk to = MESH__UNREAD_ASK__INIT;
+    to.user = ctx->session->user;
+    MESH_MSG(msg, UNREAD_ASK, unread_ask, &to);
+    edge_request *r =
+        (step == 0 ? edge_upstream : edge_upstream_send)(ctx, &msg, to.user, MESH__MSG__BODY_UNREAD_TOTALS);
+    if (r != NULL) {
+        r->on_response = on_totals;
+        mesh_buf_put(&r->saved, &step, sizeof step);
+    }
+}
+
+static bool on_totals(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Mesh__UnreadTotals *from = response->unread_totals;
+    Client__UnreadTotals totals = CLIENT__UNREAD_TOTALS__INIT;
+    totals.unread = from->unread;
+    totals.mentions = from->mentions;
+    totals.chats = from->chats;
+    totals.approximate = from->approximate;
+    unsigned step;
+    memcpy(&step, saved.data, sizeof step);
+    if (from->loading) {
+        step < LOAD_STEPS_MAX ? ask_store(ctx, step + 1) : edge_upstream_busy(ctx);
+    } else if (from->n_to_verify > 0) {
+        verify(ctx, from, &totals);
+    } else {
+        reply(ctx, &totals);
+    }
+    return true;
+}
+
+void edge_unread_totals_handle(const edge_ctx *ctx, const Client__Unread *unread)
+{
+    (void)unread;
+    if (!ctx->core->receipts) { /* reads then do not reach the user's shard */
+        edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Unread totals require the setting edge.receipts = 1.");
+    } else if (edge_handle_channels_ready(ctx)) {
+        ask_store(ctx, 0);
+    }
+}
