@@ -70,7 +70,7 @@ void router_chats_for_session(const mesh_turn *turn, router_core *core, router_s
 static void done(const mesh_turn *turn, router_core *core, router_request *req, Mesh__ChatList *list)
 {
     list->has_more = req->has_more;
-    list->next = req->next;
+    list->next = req->next_page;
     if (req->session) {
         router_session_synced(turn, core, req, list);
         return;
@@ -261,7 +261,7 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
     list->from_corr = req->from_corr;
     list->trace = req->trace;
     list->session = req->session;
-    list->next = req->next;
+    list->next_page = req->next_page;
     list->has_more = req->has_more;
     router_requests_move(core->requests, list, ROUTER_UNSENT, MESH_NEVER);
     if (s && s->attach_corr == req->corr) {
@@ -297,7 +297,7 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
     const Mesh__UserChatPage *page = response->user_chat_page;
     Mesh__ChatList none = MESH__CHAT_LIST__INIT;
     Mesh__Heads heads = rows_of(turn, core, page);
-    req->next = page->next;
+    req->next_page = page->next;
     if (heads.n_chats == 0) {
         req->has_more = page->next != 0;
         done(turn, core, req, &none);

@@ -51,7 +51,7 @@ typedef struct router_request {
     mesh_ms deadline;
     uint64_t session; /* session served by an attach, ack, inbox read or resync; otherwise 0 */
     bool has_more;    /* for a chat list: the user has more chats than this page holds */
-    uint64_t next;    /* for a filtered chat list: the position of the next page */
+    uint64_t next_page; /* for a filtered chat list: the position of the next page */
     /* Context for the response handler, freed with the request:
      * - APPEND: the packed Deliver.
      * - FORWARD_READ, CHAT_QUOTA: the packed original request.

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "edge/common/types.h"
+#include "mesh/msg/chat_list.h"
 #include "mesh/msg/content_check.h"
 
 static const struct {
@@ -75,6 +76,11 @@ static const struct {
     { &client__chats__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__heads__descriptor, "chats", EDGE_CHATS_MAX },
     { &client__chat_rules__descriptor, "slow_s", EDGE_SLOW_S_MAX },
+    { &client__chat_tag__descriptor, "tags", MESH_CHAT_TAGS_MAX },
+    { &client__user_list__descriptor, "limit", EDGE_CHATS_MAX },
+    { &client__user_search__descriptor, "limit", EDGE_CHATS_MAX },
+    { &client__chat_list_all__descriptor, "limit", EDGE_CHATS_MAX },
+    { &client__user_presence__descriptor, "users", EDGE_PAGE_MAX },
     { &client__members__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__who__descriptor, "limit", EDGE_PAGE_MAX },
     { &client__blocks__descriptor, "limit", EDGE_PAGE_MAX },

@@ -56,6 +56,7 @@ static void check_device(const model *m, size_t user, const sim_client *c)
 static void check_new_device(const model *m, size_t user, sim_client *c)
 {
     const Client__Resync *list = c->resync;
+    Client__UnreadTotals sums = CLIENT__UNREAD_TOTALS__INIT;
     size_t chats = 0;
     for (size_t i = 0; i < m->n_chats; i++) {
         chats += m->chats[i].last[user] != 0;
@@ -72,7 +73,9 @@ static void check_new_device(const model *m, size_t user, sim_client *c)
         sim_model_check_history(m, user, c, summary);
         sim_model_check_summary(m, user, summary);
         sim_model_check_badges(m, user, c, summary->chat);
+        sim_add_to_totals(&sums, summary);
     }
+    sim_check_totals(m->s, c, sums);
 }
 
 static void check_new_devices(const model *m)

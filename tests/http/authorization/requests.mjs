@@ -67,6 +67,8 @@ export const rows = [
     reveals: true,
   }),
   row('chats', 'chats', none, READ),
+  row('chats with a filter', 'chats', () => ({ tag: 'work' }), READ),
+  row('unread', 'unread', none, READ),
   row('heads', 'chats', (f) => ({ chats: [f.chat] }), READ, { get: false, reveals: true }),
   row('chat.get', 'chat', inChat(), READ, PAST_MEMBERS, { reveals: true }),
   row('members', 'members', inChat(), READ, MEMBERS),
@@ -77,6 +79,7 @@ export const rows = [
   row('pushes for a late message', 'pushes', at('late'), READ),
   row('card', 'card', (f) => ({ user: f.peer }), READ),
   row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query string cannot hold a list
+  row('user.search', 'users', () => ({ prefix: 'nobody' }), READ),
   row('download', 'link', file('early'), READ, PAST_MEMBERS),
   row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL),
 
@@ -116,6 +119,7 @@ export const rows = [
   row('chat.pin', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
   row('chat.archive', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
   row('chat.unread', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
+  row('chat.tag', 'done', inChat({ tags: ['work'] }), OWN_STATE, PAST_MEMBERS),
   row('draft', 'done', inChat({ body: 'draft' }), OWN_STATE, PAST_MEMBERS),
   row('read.all', 'done', none, OWN_STATE),
   row('settings', 'done', () => ({ hide_read: true }), OWN_STATE),
@@ -178,6 +182,9 @@ export const rows = [
   row('account.login', 'account', (f) => ({ user: `${f.name}-new`, password: PASSWORD }), SIGN_IN, { slow: true }),
 
   // User administration by the backend
+  row('user.list', 'users', () => ({ limit: 1 }), backend('admin'), { get: true }),
+  row('chat.list', 'chat.list', () => ({ limit: 1, kind: 'direct' }), backend('admin'), { get: true }),
+  row('user.presence', 'presence', (f) => ({ users: [f.peer] }), backend('admin')),
   row('user.set', 'done', (f) => ({ user: f.peer, name: 'Renamed' }), backend('users'), { stores: true }),
   row('user.export', 'user.export', (f) => ({ user: f.peer }), backend('export'), { get: true }),
   row('user.erased', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { get: true }),
