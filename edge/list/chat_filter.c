@@ -3,6 +3,7 @@
 #include "edge/list/chat_filter.h"
 
 #include "edge/handler/handle_channel.h"
+#include "edge/handler/handle_message.h"
 #include "edge/handler/handle_state.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"

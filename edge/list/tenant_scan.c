@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "edge/handler/handle_channel.h"
+#include "edge/handler/handle_message.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"

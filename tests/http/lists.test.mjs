@@ -10,7 +10,7 @@ let server;
 let sent = 0;
 
 before(async () => {
-  server = await startServer({});
+  server = await startServer({ settings: { CLUSTER_TENANTS: 'default other' } });
   keys.admin = server.command('key', 'make', 'backend', '--rights', 'read,send,manage,users,erase,admin');
   keys.other = server.command('key', 'make', 'other', '--rights', 'users,admin', '--tenant', 'other');
   await server.reload('event=api_keys_read');
@@ -48,7 +48,7 @@ async function expectTotals(expected) {
     assert.ok(!approximate);
     return [unread, mentions, chats];
   };
-  await until(async () => `${await totals()}` === `${expected}`, `the totals ${expected}`);
+  await until(`the totals ${expected}`, async () => `${await totals()}` === `${expected}`);
 }
 
 test('unread sums direct chats, groups and channels, and follows later changes', async () => {

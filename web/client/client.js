@@ -532,6 +532,10 @@ export class BaseClient extends ChannelMethods {
   archiveChat(chat, on = true) {
     return this.#set('chat.archive', { chat, off: !on });
   }
+  /** @param {string} chat @param {string[]} tags */
+  tagChat(chat, tags) {
+    return this.#set('chat.tag', { chat, tags });
+  }
   /** @param {string} chat @param {string} body @param {number} [replyTo] */
   saveDraft(chat, body, replyTo) {
     return this.#set('draft', { chat, body, replyTo });
@@ -636,6 +640,22 @@ export class BaseClient extends ChannelMethods {
   /** @param {{after?: string, limit?: number}} [options] @returns {Promise<import('./protocol.js').ContactList>} */
   contacts(options = {}) {
     return this.#call('ask', 'contacts', options);
+  }
+  /** @returns {Promise<Required<import('./protocol.js').UnreadTotals>>} */
+  async unreadTotals() {
+    return { unread: 0, mentions: 0, chats: 0, approximate: false, ...(await this.#call('ask', 'unread', {})) };
+  }
+  /** @param {import('./index.js').ChatFilter} filter @returns {Promise<import('./protocol.js').ChatList>} */
+  filterChats({ archived, ...filter }) {
+    return this.#call('ask', 'chats', { ...filter, archived, noArchived: archived === false });
+  }
+  /**
+   * @param {string} prefix
+   * @param {{after?: string, limit?: number}} [options]
+   * @returns {Promise<import('./protocol.js').UserPage>}
+   */
+  searchUsers(prefix, options = {}) {
+    return this.#call('ask', 'user.search', { ...options, prefix });
   }
   /** @param {string} user @returns {Promise<import('./protocol.js').CardShown>} */
   card(user) {

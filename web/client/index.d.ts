@@ -7,6 +7,7 @@ import type {
   CardShown,
   ChannelNotice,
   ChatKind,
+  ChatList,
   ChatRules,
   ContactList,
   DevicePush,
@@ -25,6 +26,8 @@ import type {
   Settings,
   Status,
   TypingNow,
+  UnreadTotals,
+  UserPage,
   Welcome,
   WhoList,
 } from './protocol.js';
@@ -181,6 +184,8 @@ export interface Chat {
   pinned: boolean;
   archived: boolean;
   markedUnread: boolean;
+  /** The user's private tags. Set them with `tagChat()`. */
+  tags: string[];
   mutedUntilMs: number;
   draft: string;
   draftReplyTo: number;
@@ -192,6 +197,19 @@ export interface Chat {
 
 /** The secret of an invite link, or the ID of a chat that anyone can join. */
 export type JoinTarget = { invite: string } | { chat: string };
+/** A chat must match all of the given fields. */
+export interface ChatFilter {
+  /** Only chats with unread messages. */
+  unread?: boolean;
+  kind?: 'group' | 'direct' | 'channel';
+  /** True selects archived chats, and false selects the others. */
+  archived?: boolean;
+  tag?: string;
+  /** `next` of the previous page. */
+  before?: number;
+  limit?: number;
+}
+
 export interface BanOptions {
   /** When the ban ends, in ms since the Unix epoch. Default: never. */
   untilMs?: number;
@@ -496,6 +514,12 @@ export declare class Client {
   muteChat(chat: string, untilMs: number): Promise<void>;
   pinChat(chat: string, on?: boolean): Promise<void>;
   archiveChat(chat: string, on?: boolean): Promise<void>;
+  /** Replaces the user's private tags of a chat. A chat can have 10. */
+  tagChat(chat: string, tags: string[]): Promise<void>;
+  /** Asks the server for the unread counts of all chats together, including those that are not on this device. */
+  unreadTotals(): Promise<Required<UnreadTotals>>;
+  /** Asks the server for one page of matching chats. A page can be empty. Continue while it has `next`. */
+  filterChats(filter: ChatFilter): Promise<ChatList>;
   /** Saves a draft of at most 4,000 characters and syncs it to the user's other devices. An empty body deletes it. */
   saveDraft(chat: string, body: string, replyTo?: number): Promise<void>;
 
@@ -508,8 +532,10 @@ export declare class Client {
   setName(name: string): Promise<void>;
   /** Sets the user's profile. Replaces all three fields. */
   setCard(card: Card): Promise<void>;
-  /** Returns the profile of the user with exactly this ID. Users cannot be listed. */
+  /** Returns the profile of the user with exactly this ID. */
   card(user: string): Promise<CardShown>;
+  /** Finds users by name. Requires the server setting `edge.user_search`. Pass `next` of a page as `after`. */
+  searchUsers(prefix: string, options?: { after?: string; limit?: number }): Promise<UserPage>;
   /**
    * Contact discovery: returns the profiles of those users who are registered. Requires the server setting `users =
    * known`.

@@ -13,6 +13,7 @@ const LAST_WRITE_WINS = {
   'chat.notify': ['chat'],
   'chat.pin': ['chat'],
   'chat.archive': ['chat'],
+  'chat.tag': ['chat'],
   'chat.unread': ['chat'],
   draft: ['chat'],
   'read.all': [],

@@ -176,6 +176,17 @@ export interface Summary {
 export interface ChatList {
   chats?: Summary[];
   hasMore?: boolean;
+  next?: number;
+}
+export interface UnreadTotals {
+  unread?: number;
+  mentions?: number;
+  chats?: number;
+  approximate?: boolean;
+}
+export interface UserPage {
+  users?: CardShown[];
+  next?: string;
 }
 export interface Member {
   user: string;
@@ -201,6 +212,7 @@ export interface ChatState {
   pinned?: boolean;
   archived?: boolean;
   markedUnread?: boolean;
+  tags?: string[];
   draft?: string;
   draftReplyTo?: number;
   /** The seqs of the last 100 messages that the user deleted for themselves while not a member. */

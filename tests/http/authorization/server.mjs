@@ -25,6 +25,7 @@ export class Server {
         CLUSTER_ACCOUNTS: 'on',
         CLUSTER_USERS: 'known',
         CLUSTER_TENANTS: `default ${OTHER_TENANT}`,
+        EDGE_USER_SEARCH: 1,
         EDGE_RATE: 1000000,
         EDGE_BURST: 1000000,
         MEDIA_FREE_MIN_MIB: 1,

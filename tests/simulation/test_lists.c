@@ -1,0 +1,64 @@
+/* Unread totals across shards and upgrades. */
+#include "scenario.h"
+
+static const Client__Event *answer(sim *s, sim_op *op)
+{
+    WITHIN(s, 5000, op->state == OP_DONE);
+    return op->answer;
+}
+
+static uint64_t total(sim *s, sim_client *c)
+{
+    Client__Unread unread = CLIENT__UNREAD__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_UNREAD;
+    request.unread = &unread;
+    sim_run(s, 500);
+    return answer(s, sim_ask(c, &request, true))->unread->unread;
+}
+
+static uint64_t rows_read(sim *s)
+{
+    return scenario_store_metric(s, "store1", "parley_store_list_rows_total") + scenario_store_metric(s, "store2", "parley_store_list_rows_total");
+}
+
+TEST(totals_read_only_the_chats_that_changed)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 461 });
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    const char *chat = NULL;
+    for (uint32_t i = 0; i < 10; i++) {
+        chat = scenario_group_at(s, ann, "bob", i % 2);
+        scenario_acked(s, sim_post(ann, chat, "hello"), 1000);
+    }
+    assert_int_equal(total(s, bob), 10);
+    uint64_t before = rows_read(s);
+    assert_int_equal(total(s, bob), 10);
+    assert_int_equal(rows_read(s), before);
+    uint64_t seq = scenario_acked(s, sim_post(ann, chat, "again"), 1000)->seq;
+    assert_int_equal(total(s, bob), 11);
+    assert_int_equal(rows_read(s), before + 1);
+    sim_read(bob, chat, seq);
+    assert_int_equal(total(s, bob), 9);
+    scenario_end(&s);
+}
+
+/* Below the cluster level, rows are written without has_position. */
+TEST(totals_are_exact_for_chats_from_before_the_upgrade)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 462, .old_node = "store2" });
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    for (uint32_t shard = 0; shard < 2; shard++) {
+        const char *chat = scenario_group_at(s, ann, "cat", shard);
+        scenario_acked(s, sim_post(ann, chat, "before bob joined"), 1000);
+        scenario_acked(s, sim_add(ann, chat, "bob"), 1000);
+        scenario_acked(s, sim_post(ann, chat, "after bob joined"), 1000);
+    }
+    sim_kill(s, "store2");
+    sim_upgrade(s, "store2");
+    sim_start(s, "store2");
+    sim_run(s, 30000);
+    assert_int_equal(total(s, scenario_connect(s, "bob", "phone", "edge1")), 2);
+    scenario_end(&s);
+}
