@@ -43,6 +43,7 @@ static Client__ListedChat *listed_chat(mesh_arena *arena, const Mesh__ListedChat
     chat->member_count = from->member_count;
     chat->creator = edge_client_event_bare(from->creator);
     chat->created_ms = from->created_ms;
+    chat->metadata = from->metadata;
     return chat;
 }
 

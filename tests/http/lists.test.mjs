@@ -55,7 +55,7 @@ test('unread sums direct chats, groups and channels, and follows later changes',
   await expectTotals([0, 0, 0]);
   chats.direct = (await write('ann', 'send', { to: 'bob', body: 'one' })).chat;
   chats.group = (await write('ann', 'chat.create', { name: 'Group', members: ['bob'] })).chat;
-  chats.channel = (await write('ann', 'chat.create', { name: 'News', members: ['bob'], channel: true })).chat;
+  chats.channel = (await write('ann', 'chat.create', { name: 'News', members: ['bob'], channel: true, metadata: { a: 1 } })).chat;
   await write('ann', 'send', { chat: chats.group, body: 'two', mentions: ['bob'] });
   for (const body of ['three', 'four']) await write('ann', 'send', { chat: chats.channel, body });
   await expectTotals([4, 1, 3]);
@@ -88,12 +88,13 @@ test('the backend lists the users and chats of its own tenant only', async () =>
   assert.deepEqual((await all('admin', 'chat.list')).sort(), Object.values(chats).sort());
   const [listed] = (await call('admin', 'chat.list', { kind: 'channel' })).chats;
   assert.deepEqual([listed.name, listed.member_count, listed.creator], ['News', 2, 'ann']);
+  assert.deepEqual(listed.metadata, { a: 1 });
   assert.deepEqual(await all('other', 'chat.list'), []);
   for (const after of ['x', '4096.', '1.a b']) await call('admin', 'user.list', { after }, 400);
 });
 
 test('user.search is off for users by default, folds case and accents, and omits erased users', async () => {
-  assert.match((await call('bob', 'user.search', { prefix: 'z' }, 400)).message, /edge\.user_search/);
+  assert.match((await call('bob', 'user.search', { prefix: 'z' }, 501)).message, /edge\.user_search/);
   for (const prefix of ['ZOE', 'mul', 'zoë m']) assert.deepEqual(await all('admin', 'user.search', { prefix }), ['zoe']);
   for (const prefix of ['oe', '\u0301']) assert.deepEqual(await all('admin', 'user.search', { prefix }), []);
   await call('admin', 'user.erase', { user: 'zoe' });

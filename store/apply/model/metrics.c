@@ -46,7 +46,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     GAUGE(STORE_M_HOOK_OWED, "hook_owed", "Chats with pending webhook events"),
     GAUGE(STORE_M_HOOK_FAILING_MS, "hook_failing_ms", "How long a webhook has been failing; 0 if none is"),
     COUNTER(STORE_M_READS, "reads_total", "Read requests served without the log"),
-    COUNTER(STORE_M_LIST_ROWS, "list_rows_total", "Rows read to load users' chat lists into memory"),
+    COUNTER(STORE_M_LIST_ROWS, "list_rows_total", "Rows read to load users' chat lists and unread totals"),
     COUNTER(STORE_M_SEARCH_ROWS, "history_search_rows_total", "Rows read to find the messages of messages_only pages"),
     FAULTS(STORE_M_FAULTS_1, "frame"),
     FAULTS(STORE_M_FAULTS_2, "who"),

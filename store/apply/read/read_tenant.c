@@ -144,7 +144,7 @@ static bool has_word_prefix(const char *name, const char *prefix)
     return at != NULL;
 }
 
-/* Adds a user. An erased user is listed only after registering again. */
+/* Adds a user, unless it belongs to `parley probe`. An erased user is listed only after registering again. */
 static mesh_err add_user(scanner *s, const char *id)
 {
     store_user *user;
@@ -153,7 +153,7 @@ static mesh_err add_user(scanner *s, const char *id)
     if (err == MESH_OK) {
         err = store_account_read_card(s->fsm, s->arena, id, s->scan->known || user->erasing != NULL, &card);
     }
-    if (card != NULL) {
+    if (card != NULL && !mesh_id_is_probe(id)) {
         s->scan->users[s->scan->n_users++] = card;
     }
     return err;
@@ -177,7 +177,7 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
     Mesh__KindFilter kind = direct         ? MESH__KIND_FILTER__KIND_DIRECT
                             : row->channel ? MESH__KIND_FILTER__KIND_CHANNEL
                                            : MESH__KIND_FILTER__KIND_GROUP;
-    if (s->scan->kind != MESH__KIND_FILTER__KIND_ANY && s->scan->kind != kind) {
+    if ((s->scan->kind != MESH__KIND_FILTER__KIND_ANY && s->scan->kind != kind) || mesh_id_is_probe(row->creator)) {
         return MESH_OK;
     }
     Mesh__ListedChat *chat = s->scan->chats[s->scan->n_chats++] = mesh_arena_alloc(s->arena, sizeof *chat);
@@ -189,6 +189,7 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
     chat->member_count = row->member_count + row->subscribers;
     chat->creator = row->creator;
     chat->created_ms = row->created_ms;
+    chat->metadata = row->metadata;
     return MESH_OK;
 }
 
