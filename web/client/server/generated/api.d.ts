@@ -106,6 +106,13 @@ export interface Requests {
   'chat.get': {
     request: { chat: string; as?: string; asName?: string; strict?: boolean };
     response: protocol.Summary & IgnoredData & { type: "chat" };
+    request: { clientMsgId?: string; kind?: "group" | "direct"; name?: string; members?: Array<string>; history?: "all" | "from_join"; channel?: boolean; metadata?: Record<string, any>; chat?: string; as?: string; asName?: string };
+    response: protocol.Sent & { type: "ack" };
+  };
+  /** Get the summary of one chat, including its metadata. */
+  'chat.get': {
+    request: { chat: string; as?: string; asName?: string };
+    response: protocol.Summary & { type: "chat" };
   };
   /** Import message history from another system, in order. */
   'chat.import': {
@@ -131,6 +138,11 @@ export interface Requests {
   'chat.leave': {
     request: { chat: string; clientMsgId?: string; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
+  };
+  /** List the tenant's chats, paginated: pass `next` of a page as `after`. */
+  'chat.list': {
+    request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; as?: string; asName?: string };
+    response: ChatPageData & { type: "chat.list" };
   };
   /** Mute a chat until `until_ms`; 0 unmutes it. */
   'chat.mute': {
@@ -167,6 +179,11 @@ export interface Requests {
     request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
+  /** Replace the user's private tags of a chat, by which `chats` can filter. */
+  'chat.tag': {
+    request: { chat: string; tags?: Array<string>; as?: string; asName?: string };
+    response: DoneData & { type: "done" };
+  };
   /** Revoke an invite link. */
   'chat.uninvite': {
     request: { chat: string; inviteId: string; as?: string; asName?: string; strict?: boolean };
@@ -186,6 +203,13 @@ export interface Requests {
   'chats': {
     request: { before?: number; limit?: number; as?: string; asName?: string; strict?: boolean };
     response: protocol.ChatList & IgnoredData & { type: "chats" };
+    request: { chat: string; clientMsgId?: string; name?: string; picture?: AttachmentFields; noPicture?: boolean; metadata?: Record<string, any>; as?: string; asName?: string };
+    response: protocol.Sent & { type: "ack" };
+  };
+  /** List the user's chats, ordered by their latest message, newest first. */
+  'chats': {
+    request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; as?: string; asName?: string };
+    response: protocol.ChatList & { type: "chats" };
   };
   /** List the servers that a client can connect to, best first. */
   'connect': {
@@ -241,6 +265,8 @@ export interface Requests {
   'message.edit': {
     request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: Record<string, any>; as?: string; asName?: string };
+    response: protocol.Sent & { type: "ack" };
   };
   /** Pin a message in its chat, or unpin it. */
   'message.pin': {
@@ -296,6 +322,8 @@ export interface Requests {
   'send': {
     request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
+    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; metadata?: Record<string, any>; as?: string; asName?: string };
+    response: protocol.Sent & { type: "ack" };
   };
   /** Replace the user's settings. */
   'settings': {
@@ -306,6 +334,11 @@ export interface Requests {
   'status': {
     request: { show?: "auto" | "away" | "busy" | "invisible"; text?: string; untilMs?: number; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** Get the total numbers of unread messages and mentions in all of the user's chats. */
+  'unread': {
+    request: { as?: string; asName?: string };
+    response: protocol.UnreadTotals & { type: "unread" };
   };
   /** Get a signed URL for uploading a file, which a message can then attach. */
   'upload': {
@@ -337,15 +370,32 @@ export interface Requests {
     request: { user: string; after?: string; as?: string; asName?: string; strict?: boolean };
     response: ExportedData & IgnoredData & { type: "user.export" };
   };
+  /** List the tenant's users, paginated: pass `next` of a page as `after`. */
+  'user.list': {
+    request: { after?: string; limit?: number; as?: string; asName?: string };
+    response: protocol.UserPage & { type: "users" };
+  };
+  /** Get the current presence of up to 200 users. */
+  'user.presence': {
+    request: { users: Array<string>; as?: string; asName?: string };
+    response: protocol.Presence & { type: "presence" };
+  };
   /** Revoke the tokens issued to a user so far: all of them, those of one device, or a single one. */
   'user.revoke': {
     request: { user: string; device?: string; jti?: string; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { type: "done" };
   };
+  /** Find users by the start of their name. Requires the setting `edge.user_search`. */
+  'user.search': {
+    request: { prefix: string; after?: string; limit?: number; as?: string; asName?: string };
+    response: protocol.UserPage & { type: "users" };
+  };
   /** Create a user or update their name and profile. Omitted fields keep their values. */
   'user.set': {
     request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { type: "done" };
+    request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: Record<string, any>; as?: string; asName?: string };
+    response: DoneData & { type: "done" };
   };
   /** List the delivery and read receipts of a message, ordered by user ID. */
   'who': {
@@ -357,12 +407,14 @@ export interface Requests {
 export interface Webhooks {
   events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; era?: string; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> }> };
   before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status"; text?: string; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> } };
+  before: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created"; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> } };
 }
 
 type AboutServerData = { accounts?: boolean; loginOnly?: boolean };
 type AccountData = { user?: string; token?: string; untilMs?: number };
 type AttachmentFields = { ref: string; name?: string; contentType?: string; size?: number; width?: number; height?: number; preview?: boolean };
 type CardListData = { cards?: Array<protocol.CardShown> };
+type ChatPageData = { chats?: Array<ListedChatData>; next?: string };
 type DoneData = { neverCame?: boolean };
 type EdgeData = { url?: string; region?: string };
 type EdgesData = { edges?: Array<EdgeData> };
@@ -373,6 +425,9 @@ type ImportedData = { chat?: string; messages?: Array<protocol.Sent>; warning?: 
 type MessageAtFields = { chat: string; seq: number };
 type OldMessageFields = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: Record<string, any> };
 type OpenReportData = { chat?: string; seq?: number; message?: protocol.Message; reporters?: Array<ReporterData> };
+type ListedChatData = { chat?: string; kind?: "group" | "direct"; channel?: boolean; name?: string; memberCount?: number; creator?: string; createdMs?: number; metadata?: Record<string, any> };
+type MessageAtFields = { chat?: string; seq?: number };
+type OldMessageFields = { as?: string; asName?: string; clientMsgId?: string; tsMs?: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: Record<string, any> };
 type PongData = { inboxHead?: number; serverTimeMs?: number };
 type PushSettingsFields = { zone?: string; locale?: string; previews?: boolean; quiet?: Array<QuietHoursFields> };
 type QuietHoursFields = { from?: number; to?: number };
