@@ -148,7 +148,7 @@ typedef enum edge_request_flag {
       "Get the public profile of a user.")                                                                             \
     X(CARDS, cards, edge_handle_cards, READ, READ, 0, "cards", "users",                                                \
       "Look up a list of user IDs and get the profiles of the registered ones.")                                       \
-    X(USER_SEARCH, user_search, edge_tenant_scan_search, READ, READ, 0, "users", "prefix",                             \
+    X(USER_SEARCH, user_search, edge_directory_scan_search, READ, READ, 0, "users", "prefix",                             \
       "Find users by the start of their name. Requires the setting `edge.user_search`.")                               \
     X(BLOCK, block, edge_handle_block, OWN, WRITE, 0, "done", "user",                                                  \
       "Block a user, or unblock them.")                                                                                \
@@ -197,9 +197,9 @@ typedef enum edge_request_flag {
     /* ---- Backend API ---- */                                                                                        \
     X(USER_SET, user_set, edge_api_users_set, USERS, WRITE, 0, "done", "user",                                         \
       "Create a user or update their name and profile. Omitted fields keep their values.")                             \
-    X(USER_LIST, user_list, edge_tenant_scan_users, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "users", "",               \
+    X(USER_LIST, user_list, edge_directory_scan_users, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "users", "",               \
       "List the tenant's users, paginated: pass `next` of a page as `after`.")                                         \
-    X(CHAT_LIST, chat_list, edge_tenant_scan_chats, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "chat_list", "",           \
+    X(CHAT_LIST, chat_list, edge_directory_scan_chats, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "chat_list", "",           \
       "List the tenant's chats, paginated: pass `next` of a page as `after`.")                                         \
     X(USER_PRESENCE, user_presence, edge_presence_query_handle, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS,                \
       "presence", "users",                                                                                             \

@@ -146,8 +146,8 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
     case MESH__MSG__BODY_PUSH_TOLD:
         rows = answer->push_told->n_lines + answer->push_told->n_devices;
         break;
-    case MESH__MSG__BODY_TENANT_SCAN:
-        rows = answer->tenant_scan->visited / 10; /* most visited rows are only compared, not returned */
+    case MESH__MSG__BODY_DIRECTORY_SCAN:
+        rows = answer->directory_scan->visited / 10; /* most visited rows are only compared, not returned */
         break;
     case MESH__MSG__BODY_PRESENCE_QUERY:
         rows = answer->presence_query->n_rest == 0 ? answer->presence_query->n_found : 0;

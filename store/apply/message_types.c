@@ -300,8 +300,8 @@ static const store_message_type types[] = {
         .from_operator = true },
     [MESH__MSG__BODY_UNREAD_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_unread, .validate = store_validate_unread_ask },
-    [MESH__MSG__BODY_TENANT_SCAN] = {
-        .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_validate_tenant_scan },
+    [MESH__MSG__BODY_DIRECTORY_SCAN] = {
+        .kind = STORE_KIND_READ, .read = store_read_directory, .validate = store_validate_directory_scan },
     [MESH__MSG__BODY_PRESENCE_QUERY] = {
         .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query },
     [MESH__MSG__BODY_USER_CHATS] = {

@@ -74,7 +74,7 @@ store_field_validator store_validate_state_set;
 store_field_validator store_validate_user_add;
 store_field_validator store_validate_user_chats;
 store_field_validator store_validate_unread_ask;
-store_field_validator store_validate_tenant_scan;
+store_field_validator store_validate_directory_scan;
 store_field_validator store_validate_presence_query;
 store_field_validator store_validate_who;
 

@@ -217,9 +217,9 @@ bool store_validate_unread_ask(const Mesh__Msg *msg)
     return keyed_user(msg->key, msg->unread_ask->user);
 }
 
-bool store_validate_tenant_scan(const Mesh__Msg *msg)
+bool store_validate_directory_scan(const Mesh__Msg *msg)
 {
-    const Mesh__TenantScan *m = msg->tenant_scan;
+    const Mesh__DirectoryScan *m = msg->directory_scan;
     size_t size = strlen(m->tenant);
     return mesh_qid_valid(msg->key) && size == (size_t)(mesh_qid_bare(msg->key) - msg->key) &&
            strncmp(msg->key, m->tenant, size) == 0 && m->slot < MESH_SLOTS &&

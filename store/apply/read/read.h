@@ -8,7 +8,7 @@
 store_fsm_reader store_read_history;
 store_fsm_reader store_read_user_chats;
 store_fsm_reader store_read_unread;
-store_fsm_reader store_read_tenant;
+store_fsm_reader store_read_directory;
 store_fsm_reader store_read_presence_query;
 store_fsm_reader store_read_state;
 store_fsm_reader store_read_who;

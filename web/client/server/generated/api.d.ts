@@ -4,386 +4,412 @@ import type * as protocol from '../../protocol.js';
 export interface Requests {
   /** Get the server properties that a client needs before login. */
   'about': {
-    request: { as?: string; asName?: string };
-    response: AboutServerData & { type: "about" };
+    request: { as?: string; asName?: string; strict?: boolean };
+    response: AboutServerData & IgnoredData & { type: "about" };
   };
   /** Exchange the one-time code of a login link for a token. */
   'account.code': {
-    request: { code: string; clientMsgId?: string; device?: string; as?: string; asName?: string };
-    response: AccountData & { type: "account" };
+    request: { code: string; clientMsgId?: string; device?: string; as?: string; asName?: string; strict?: boolean };
+    response: AccountData & IgnoredData & { type: "account" };
   };
   /** Sign up with a password. */
   'account.create': {
-    request: { user: string; password: string; device?: string; name?: string; tenant?: string; as?: string; asName?: string };
-    response: AccountData & { type: "account" };
+    request: { user: string; password: string; device?: string; name?: string; tenant?: string; as?: string; asName?: string; strict?: boolean };
+    response: AccountData & IgnoredData & { type: "account" };
   };
   /** Delete the account. */
   'account.delete': {
-    request: { password?: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { password?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Log in with a password and get a token. */
   'account.login': {
-    request: { user: string; password: string; device?: string; tenant?: string; as?: string; asName?: string };
-    response: AccountData & { type: "account" };
+    request: { user: string; password: string; device?: string; tenant?: string; as?: string; asName?: string; strict?: boolean };
+    response: AccountData & IgnoredData & { type: "account" };
   };
   /** Revoke the tokens of one device, or of all devices. */
   'account.logout': {
-    request: { device?: string; all?: boolean; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { device?: string; all?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Change the password. */
   'account.password': {
-    request: { password?: string; newPassword: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { password?: string; newPassword: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Set who can see the user's online status and last seen time. */
   'audience': {
-    request: { online?: ShownFields; lastSeen?: ShownFields; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { online?: ShownFields; lastSeen?: ShownFields; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Block a user, or unblock them. */
   'block': {
-    request: { user: string; off?: boolean; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { user: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the blocked users, ordered by user ID. */
   'blocks': {
-    request: { after?: string; limit?: number; as?: string; asName?: string };
-    response: protocol.BlockList & { type: "blocks" };
+    request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.BlockList & IgnoredData & { type: "blocks" };
   };
   /** Get the public profile of a user. */
   'card': {
-    request: { user: string; as?: string; asName?: string };
-    response: protocol.CardShown & { type: "card" };
+    request: { user: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.CardShown & IgnoredData & { type: "card" };
   };
   /** Replace the user's avatar, locale and time zone. */
   'card.set': {
-    request: { avatar?: string; locale?: string; zone?: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { avatar?: string; locale?: string; zone?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Look up a list of user IDs and get the profiles of the registered ones. */
   'cards': {
-    request: { users: Array<string>; as?: string; asName?: string };
-    response: CardListData & { type: "cards" };
+    request: { users: Array<string>; as?: string; asName?: string; strict?: boolean };
+    response: CardListData & IgnoredData & { type: "cards" };
   };
   /** Add members to a group. */
   'chat.add': {
-    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Accept or decline a message request from a non-contact. */
   'chat.answer': {
-    request: { chat: string; verdict: "none" | "accept" | "decline"; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; verdict: "none" | "accept" | "decline"; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Archive a chat until a new message arrives, or unarchive it. */
   'chat.archive': {
-    request: { chat: string; off?: boolean; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Ban or mute a user in a group or channel, or lift the ban. */
   'chat.ban': {
-    request: { chat: string; clientMsgId?: string; user: string; untilMs?: number; mute?: boolean; off?: boolean; deleteMessages?: boolean; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; user: string; untilMs?: number; mute?: boolean; off?: boolean; deleteMessages?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** List the bans and mutes of a chat, ordered by user ID. */
   'chat.bans': {
-    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string };
-    response: protocol.BanList & { type: "bans" };
+    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.BanList & IgnoredData & { type: "bans" };
   };
   /** Convert a group to a channel, or a channel to a group. */
   'chat.convert': {
-    request: { chat: string; clientMsgId?: string; channel?: boolean; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; channel?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Create a group, or a direct chat with one user. */
   'chat.create': {
-    request: { clientMsgId?: string; kind?: "group" | "direct"; name?: string; members?: Array<string>; history?: "all" | "from_join"; channel?: boolean; metadata?: Record<string, any>; chat?: string; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { clientMsgId?: string; kind?: "group" | "direct"; name?: string; members?: Array<string>; history?: "all" | "from_join"; channel?: boolean; metadata?: Record<string, any>; chat?: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Get the summary of one chat, including its metadata. */
   'chat.get': {
-    request: { chat: string; as?: string; asName?: string };
-    response: protocol.Summary & { type: "chat" };
+    request: { chat: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Summary & IgnoredData & { type: "chat" };
   };
   /** Import message history from another system, in order. */
   'chat.import': {
-    request: { chat: string; messages: Array<OldMessageFields>; as?: string; asName?: string };
-    response: ImportedData & { type: "chat.import" };
+    request: { chat: string; messages: Array<OldMessageFields>; as?: string; asName?: string; strict?: boolean };
+    response: ImportedData & IgnoredData & { type: "chat.import" };
   };
   /** Create an invite link, optionally with an expiry time and a use limit. */
   'chat.invite': {
-    request: { chat: string; untilMs?: number; uses?: number; as?: string; asName?: string };
-    response: protocol.Invite & { type: "invite" };
+    request: { chat: string; untilMs?: number; uses?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Invite & IgnoredData & { type: "invite" };
   };
   /** List the usable invite links of a chat, without their secrets. */
   'chat.invites': {
-    request: { chat: string; as?: string; asName?: string };
-    response: protocol.InviteList & { type: "invites" };
+    request: { chat: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.InviteList & IgnoredData & { type: "invites" };
   };
   /** Join a group or channel with an `invite` link, or an open `chat` by its ID. */
   'chat.join': {
-    request: { chat?: string; invite?: string; clientMsgId?: string; as?: string; asName?: string };
-    response: protocol.Summary & { type: "chat" };
+    request: { chat?: string; invite?: string; clientMsgId?: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Summary & IgnoredData & { type: "chat" };
   };
   /** Leave a chat. */
   'chat.leave': {
-    request: { chat: string; clientMsgId?: string; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** List the tenant's chats, paginated: pass `next` of a page as `after`. */
   'chat.list': {
-    request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; as?: string; asName?: string };
-    response: ChatPageData & { type: "chat.list" };
+    request: { after?: string; limit?: number; kind?: "any" | "group" | "direct" | "channel"; as?: string; asName?: string; strict?: boolean };
+    response: ChatPageData & IgnoredData & { type: "chat.list" };
   };
   /** Mute a chat until `until_ms`; 0 unmutes it. */
   'chat.mute': {
-    request: { chat: string; untilMs?: number; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; untilMs?: number; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Select which posts of a channel notify the subscriber. */
   'chat.notify': {
-    request: { chat: string; notify: "none" | "all" | "mentions"; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; notify: "none" | "all" | "mentions"; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs. */
   'chat.peek': {
-    request: { chat?: string; invite?: string; as?: string; asName?: string };
-    response: protocol.Summary & { type: "chat" };
+    request: { chat?: string; invite?: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Summary & IgnoredData & { type: "chat" };
   };
   /** Pin a chat to the top of the chat list, or unpin it. */
   'chat.pin': {
-    request: { chat: string; off?: boolean; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Remove members from a group. */
   'chat.remove': {
-    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; members: Array<string>; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Change the role of a member. Assigning the owner role transfers ownership of the group. */
   'chat.role': {
-    request: { chat: string; clientMsgId?: string; user: string; role: "none" | "owner" | "admin" | "member"; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; user: string; role: "none" | "owner" | "admin" | "member"; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Set the permissions of each role in a group, and the retention period of its messages. */
   'chat.rules': {
-    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; add?: "none" | "owner" | "admin" | "member"; rename?: "none" | "owner" | "admin" | "member"; pin?: "none" | "owner" | "admin" | "member"; post?: "none" | "owner" | "admin" | "member"; keepDays?: number; join?: "none" | "members" | "anyone"; read?: "none" | "members" | "anyone"; grow?: "none" | "on" | "off"; slowS?: number; noSlow?: boolean; notify?: "none" | "all" | "mentions"; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Replace the user's private tags of a chat, by which `chats` can filter. */
   'chat.tag': {
-    request: { chat: string; tags?: Array<string>; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; tags?: Array<string>; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Revoke an invite link. */
   'chat.uninvite': {
-    request: { chat: string; inviteId: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; inviteId: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Mark a chat as unread, or clear that mark. */
   'chat.unread': {
-    request: { chat: string; off?: boolean; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Change the name or avatar of a group. */
   'chat.update': {
-    request: { chat: string; clientMsgId?: string; name?: string; picture?: AttachmentFields; noPicture?: boolean; metadata?: Record<string, any>; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; name?: string; picture?: AttachmentFields; noPicture?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** List the user's chats, ordered by their latest message, newest first. */
   'chats': {
-    request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; as?: string; asName?: string };
-    response: protocol.ChatList & { type: "chats" };
+    request: { before?: number; limit?: number; unread?: boolean; kind?: "any" | "group" | "direct" | "channel"; archived?: boolean; noArchived?: boolean; tag?: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.ChatList & IgnoredData & { type: "chats" };
   };
   /** List the servers that a client can connect to, best first. */
   'connect': {
-    request: { region?: string; as?: string; asName?: string };
-    response: EdgesData & { type: "connect" };
+    request: { region?: string; as?: string; asName?: string; strict?: boolean };
+    response: EdgesData & IgnoredData & { type: "connect" };
   };
   /** Add a user to the contact list. */
   'contact.add': {
-    request: { user: string; name?: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { user: string; name?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Remove a user from the contact list. */
   'contact.remove': {
-    request: { user: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { user: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the user's contacts, ordered by user ID. */
   'contacts': {
-    request: { after?: string; limit?: number; as?: string; asName?: string };
-    response: protocol.ContactList & { type: "contacts" };
+    request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.ContactList & IgnoredData & { type: "contacts" };
   };
   /** Get a signed URL for downloading an attachment. */
   'download': {
-    request: { chat: string; seq: number; ref: string; as?: string; asName?: string };
-    response: protocol.Link & { type: "link" };
+    request: { chat: string; seq: number; ref: string; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Link & IgnoredData & { type: "link" };
   };
   /** Save the draft of a message and sync it to all of the user's devices. */
   'draft': {
-    request: { chat: string; body?: string; replyTo?: number; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; body?: string; replyTo?: number; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the current summaries of up to 100 chats, with exact unread counts. */
   'heads': {
-    request: { chats: Array<string>; as?: string; asName?: string };
-    response: protocol.ChatList & { type: "chats" };
+    request: { chats: Array<string>; as?: string; asName?: string; strict?: boolean };
+    response: protocol.ChatList & IgnoredData & { type: "chats" };
   };
   /** List the messages of a chat, paginated: the newest, or those before, after or around a message. */
   'history': {
-    request: { chat: string; before?: number; after?: number; around?: number; limit?: number; fromStart?: boolean; thread?: number; messagesOnly?: boolean; as?: string; asName?: string };
-    response: protocol.Page & { type: "page" };
+    request: { chat: string; before?: number; after?: number; around?: number; limit?: number; fromStart?: boolean; thread?: number; messagesOnly?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Page & IgnoredData & { type: "page" };
   };
   /** List the members of a chat, ordered by user ID. */
   'members': {
-    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string };
-    response: protocol.MemberList & { type: "members" };
+    request: { chat: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.MemberList & IgnoredData & { type: "members" };
   };
   /** Delete a message, for all members or only for the user. */
   'message.delete': {
-    request: { chat: string; clientMsgId?: string; seq: number; forMe?: boolean; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; seq: number; forMe?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Replace the text of one of the user's own messages. */
   'message.edit': {
-    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: Record<string, any>; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; seq: number; body?: string; mentions?: Array<string>; mentionAll?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Pin a message in its chat, or unpin it. */
   'message.pin': {
-    request: { chat: string; clientMsgId?: string; seq: number; off?: boolean; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; seq: number; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Add a reaction to a message, or remove it. */
   'message.react': {
-    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Check that the server is reachable and get its current time. */
   'ping': {
-    request: { as?: string; asName?: string };
-    response: PongData & { type: "pong" };
+    request: { as?: string; asName?: string; strict?: boolean };
+    response: PongData & IgnoredData & { type: "pong" };
   };
   /** Set the user's display name. */
   'profile': {
-    request: { name: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { name: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the devices registered for push notifications, and the delivery results. */
   'pushes': {
-    request: { chat?: string; seq?: number; as?: string; asName?: string };
-    response: protocol.PushList & { type: "pushes" };
+    request: { chat?: string; seq?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.PushList & IgnoredData & { type: "pushes" };
   };
   /** Mark all messages of a chat up to `seq` as read. */
   'read': {
-    request: { chat: string; seq: number; known?: number; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; seq: number; known?: number; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Mark all chats as read. */
   'read.all': {
-    request: { as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Report a message to the operator. */
   'report': {
-    request: { chat: string; seq: number; reason?: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { chat: string; seq: number; reason?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** Close the report of a message. */
+  'report.resolve': {
+    request: { chat: string; seq: number; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** List the open reports of the tenant, paginated: pass `next` of a page as `after`. */
+  'reports': {
+    request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: ReportListData & IgnoredData & { type: "reports" };
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
-    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; metadata?: Record<string, any>; as?: string; asName?: string };
-    response: protocol.Sent & { type: "ack" };
+    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Replace the user's settings. */
   'settings': {
-    request: { hideRead?: boolean; requests?: boolean; push?: PushSettingsFields; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { hideRead?: boolean; requests?: boolean; push?: PushSettingsFields; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Set the user's status message. */
   'status': {
-    request: { show?: "auto" | "away" | "busy" | "invisible"; text?: string; untilMs?: number; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { show?: "auto" | "away" | "busy" | "invisible"; text?: string; untilMs?: number; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the total numbers of unread messages and mentions in all of the user's chats. */
   'unread': {
-    request: { as?: string; asName?: string };
-    response: protocol.UnreadTotals & { type: "unread" };
+    request: { as?: string; asName?: string; strict?: boolean };
+    response: protocol.UnreadTotals & IgnoredData & { type: "unread" };
   };
   /** Get a signed URL for uploading a file, which a message can then attach. */
   'upload': {
-    request: { chat?: string; to?: string; contentType: string; size: number; as?: string; asName?: string };
-    response: protocol.Link & { type: "link" };
+    request: { chat?: string; to?: string; contentType: string; size: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Link & IgnoredData & { type: "link" };
+  };
+  /** Ban a user from the tenant, permanently or until a time, or lift the ban. */
+  'user.ban': {
+    request: { user: string; untilMs?: number; reason?: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** List the users who are banned from the tenant, paginated: pass `next` of a page as `after`. */
+  'user.bans': {
+    request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: TenantBanListData & IgnoredData & { type: "user.bans" };
   };
   /** Erase everything that a user has written. Repeating the request returns the progress. */
   'user.erase': {
-    request: { user: string; as?: string; asName?: string };
-    response: ErasedData & { type: "user.erased" };
+    request: { user: string; as?: string; asName?: string; strict?: boolean };
+    response: ErasedData & IgnoredData & { type: "user.erased" };
   };
   /** Get the progress of erasing a user. */
   'user.erased': {
-    request: { user: string; as?: string; asName?: string };
-    response: ErasedData & { type: "user.erased" };
+    request: { user: string; as?: string; asName?: string; strict?: boolean };
+    response: ErasedData & IgnoredData & { type: "user.erased" };
   };
   /** Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`. */
   'user.export': {
-    request: { user: string; after?: string; as?: string; asName?: string };
-    response: ExportedData & { type: "user.export" };
+    request: { user: string; after?: string; as?: string; asName?: string; strict?: boolean };
+    response: ExportedData & IgnoredData & { type: "user.export" };
   };
   /** List the tenant's users, paginated: pass `next` of a page as `after`. */
   'user.list': {
-    request: { after?: string; limit?: number; as?: string; asName?: string };
-    response: protocol.UserPage & { type: "users" };
+    request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.UserPage & IgnoredData & { type: "users" };
   };
   /** Get the current presence of up to 200 users. */
   'user.presence': {
-    request: { users: Array<string>; as?: string; asName?: string };
-    response: protocol.Presence & { type: "presence" };
+    request: { users: Array<string>; as?: string; asName?: string; strict?: boolean };
+    response: protocol.Presence & IgnoredData & { type: "presence" };
   };
   /** Revoke the tokens issued to a user so far: all of them, those of one device, or a single one. */
   'user.revoke': {
-    request: { user: string; device?: string; jti?: string; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { user: string; device?: string; jti?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** Find users by the start of their name. Requires the setting `edge.user_search`. */
   'user.search': {
-    request: { prefix: string; after?: string; limit?: number; as?: string; asName?: string };
-    response: protocol.UserPage & { type: "users" };
+    request: { prefix: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.UserPage & IgnoredData & { type: "users" };
   };
   /** Create a user or update their name and profile. Omitted fields keep their values. */
   'user.set': {
-    request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: Record<string, any>; as?: string; asName?: string };
-    response: DoneData & { type: "done" };
+    request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
   };
   /** List the delivery and read receipts of a message, ordered by user ID. */
   'who': {
-    request: { chat: string; seq: number; after?: string; limit?: number; as?: string; asName?: string };
-    response: protocol.WhoList & { type: "who" };
+    request: { chat: string; seq: number; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: protocol.WhoList & IgnoredData & { type: "who" };
   };
 }
 
 export interface Webhooks {
-  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; era?: string; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> }> };
-  before: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created"; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; metadata?: Record<string, any> } };
+  events: { hook: string; tenant: string; chat: string; kind: "direct" | "group"; name?: string; memberCount?: number; era?: string; channel?: boolean; members?: Array<protocol.Member>; events: Array<{ type: "message" | "read" | "reported" | "undelivered" | "joined" | "left"; kind?: string; user?: string; reason?: string; system?: boolean; replyTo?: number; imported?: boolean; seq: number; messageId?: string; tsMs?: number; sender?: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any> }> };
+  before: { hook: string; tenant: string; chat?: string; kind?: "direct" | "group"; before: { kind: "text" | "edited" | "renamed" | "created" | "profile" | "status"; text?: string; to?: string; replyTo?: number; forward?: Record<string, any>; seq?: number; messageId?: string; tsMs?: number; sender: string; senderName?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<protocol.Attachment>; count?: number; users?: Array<string>; name?: string; refSeq?: number; quote?: protocol.Quote; thread?: number; mentions?: Array<string>; mentionAll?: boolean; forwarded?: protocol.Forwarded; reaction?: string; off?: boolean; editedMs?: number; deleted?: boolean; reactions?: Array<protocol.Reaction>; role?: "none" | "owner" | "admin" | "member"; rules?: protocol.ChatRules; userNames?: Array<string>; notice?: protocol.ChannelNotice; channel?: boolean; erased?: boolean; system?: boolean; byAdmin?: boolean; apps?: Array<string>; metadata?: Record<string, any> } };
 }
 
 type AboutServerData = { accounts?: boolean; loginOnly?: boolean };
 type AccountData = { user?: string; token?: string; untilMs?: number };
-type AttachmentFields = { ref?: string; name?: string; contentType?: string; size?: number; width?: number; height?: number; preview?: boolean };
+type AttachmentFields = { ref: string; name?: string; contentType?: string; size?: number; width?: number; height?: number; preview?: boolean };
 type CardListData = { cards?: Array<protocol.CardShown> };
 type ChatPageData = { chats?: Array<ListedChatData>; next?: string };
 type DoneData = { neverCame?: boolean };
 type EdgeData = { url?: string; region?: string };
 type EdgesData = { edges?: Array<EdgeData> };
 type ErasedData = { user?: string; beganMs?: number; chats?: number; left?: number; done?: boolean };
-type ExportedData = { user?: string; state?: protocol.StateChanges; messages?: Array<protocol.Message>; next?: string };
+type ExportedData = { user?: string; state?: protocol.StateChanges; messages?: Array<protocol.Message>; next?: string; ban?: TenantBanData };
+type IgnoredData = { ignoredFields?: Array<string>; ignoredMore?: number };
 type ImportedData = { chat?: string; messages?: Array<protocol.Sent>; warning?: string };
 type ListedChatData = { chat?: string; kind?: "group" | "direct"; channel?: boolean; name?: string; memberCount?: number; creator?: string; createdMs?: number; metadata?: Record<string, any> };
-type MessageAtFields = { chat?: string; seq?: number };
-type OldMessageFields = { as?: string; asName?: string; clientMsgId?: string; tsMs?: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: Record<string, any> };
+type MessageAtFields = { chat: string; seq: number };
+type OldMessageFields = { as?: string; asName?: string; clientMsgId: string; tsMs: number; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; metadata?: Record<string, any> };
+type OpenReportData = { chat?: string; seq?: number; message?: protocol.Message; reporters?: Array<ReporterData> };
 type PongData = { inboxHead?: number; serverTimeMs?: number };
 type PushSettingsFields = { zone?: string; locale?: string; previews?: boolean; quiet?: Array<QuietHoursFields> };
 type QuietHoursFields = { from?: number; to?: number };
+type ReportListData = { reports?: Array<OpenReportData>; next?: string };
+type ReporterData = { user?: string; tsMs?: number; reason?: string };
 type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string> };
+type TenantBanData = { user?: string; untilMs?: number; reason?: string; tsMs?: number };
+type TenantBanListData = { bans?: Array<TenantBanData>; next?: string };

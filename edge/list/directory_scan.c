@@ -1,5 +1,5 @@
 /* Handlers for `user.list`, `user.search` and `chat.list`. They scan the slots in order, one store at a time, until the
- * page is full (store/apply/read/read_tenant.c). A cursor has the form SLOT.ID, where ID is the last one visited. */
+ * page is full (store/apply/read/read_directory.c). A cursor has the form SLOT.ID, where ID is the last one visited. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +18,7 @@
 #define KEY_TRIES (1 << 20) /* finding a key takes MESH_SLOTS tries on average */
 
 /* Returns an ID in the scan's slot, because messages are routed by ID. */
-static const char *routing_key(const edge_ctx *ctx, const Mesh__TenantScan *scan)
+static const char *routing_key(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
 {
     char *key = mesh_arena_alloc(ctx->turn->arena, MESH_QID_MAX + 1);
     (void)snprintf(key, MESH_QID_MAX + 1, "%s%s", scan->tenant, scan->after[0] != '\0' ? scan->after : "aaaaa");
@@ -47,7 +47,7 @@ static Client__ListedChat *listed_chat(mesh_arena *arena, const Mesh__ListedChat
     return chat;
 }
 
-static void reply(const edge_ctx *ctx, const Mesh__TenantScan *scan)
+static void reply(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
 {
     mesh_arena *arena = ctx->turn->arena;
     char next[MESH_QID_MAX + 16] = "";
@@ -80,15 +80,15 @@ static void reply(const edge_ctx *ctx, const Mesh__TenantScan *scan)
 static edge_on_response on_step;
 
 /* Later steps are charged to the rate limit by their responses, so that a scan does not fail halfway. */
-static void send_step(const edge_ctx *ctx, Mesh__TenantScan scan)
+static void send_step(const edge_ctx *ctx, Mesh__DirectoryScan scan)
 {
     char tenant[MESH_QID_MAX + 1];
     const char *user = ctx->session->user;
     (void)snprintf(tenant, sizeof tenant, "%.*s", (int)(mesh_qid_bare(user) - user), user);
     scan.tenant = tenant;
-    MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
+    MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
     edge_request *r = (scan.steps == 0 ? edge_upstream : edge_upstream_send)(ctx, &msg, routing_key(ctx, &scan),
-                                                                             MESH__MSG__BODY_TENANT_SCAN);
+                                                                             MESH__MSG__BODY_DIRECTORY_SCAN);
     if (r != NULL) {
         r->on_response = on_step;
     }
@@ -100,7 +100,7 @@ static bool on_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice s
     if (response->body_case == MESH__MSG__BODY_FAULT) {
         return false;
     }
-    const Mesh__TenantScan *scan = response->tenant_scan;
+    const Mesh__DirectoryScan *scan = response->directory_scan;
     if (scan->slot < MESH_SLOTS && scan->n_users + scan->n_chats < scan->limit && scan->steps < STEPS_MAX) {
         send_step(ctx, *scan);
     } else {
@@ -109,7 +109,7 @@ static bool on_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice s
     return true;
 }
 
-static bool parse_cursor(char *cursor, Mesh__TenantScan *scan)
+static bool parse_cursor(char *cursor, Mesh__DirectoryScan *scan)
 {
     size_t digits = strspn(cursor, "0123456789");
     if (digits == 0 || digits > 4 || cursor[digits] != '.') {
@@ -120,7 +120,7 @@ static bool parse_cursor(char *cursor, Mesh__TenantScan *scan)
     return scan->slot < MESH_SLOTS && (scan->after[0] == '\0' || mesh_id_user_valid(scan->after));
 }
 
-static void start(const edge_ctx *ctx, Mesh__TenantScan scan, char *cursor, uint32_t limit)
+static void start(const edge_ctx *ctx, Mesh__DirectoryScan scan, char *cursor, uint32_t limit)
 {
     scan.limit = limit == 0 ? EDGE_PAGE_DEFAULT : limit;
     if (limit > EDGE_CHATS_MAX) {
@@ -132,20 +132,20 @@ static void start(const edge_ctx *ctx, Mesh__TenantScan scan, char *cursor, uint
     }
 }
 
-void edge_tenant_scan_users(const edge_ctx *ctx, const Client__UserList *list)
+void edge_directory_scan_users(const edge_ctx *ctx, const Client__UserList *list)
 {
-    start(ctx, (Mesh__TenantScan)MESH__TENANT_SCAN__INIT, list->after, list->limit);
+    start(ctx, (Mesh__DirectoryScan)MESH__DIRECTORY_SCAN__INIT, list->after, list->limit);
 }
 
-void edge_tenant_scan_chats(const edge_ctx *ctx, const Client__ChatListAll *list)
+void edge_directory_scan_chats(const edge_ctx *ctx, const Client__ChatListAll *list)
 {
-    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
     scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
     scan.kind = (Mesh__KindFilter)list->kind;
     start(ctx, scan, list->after, list->limit);
 }
 
-void edge_tenant_scan_search(const edge_ctx *ctx, const Client__UserSearch *search)
+void edge_directory_scan_search(const edge_ctx *ctx, const Client__UserSearch *search)
 {
     if ((ctx->session->rights & EDGE_RIGHT_ADMIN) == 0 &&
         edge_rate_tenant_limit(ctx->session, MESH_TENANT_USER_SEARCH) == 0) {
@@ -158,7 +158,7 @@ void edge_tenant_scan_search(const edge_ctx *ctx, const Client__UserSearch *sear
         edge_upstream_invalid(ctx, error);
         return;
     }
-    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
     scan.target = MESH__SCAN_TARGET__SCAN_NAMES;
     scan.prefix = search->prefix;
     scan.known = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;

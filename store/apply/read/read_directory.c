@@ -1,0 +1,222 @@
+/* Serves directory_scan: one bounded step of listing or searching a tenant's users or chats.
+ *
+ * Rows are sorted by slot and then by qualified ID, so a tenant has one contiguous range in each slot. A step visits
+ * these ranges in order, and ends at the first slot of another shard. The position does not depend on the slot map, so
+ * a scan neither skips nor repeats an item when a slot moves. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/num.h"
+#include "mesh/text_fold.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/read/read.h"
+#include "store/apply/user/account.h"
+
+#define VISITS_MAX 2000 /* IDs and empty ranges per step */
+#define TABLES_MAX 4
+
+/* The tables to scan. Any one of a profile, an account, a device or a chat membership makes an ID a user. */
+static const char *const tables[] = {
+    [MESH__SCAN_TARGET__SCAN_USERS] = "hzvu",
+    [MESH__SCAN_TARGET__SCAN_NAMES] = "h",
+    [MESH__SCAN_TARGET__SCAN_CHATS] = "c",
+};
+
+typedef struct scanner {
+    store_fsm *fsm;
+    mesh_arena *arena;
+    Mesh__DirectoryScan *scan;
+    char *prefix; /* folded */
+    size_t n_tables;
+    store_kv_iter *iters[TABLES_MAX];
+} scanner;
+
+/* ---- items ---- */
+
+static bool has_word_prefix(const char *name, const char *prefix)
+{
+    char *folded = mesh_text_fold(name);
+    const char *at = strstr(folded, prefix);
+    while (at != NULL && at != folded && at[-1] != ' ' && at[-1] != '-') {
+        at = strstr(at + 1, prefix);
+    }
+    free(folded);
+    return at != NULL;
+}
+
+/* Adds a user, unless it belongs to `parley probe`. An erased user is listed only after registering again. */
+static mesh_err add_user(scanner *s, const char *id)
+{
+    store_user *user;
+    Mesh__Card *card = NULL;
+    mesh_err err = store_users_get(s->fsm->users, id, &user);
+    if (err == MESH_OK) {
+        err = store_account_read_card(s->fsm, s->arena, id, s->scan->known || user->erasing != NULL, &card);
+    }
+    if (card != NULL && !mesh_id_is_probe(id)) {
+        s->scan->users[s->scan->n_users++] = card;
+    }
+    return err;
+}
+
+static mesh_err add_named(scanner *s, const char *id, mesh_slice value)
+{
+    ProtobufCMessage *row;
+    mesh_err err = mesh_wire_unpack(&store__user_row__descriptor, value, s->arena, &row);
+    return err == MESH_OK && has_word_prefix(((const Store__UserRow *)row)->name, s->prefix) ? add_user(s, id) : err;
+}
+
+static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
+{
+    ProtobufCMessage *message;
+    if (mesh_wire_unpack(&store__chat_row__descriptor, value, s->arena, &message) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    const Store__ChatRow *row = (const Store__ChatRow *)message;
+    bool direct = row->kind == MESH__CHAT_KIND__CHAT_DIRECT;
+    Mesh__KindFilter kind = direct         ? MESH__KIND_FILTER__KIND_DIRECT
+                            : row->channel ? MESH__KIND_FILTER__KIND_CHANNEL
+                                           : MESH__KIND_FILTER__KIND_GROUP;
+    if ((s->scan->kind != MESH__KIND_FILTER__KIND_ANY && s->scan->kind != kind) || mesh_id_is_probe(row->creator)) {
+        return MESH_OK;
+    }
+    Mesh__ListedChat *chat = s->scan->chats[s->scan->n_chats++] = mesh_arena_alloc(s->arena, sizeof *chat);
+    mesh__listed_chat__init(chat);
+    chat->chat = mesh_arena_strdup(s->arena, id);
+    chat->kind = direct ? MESH__CHAT_KIND__CHAT_DIRECT : MESH__CHAT_KIND__CHAT_GROUP;
+    chat->channel = row->channel;
+    chat->name = row->name;
+    chat->member_count = row->member_count + row->subscribers;
+    chat->creator = row->creator;
+    chat->created_ms = row->created_ms;
+    chat->metadata = row->metadata;
+    return MESH_OK;
+}
+
+/* ---- the position ---- */
+
+/* Compares two keys, ignoring their tables. */
+static int compare_keys(mesh_slice a, mesh_slice b)
+{
+    int order = memcmp(a.data + 1, b.data + 1, mesh_min(a.size, b.size) - 1);
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+static bool is_before(const store_kv_iter *it, const store_key *key)
+{
+    return store_kv_iter_valid(it) && compare_keys(store_kv_iter_key(it), store_key_slice(key)) < 0;
+}
+
+static void append_text(store_key *key, const char *text)
+{
+    memcpy(key->data + key->size, text, strlen(text));
+    key->size += strlen(text);
+}
+
+/* Moves all iterators past the position. Returns the one with the lowest key, or NULL if all have ended. */
+static store_kv_iter *advance(scanner *s)
+{
+    store_kv_iter *lowest = NULL;
+    for (size_t i = 0; i < s->n_tables; i++) {
+        store_kv_iter *it = s->iters[i];
+        store_key key;
+        store_key_slot_rows(&key, tables[s->scan->target][i], (mesh_slot)s->scan->slot);
+        append_text(&key, s->scan->tenant);
+        append_text(&key, s->scan->after);
+        key.data[key.size++] = 1; /* above the NUL that ends the ID in its other rows, and below any longer ID */
+        if (is_before(it, &key)) {
+            store_kv_iter_next(it); /* usually enough, and much cheaper than a seek */
+        }
+        if (s->scan->visited == 0 || is_before(it, &key)) {
+            store_kv_iter_seek(it, store_key_slice(&key));
+        }
+        if (store_kv_iter_valid(it) &&
+            (lowest == NULL || compare_keys(store_kv_iter_key(it), store_kv_iter_key(lowest)) < 0)) {
+            lowest = it;
+        }
+    }
+    return lowest;
+}
+
+static bool is_here(const scanner *s)
+{
+    return s->scan->slot < MESH_SLOTS && store_fsm_owns(s->fsm, (mesh_slot)s->scan->slot);
+}
+
+/* Moves to the start of a later slot, but stops at a slot that this shard does not own. */
+static void skip_to(scanner *s, uint32_t slot)
+{
+    s->scan->after = (char *)"";
+    while (s->scan->slot < slot && is_here(s)) {
+        s->scan->slot++;
+    }
+}
+
+/* Visits the next ID, or skips the slots that have no further ID of the tenant. */
+static mesh_err visit(scanner *s)
+{
+    Mesh__DirectoryScan *scan = s->scan;
+    store_kv_iter *it = advance(s);
+    mesh_slice key = it != NULL ? store_kv_iter_key(it) : (mesh_slice){ 0 };
+    uint32_t slot = key.size > STORE_KEY_SLOT ? (uint32_t)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
+    if (slot != scan->slot) {
+        skip_to(s, slot);
+        return MESH_OK;
+    }
+    char id[MESH_QID_MAX + 1] = "";
+    memcpy(id, key.data + STORE_KEY_SLOT, mesh_min(key.size - STORE_KEY_SLOT, MESH_QID_MAX));
+    if (strncmp(id, scan->tenant, strlen(scan->tenant)) != 0) {
+        skip_to(s, slot + 1);
+        return MESH_OK;
+    }
+    scan->after = mesh_arena_strdup(s->arena, id + strlen(scan->tenant));
+    return scan->target == MESH__SCAN_TARGET__SCAN_USERS   ? add_user(s, id)
+           : scan->target == MESH__SCAN_TARGET__SCAN_NAMES ? add_named(s, id, store_kv_iter_value(it))
+                                                           : add_chat(s, id, store_kv_iter_value(it));
+}
+
+/* Copies the request, with room for a full page. The copy borrows from the request, which outlives the response. */
+static Mesh__DirectoryScan *begin_response(mesh_arena *arena, const Mesh__DirectoryScan *ask)
+{
+    Mesh__DirectoryScan *scan = mesh_arena_alloc(arena, sizeof *scan);
+    *scan = *ask;
+    scan->steps++;
+    scan->visited = 0;
+    scan->users = mesh_arena_alloc(arena, ask->limit * sizeof *scan->users);
+    scan->chats = mesh_arena_alloc(arena, ask->limit * sizeof *scan->chats);
+    for (size_t i = 0; i < ask->n_users; i++) {
+        scan->users[i] = ask->users[i];
+    }
+    for (size_t i = 0; i < ask->n_chats; i++) {
+        scan->chats[i] = ask->chats[i];
+    }
+    return scan;
+}
+
+void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    Mesh__DirectoryScan *scan = begin_response(arena, msg->directory_scan);
+    scanner s = { fsm, arena, scan, mesh_text_fold(scan->prefix), strlen(tables[scan->target]), { NULL } };
+    mesh_err err = MESH_OK;
+    if (scan->target == MESH__SCAN_TARGET__SCAN_NAMES && s.prefix[0] == '\0') {
+        scan->slot = MESH_SLOTS; /* a prefix that has only accents matches no name */
+    }
+    for (size_t i = 0; i < s.n_tables; i++) {
+        s.iters[i] = store_kv_iter_new(fsm->kv, (mesh_slice){ (const uint8_t *)tables[scan->target] + i, 1 });
+    }
+    for (; err == MESH_OK && is_here(&s) && scan->n_users + scan->n_chats < scan->limit && scan->visited < VISITS_MAX;
+         scan->visited++) {
+        err = visit(&s);
+    }
+    for (size_t i = 0; i < s.n_tables; i++) {
+        err = err == MESH_OK ? store_kv_iter_status(s.iters[i]) : err;
+        store_kv_iter_destroy(&s.iters[i]);
+    }
+    free(s.prefix);
+    if (err != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_DIRECTORY_SCAN;
+    answer->directory_scan = scan;
+}
