@@ -13,7 +13,7 @@ function trim(text) {
 
 # Capitalizes a comment unless it begins with a name such as after_ms, and ends it with a period.
 function sentence(text) {
-    if (text ~ /^[a-z-]+([ ,:;]|$)/) text = toupper(substr(text, 1, 1)) substr(text, 2)
+    if (text ~ /^[a-z-]+([ ,:;]|$)/ && text !~ /^seqs? /) text = toupper(substr(text, 1, 1)) substr(text, 2)
     return text == "" || text ~ /\.$/ ? text : text "."
 }
 

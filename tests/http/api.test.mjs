@@ -370,7 +370,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(257) }, 'profile'), /256/);
   // The document accepts what the server accepts: 64 characters of two code points each, and an empty optional ID.
   await call('contact.add', { user: 'ann', name: 'e\u0301'.repeat(64) });
-  const sent = await call('send', { chat, to: '', client_msg_id: 'o-ignored', body: 'hi', colour: 'red' });
+  const sent = await call('send', { chat: '', to: 'ann', client_msg_id: 'o-ignored', body: 'hi', colour: 'red' });
   assert.deepEqual(sent.ignored_fields, ['colour']);
 });
 
