@@ -57,6 +57,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 /* denied: the chat already has regular messages, so history cannot be imported */
 #define FAULT_DETAIL_BEGUN "begun"
+#define FAULT_DETAIL_DELETED "deleted" /* conflict: the chat ID belongs to a deleted chat */
 #define FAULT_DETAIL_LATE "late"           /* denied: the time limit for editing or deleting has passed */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
 #define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */

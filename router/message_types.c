@@ -21,6 +21,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_CHAT_CREATE] = { ROW(EDGE, FORWARD), .chat_quota = true },
     [MESH__MSG__BODY_CHAT_EDIT] = { ROW(EDGE, FORWARD), .body = ROUTER_BODY_CHAT_EDIT, .chat_quota = true },
     [MESH__MSG__BODY_CHAT_EDIT_MORE] = { ROW(EDGE, FORWARD), .body = ROUTER_BODY_CHAT_EDIT },
+    [MESH__MSG__BODY_CHAT_DELETE] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_CHANGE] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_CHANGE_JUDGED] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_READ] = { ROW(EDGE, FORWARD) },

@@ -11,6 +11,7 @@
 #include "edge/core/dispatch.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/policy.h"
+#include "edge/handler/profiles.h"
 #include "edge/inbox/attach.h"
 #include "edge/inbox/state_feed.h"
 #include "edge/limit/daily_quota.h"
@@ -68,6 +69,8 @@ static void put_members(const edge_ctx *ctx, const Mesh__MemberList *from)
         m->user = edge_client_event_bare(from->members[i]->user);
         m->role = (Client__Role)from->members[i]->role;
         m->read_seq = from->members[i]->read_seq;
+        m->avatar = from->members[i]->avatar;
+        m->metadata = from->members[i]->metadata;
         if (ctx->session->features != 0) {
             m->name = from->members[i]->name;
             m->app = from->members[i]->app;
@@ -184,6 +187,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
     static const struct {
         const char *detail, *message;
     } messages[] = {
+        { FAULT_DETAIL_DELETED, "A chat with this ID was deleted. The ID cannot be used again." },
         { FAULT_DETAIL_BLOCKED, "You have blocked this user." },
         { FAULT_DETAIL_LATE, "The time limit for changing this message has passed." },
         { FAULT_DETAIL_REACTIONS,
@@ -333,7 +337,10 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
         if (!done.uncharged) {
             edge_rate_user_charge_response(turn, core, ctx.session, msg, size);
         }
-        if (done.on_response == NULL || !done.on_response(&ctx, msg, mesh_buf_slice(&done.saved))) {
+        bool handled = done.on_response != NULL && done.on_response(&ctx, msg, mesh_buf_slice(&done.saved));
+        if (!handled && (msg->body_case == MESH__MSG__BODY_MEMBER_LIST || msg->body_case == MESH__MSG__BODY_CHAT_LIST)) {
+            edge_profiles_complete(&ctx, msg, put_answer);
+        } else if (!handled) {
             put_answer(&ctx, msg);
         }
     } else if (fault && msg->fault->code == FAULT_BANNED) {

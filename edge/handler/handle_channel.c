@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "edge/handler/profiles.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -117,21 +118,28 @@ void edge_handle_heads(const edge_ctx *ctx, const Client__Heads *heads)
     }
 }
 
+static void reply_chat(const edge_ctx *ctx, const Mesh__Msg *response)
+{
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_CHAT;
+    event.chat = edge_client_event_summaries(ctx->turn->arena, ctx->session, response->chat_list->chats, 1)[0];
+    edge_ctx_reply(ctx, &event);
+}
+
 static bool on_chat_read(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     (void)saved;
     if (response->body_case == MESH__MSG__BODY_FAULT) {
         return false;
     }
-    const Mesh__ChatList *list = response->chat_list;
-    if (list->n_chats == 0 || list->chats[0]->unavailable) {
-        edge_ctx_error(ctx, list->n_chats == 0 ? FAULT_NOT_FOUND : FAULT_UNAVAILABLE, NULL);
-        return true;
+    const Mesh__Summary *chat = response->chat_list->n_chats > 0 ? response->chat_list->chats[0] : NULL;
+    if (chat == NULL || (chat->last != NULL && chat->last->chat_deleted)) {
+        edge_ctx_error(ctx, FAULT_NOT_FOUND, NULL);
+    } else if (chat->unavailable) {
+        edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
+    } else {
+        edge_profiles_complete(ctx, response, reply_chat);
     }
-    Client__Event event = CLIENT__EVENT__INIT;
-    event.body_case = CLIENT__EVENT__BODY_CHAT;
-    event.chat = edge_client_event_summaries(ctx->turn->arena, ctx->session, list->chats, 1)[0];
-    edge_ctx_reply(ctx, &event);
     return true;
 }
 

@@ -243,6 +243,26 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
     }
 }
 
+void edge_handle_chat_delete(const edge_ctx *ctx, const Client__ChatDelete *request)
+{
+    Mesh__ChatDelete to = MESH__CHAT_DELETE__INIT;
+    to.chat = edge_upstream_qualify(ctx, request->chat);
+    if (to.chat == NULL || !mesh_id_valid(request->client_msg_id)) {
+        edge_upstream_invalid(ctx, to.chat == NULL ? edge_field_check_id(ctx, "chat", request->chat)
+                                                   : edge_field_check_id(ctx, "client_msg_id", request->client_msg_id));
+        return;
+    }
+    to.user = ctx->session->user;
+    to.client_msg_id = request->client_msg_id;
+    if (ctx->session->name != NULL) {
+        to.user_name = ctx->session->name;
+    }
+    MESH_MSG(msg, CHAT_DELETE, chat_delete, &to);
+    if (edge_handle_channels_ready(ctx)) {
+        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_SENT);
+    }
+}
+
 void edge_handle_chat_add(const edge_ctx *ctx, const Client__ChatAdd *add)
 {
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;

@@ -261,6 +261,7 @@ void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)
     to.chat = chat;
     to.after = after;
     to.limit = members->limit == 0 ? EDGE_PAGE_MAX : members->limit;
+    to.profiles = edge_handle_channels_enabled(ctx->core);
     MESH_MSG(msg, MEMBERS, members, &to);
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
 }

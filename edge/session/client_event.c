@@ -177,6 +177,7 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
     to->role = (Client__Role)from->role;
     to->member_count = from->member_count;
     to->mention_seq = from->mention_seq;
+    to->chat_deleted = from->chat_deleted;
     return to;
 }
 
@@ -271,6 +272,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->system = entry->system;
     out->by_admin = entry->by_admin;
     out->name = entry->name;
+    out->chat_deleted = entry->chat_deleted;
     out->chat_kind = (Client__ChatKind)entry->chat_kind;
     if (form == EDGE_FORM_FULL) {
         put_more(arena, entry, out);
@@ -298,6 +300,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         chat->kind = (Client__ChatKind)from->kind;
         chat->name = from->name;
         chat->metadata = from->metadata;
+        chat->peer_avatar = from->peer_avatar;
         chat->peer = edge_client_event_bare(from->peer);
         if (from->last != NULL) {
             chat->last = mesh_arena_alloc(arena, sizeof *chat->last);

@@ -225,6 +225,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_number(event, "edited_ms", entry->edited_ms);
     put_true(event, "deleted", entry->deleted);
     put_true(event, "system", entry->system);
+    put_true(event, "chat_deleted", entry->chat_deleted);
     put_true(event, "channel", entry->channel);
     return event;
 }

@@ -18,6 +18,7 @@
 #include "store/apply/chat/apply_create.h"
 #include "store/apply/chat/apply_send.h"
 #include "store/apply/chat/convert.h"
+#include "store/apply/chat/delete_chat.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/chat/webhook_undelivered.h"
@@ -173,6 +174,10 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
         .content = store_validate_content_chat_edit_more, .level = STORE_GROUP_LEVEL_CONVERSATION,
         .body_level = chat_edit_level, .uses_outbox = always },
+    [MESH__MSG__BODY_CHAT_DELETE] = {
+        .kind = STORE_KIND_WRITE, .apply = store_delete_chat_apply, .keyed = true,
+        .validate = store_validate_chat_delete, .content = store_validate_content_chat_delete,
+        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
     [MESH__MSG__BODY_CHAT_CONVERT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_convert, .keyed = true,
         .validate = store_validate_chat_convert, .content = store_validate_content_chat_convert,

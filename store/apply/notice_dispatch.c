@@ -5,6 +5,7 @@
 
 #include "mesh/num.h"
 #include "store/apply/channel/notices.h"
+#include "store/apply/chat/delete_chat.h"
 #include "store/apply/chat/erase_chat.h"
 #include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/receipts_chat.h"
@@ -17,7 +18,9 @@
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 {
     fsm->notice_work++;
-    if (marks->claim != NULL) {
+    if (marks->purge_step > 0) {
+        store_delete_chat_step(fsm, marks);
+    } else if (marks->claim != NULL) {
         store_push_apply_claim(fsm, marks);
     } else if (marks->peers != NULL) {
         store_group_presence_apply_notice(fsm, marks);
@@ -32,7 +35,7 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 }
 
 /* Applies the queued notices whose recipient is on this shard. These kinds still go through the outbox:
- * - the continuation of a scan or erasure, which must wait for a later log entry
+ * - the continuation of a scan, an erasure or a chat's deletion, which must wait for a later log entry
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
  * - a block or a channel notice, which must pass through the user's router */
 static void apply_local(store_fsm *fsm)
@@ -40,7 +43,7 @@ static void apply_local(store_fsm *fsm)
     size_t kept = 0;
     for (size_t i = 0; i < fsm->n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
-        if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' &&
+        if (marks->sweep == NULL && marks->erasing == NULL && marks->purge_step == 0 && marks->person[0] == '\0' &&
             marks->channel_notice == NULL && store_fsm_owns_id(fsm, marks->to) &&
             !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);

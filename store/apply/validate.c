@@ -91,6 +91,13 @@ bool store_validate_chat_edit(const Mesh__Msg *msg)
            members_of(m->members, m->n_members, m->user) && (m->picture == NULL || attachments(&m->picture, 1));
 }
 
+bool store_validate_chat_delete(const Mesh__Msg *msg)
+{
+    const Mesh__ChatDelete *m = msg->chat_delete;
+    return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
+           short_string(m->user_name, NAME_MAX_BYTES);
+}
+
 bool store_validate_chat_convert(const Mesh__Msg *msg)
 {
     const Mesh__ChatConvert *m = msg->chat_convert;
@@ -185,6 +192,9 @@ static bool check_notice(const Mesh__Marks *m, const char *to)
     }
     if (m->channel_notice != NULL) {
         return check_channel_notice(m, to);
+    }
+    if (m->purge_step > 0) {
+        return strcmp(m->to, to) == 0 && mesh_qid_chat_valid(to) && m->purge_at.len > 0 && m->purge_at.len <= STORE_KEY_MAX;
     }
     if (m->claim != NULL) {
         return check_claim(m, to);

@@ -138,6 +138,11 @@ mesh_fault store_validate_content_chat_convert(const Mesh__Msg *msg)
     return name_or_none(msg->chat_convert->user_name, MESH_USER_NAME_MAX) ? FAULT_NONE : FAULT_INVALID;
 }
 
+mesh_fault store_validate_content_chat_delete(const Mesh__Msg *msg)
+{
+    return name_or_none(msg->chat_delete->user_name, MESH_USER_NAME_MAX) ? FAULT_NONE : FAULT_INVALID;
+}
+
 mesh_fault store_validate_content_chat_create(const Mesh__Msg *msg)
 {
     const Mesh__ChatCreate *m = msg->chat_create;

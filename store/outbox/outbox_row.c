@@ -137,7 +137,7 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 
 /* Returns the seq of the oldest entry that entry `seq` changes. Former members who received that older entry need an
  * update. Returns UINT64_MAX if no former member needs one. For an erasure it returns 1, because the erased user's
- * name can be in any entry. */
+ * name can be in any entry. So it does for the deletion of the chat. */
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -150,7 +150,7 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
         ob->fsm->error = err == MESH_NOT_FOUND ? ob->fsm->error : MESH_CORRUPT;
         return UINT64_MAX;
     }
-    if (entry->erased || entry->n_erased_users > 0) {
+    if (entry->erased || entry->n_erased_users > 0 || entry->chat_deleted) {
         return 1;
     }
     return store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;

@@ -1,25 +1,30 @@
-// Tests `metadata` on messages, chats and users, chat IDs that the backend chooses, and `chat.get`.
+// Tests `metadata` on messages, chats and users, chat IDs that the backend chooses, `chat.get`, `chat.delete`, and
+// avatars in lists.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
+const ADMIN = Symbol('admin');
 let server;
 let key;
+let adminKey;
 let requests = 0;
 
 before(async () => {
   server = await startServer();
   key = server.command('key', 'make', 'shop', '--rights', 'read,send,manage,import,as,users,export');
+  adminKey = server.command('key', 'make', 'support', '--rights', 'read,send,manage,admin');
   await server.reload('event=api_keys_read');
 });
 
 after(() => server.stop());
 
-// `user` is a user ID, or null for the API key.
+// `user` is a user ID, ADMIN, or null for the API key.
 async function call(user, type, fields, status = 200) {
   const response = await fetch(`${server.url}/v1/${type}`, {
     method: 'POST',
-    headers: { Authorization: `Bearer ${user ? server.token(user) : key}` },
+    headers: { Authorization: `Bearer ${user === ADMIN ? adminKey : user ? server.token(user) : key}` },
     body: JSON.stringify({ client_msg_id: `r${requests++}`, ...fields }),
   });
   const text = await response.text();
@@ -105,4 +110,55 @@ test('user metadata stays until the backend replaces or removes it', async () =>
   assert.deepEqual((await call('bob', 'card', { user: 'ann' })).metadata, { verified: true });
   await call(null, 'user.set', { user: 'ann', metadata: {} });
   assert.equal((await call('bob', 'card', { user: 'ann' })).metadata, undefined);
+});
+
+test('a deleted chat removes its members, loses its messages and cannot be created again', async () => {
+  const { chat } = await create('order-19', { name: 'Secret', metadata: { secret: 1 } });
+  await call('ann', 'send', { chat, body: 'secret' });
+  await call('ann', 'chat.delete', { chat }, 403);
+  await call(null, 'chat.delete', { chat });
+  assert.equal((await call(null, 'chat.delete', { chat })).dup, true);
+  const { messages, text } = await call('bob', 'history', { chat });
+  assert.deepEqual(
+    messages.map((one) => [one.kind, one.chat_deleted, one.users.includes('bob')]),
+    [['removed', true, true]],
+  );
+  assert.doesNotMatch(text + (await call('bob', 'chats', {})).text, /secret/i);
+  await call('bob', 'chat.get', { chat }, 404);
+  await call('bob', 'send', { chat, body: 'late' }, 404);
+  assert.match((await call(null, 'chat.create', { chat }, 409)).message, /deleted/);
+});
+
+test('only an admin key deletes a direct chat, and neither writing nor unblocking revives it', async () => {
+  const { chat } = await call('fay', 'send', { to: 'gus', body: 'secret' });
+  await call('gus', 'block', { user: 'fay' });
+  await call('fay', 'chat.delete', { chat }, 403);
+  await call(ADMIN, 'chat.delete', { chat });
+  await call('gus', 'block', { user: 'fay', off: true });
+  await call('fay', 'send', { to: 'gus', body: 'again' }, 404);
+  await call(ADMIN, 'send', { chat, body: 'again' }, 404);
+  await call(ADMIN, 'history', { chat }, 404);
+  await call('gus', 'history', { chat }, 404);
+});
+
+test('member lists and chat lists carry the avatars of users on all shards', async () => {
+  const users = Array.from({ length: 12 }, (_, i) => `seller${i}`);
+  for (const user of users) {
+    await call(null, 'user.set', { user, avatar: `a/${user}`, metadata: { shop: user } });
+    await call('buyer', 'send', { to: user, body: 'Hello' });
+  }
+  const { chat } = await create('market', { members: users });
+  const members = (await call(users[0], 'members', { chat })).members.filter(({ user }) => users.includes(user));
+  assert.deepEqual(
+    members.map(({ avatar, metadata }) => [avatar, metadata.shop]),
+    users.toSorted().map((user) => [`a/${user}`, user]),
+  );
+  const chats = await until('the chat list is complete', async () => {
+    const list = (await call('buyer', 'chats', {})).chats;
+    return list?.length === users.length && list;
+  });
+  for (const one of chats) {
+    assert.equal(one.peer_avatar, `a/${one.peer}`);
+    assert.equal((await call('buyer', 'chat.get', { chat: one.chat })).peer_avatar, one.peer_avatar);
+  }
 });

@@ -168,6 +168,7 @@ export const ASYNCHRONOUS = {
   rename: { chat: id, name: text },
   setMetadata: { chat: id, metadata: record },
   getChat: { chat: id },
+  deleteChat: { chat: id },
   setPicture: { chat: id, picture: optional(record) },
   addMembers: { chat: id, members: list(user, 1) },
   removeMembers: { chat: id, members: list(user, 1) },

@@ -188,6 +188,7 @@ export function applyEntry(chat, entry, me) {
   // server's chat list.
   if (chat.order === 0 && entry.seq > 1) chat.outdated = true;
   chat.noted = entry.seq;
+  if (entry.chatDeleted) Object.assign(chat, { from: entry.seq, atStart: true });
   if (entry.seq > chat.head + 1 || chat.head === 0 || (entry.seq > chat.head && addsUser(entry, me))) {
     chat.from = entry.seq;
     chat.atStart = entry.seq === 1;
@@ -232,7 +233,7 @@ function applyCount(chat, entry, me) {
 function applyMembership(chat, entry, me) {
   const users = entry.users ?? [];
   const apps = entry.apps?.length ?? 0; // the member count ignores the users of API keys
-  if (entry.name) chat.name = entry.name;
+  if (entry.name || entry.chatDeleted) chat.name = entry.name ?? '';
   if (entry.metadata) chat.metadata = metadataAfter(chat.metadata, entry.metadata);
   if (entry.kind === 'renamed' && (entry.attachments || entry.off))
     chat.picture = entry.attachments && { seq: entry.seq, ref: entry.attachments[0].ref };
@@ -275,6 +276,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.channel = chat.notify = undefined;
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
   chat.peerName = summary.peerName ?? chat.peerName;
+  chat.peerAvatar = summary.peerAvatar;
   chat.request = summary.request ?? false;
   const readSeq = Math.max(chat.own.readSeq ?? 0, summary.readSeq ?? 0);
   // Use the summary's mention count only if no `state` update has supplied one, because those updates are more
@@ -403,6 +405,8 @@ export function toPublicChat(record, items, contacts) {
     notify: [chat.notify, chat.rules?.notify].find((one) => one === 'all' || one === 'mentions') ?? 'all',
     title: chat.kind === 'direct' ? contactName || chat.peerName || chat.peer : chat.name || chat.id,
     peer: chat.peer,
+    ...(chat.peerAvatar && { peerAvatar: chat.peerAvatar }),
+    ...(chat.last?.chatDeleted && { deleted: true }),
     role,
     memberCount: role === 'none' && !chat.channel ? 0 : chat.memberCount,
     last: chat.last && toPublicMessage(chat.last),

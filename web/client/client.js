@@ -491,6 +491,10 @@ export class BaseClient extends ChannelMethods {
   leave(chat) {
     return this.#write('chat.leave', { chat });
   }
+  /** @param {string} chat @returns {Promise<Sent>} */
+  deleteChat(chat) {
+    return this.#write('chat.delete', { chat });
+  }
   /** @param {string} chat @param {string} user @param {import('./protocol.js').Role} role @returns {Promise<Sent>} */
   setRole(chat, user, role) {
     return this.#write('chat.role', { chat, user, role });

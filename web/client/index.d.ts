@@ -158,6 +158,10 @@ export interface Chat {
   title: string;
   /** The other user's ID in a direct chat. */
   peer: string;
+  /** The other user's avatar in a direct chat, as of the last summary from the server. */
+  peerAvatar?: string;
+  /** True if the chat was deleted. Its role is then `none`, and it has no messages. */
+  deleted?: boolean;
   /** `none` if the user is no longer a member. Messages received until then remain readable. */
   role: Role;
   memberCount: number;
@@ -475,6 +479,8 @@ export declare class Client {
   addMembers(chat: string, members: string[]): Promise<Sent>;
   removeMembers(chat: string, members: string[]): Promise<Sent>;
   leave(chat: string): Promise<Sent>;
+  /** Deletes a group or channel and its messages for everyone. Only the owner can do so. */
+  deleteChat(chat: string): Promise<Sent>;
   /** Sets a member's role. `owner` transfers ownership. */
   setRole(chat: string, user: string, role: Role): Promise<Sent>;
   setRules(chat: string, rules: ChatRules): Promise<Sent>;

@@ -103,6 +103,7 @@ export interface ChatRecord {
   name: string;
   peer: string;
   peerName: string;
+  peerAvatar?: string;
   role: 'none' | 'owner' | 'admin' | 'member';
   memberCount: number;
   last: StoredMessage | null;

@@ -153,6 +153,11 @@ export class Messages {
       await this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
+    if (entry.chatDeleted) {
+      for (const row of await changes.range(rowOf(chat.id, 0), rowOf(chat.id, entry.seq), ({ seq }) => rowOf(chat.id, seq)))
+        changes.replace(row, asDeleted(row));
+      await this.#drop(chat.id, entry.seq, changes);
+    }
     if (chat.head - chat.from >= this.#keep * SLACK) {
       chat.from = chat.head - this.#keep + 1;
       chat.atStart = false;

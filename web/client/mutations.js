@@ -28,7 +28,7 @@ const RESYNC_WAIT_MS = 10000; // how long a confirmed message stays pending afte
 const SOON_MS = 5000;
 
 // Request types that the server deduplicates by client_msg_id.
-const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|rules|join|convert|ban))$/;
+const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leave|role|rules|join|convert|ban))$/;
 
 /**
  * @param {OutboxItem} item

@@ -70,6 +70,8 @@ export interface Message {
   userNames?: string[];
   /** Kinds `deleted` and `left`: the sender was erased. */
   erased?: boolean;
+  /** Kind `removed`: the chat was deleted. */
+  chatDeleted?: boolean;
   /** The chat's name, for the kinds created, added and renamed. */
   name?: string;
   chatKind?: ChatKind;
@@ -164,6 +166,7 @@ export interface Summary {
   importedMs?: number;
   unavailable?: boolean;
   peerName?: string;
+  peerAvatar?: string;
   mentions?: number;
   request?: boolean;
   pinned?: number[];
@@ -190,6 +193,8 @@ export interface UserPage {
 }
 export interface Member {
   user: string;
+  avatar?: string;
+  metadata?: Metadata;
   role: Role;
   readSeq?: number;
   name?: string;
@@ -411,6 +416,8 @@ export interface PushList {
 export type Access = 'members' | 'anyone';
 export type Notify = 'all' | 'mentions';
 export interface ChannelNotice {
+  /** The channel was deleted. */
+  chatDeleted?: boolean;
   /** `news`: new posts. `mention`: a mention or a reply. `roster`: the user's membership or role changed. */
   reason?: 'news' | 'mention' | 'roster';
   name?: string;

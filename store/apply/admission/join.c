@@ -14,6 +14,7 @@ static store_chat *find_chat(store_fsm *fsm, mesh_arena *arena, const char *id, 
 {
     store_chat *chat;
     mesh_err err = mesh_id_is_direct(id) ? MESH_NOT_FOUND : store_chats_get(fsm->chats, id, &chat);
+    err = err == MESH_OK && chat->deleted ? MESH_NOT_FOUND : err;
     if (err == MESH_OK) {
         return chat;
     }

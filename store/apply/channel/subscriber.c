@@ -48,7 +48,7 @@ static store_member *temporary_member(mesh_arena *arena, const char *user, Mesh_
 
 store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
-    store_member *member = store_chat_member(chat, user);
+    store_member *member = chat->deleted ? NULL : store_chat_member(chat, user);
     if (member != NULL && store_member_present(member)) {
         return member;
     }
@@ -66,7 +66,7 @@ store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const s
 store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                                 const char *user)
 {
-    store_member *admin = store_admin_member(fsm, arena, chat, user);
+    store_member *admin = chat->deleted ? NULL : store_admin_member(fsm, arena, chat, user);
     return admin != NULL ? admin : store_subscriber_lookup(fsm, arena, chat, user);
 }
 
@@ -82,6 +82,12 @@ store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, 
     member = temporary_member(arena, user, MESH__ROLE__ROLE_NONE);
     member->read_count = chat->head_count;
     return member;
+}
+
+store_member *store_subscriber_lookup_last(const store_chat *chat, const char *user)
+{
+    store_member *member = store_chat_member(chat, user);
+    return member != NULL && store_member_entitled(member, chat->head_seq) ? member : NULL;
 }
 
 size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *after, char **users,

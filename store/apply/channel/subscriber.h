@@ -40,4 +40,8 @@ size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat
  * channel as read. */
 void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
+/* The lookups above find no user in a deleted chat. This one finds the members whom the deletion removed, who may still
+ * read that last entry. */
+store_member *store_subscriber_lookup_last(const store_chat *chat, const char *user);
+
 #endif

@@ -62,6 +62,12 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
 static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create, Mesh__Msg *answer)
 {
     Mesh__Entry *first;
+    if (chat->deleted) {
+        static char deleted[] = FAULT_DETAIL_DELETED;
+        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
+        answer->fault->detail = deleted;
+        return;
+    }
     if (chat->expired_seq > 0) {
         store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
         return;
@@ -122,7 +128,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     store_chat *chat;
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
-    if (err == MESH_OK && create->chosen_id) {
+    if (err == MESH_OK && (create->chosen_id || chat->deleted)) {
         respond_exists(fsm, chat, create, answer);
         return;
     }

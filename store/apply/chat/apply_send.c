@@ -99,6 +99,9 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
         fsm->error = err;
         return FAULT_UNAVAILABLE;
     }
+    if ((*chat_p)->deleted) {
+        return FAULT_NOT_FOUND;
+    }
     if (store_admin_allows(fsm, send->chat, send->user)) {
         return FAULT_NONE;
     }

@@ -87,7 +87,7 @@ static void clear_unread(store_fsm *fsm, const store_chat *chat, store_member *m
  * to the peer, who must not learn that the member left or blocked them. */
 static void update_membership(store_fsm *fsm, store_chat *chat, store_member *member)
 {
-    bool wants = !member->left && !is_odd(member->block);
+    bool wants = !chat->deleted && !member->left && !is_odd(member->block);
     bool present = store_member_present(member);
     if (present && !wants) {
         go_away(chat, member);

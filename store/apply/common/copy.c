@@ -4,6 +4,7 @@
 #include "mesh/num.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/retention_rules.h"
 
 /* A chat entry longer than this is stored in a separate row from its reference count. Danger: this value affects how
  * log entries are applied. To change it, follow rule 6 in proto/README.md. */
@@ -239,12 +240,16 @@ size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, con
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return 0;
     }
-    if (store_entry_resolve_erase_user(entry, user, fsm->level)) {
+    size_t size = mesh_wire_size(entry);
+    if (user[0] == '\0') {
+        store_retention_rules_tombstone(entry); /* wins the merge with a delivery that arrives late */
+    }
+    if (user[0] == '\0' || store_entry_resolve_erase_user(entry, user, fsm->level)) {
         fsm->needs_purge = true;
         set_entry(&c, entry);
         save(&c);
     }
-    return mesh_wire_size(entry);
+    return user[0] == '\0' ? size : mesh_wire_size(entry);
 }
 
 /* ---- reading ---- */

@@ -31,7 +31,8 @@ void store_copy_release(store_fsm *fsm, const char *chat, uint64_t seq, uint64_t
  * where the chat's own row now provides the entry. */
 void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Removes the user's display name and mentions from a copy. Returns the number of bytes read. */
+/* Removes the user's display name and mentions from a copy, or all content if `user` is empty.
+ * Returns the number of bytes read. */
 size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, const char *user);
 
 /* Reads the newest version of an entry that this shard has, from the chat's own row or from the copy. Quotes and

@@ -214,6 +214,8 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.previous_keep_days = chat->previous_keep_days;
     row.keep_from_ms = chat->keep_from_ms;
     row.bans = chat->n_bans;
+    row.deleted = chat->deleted;
+    row.purge_steps = chat->purge_steps;
     row.expired_seq = chat->expired_seq;
     row.expired_count = chat->expired_count;
     row.picture_seq = chat->picture_seq;
@@ -256,6 +258,8 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->previous_keep_days = row->previous_keep_days;
     chat->keep_from_ms = row->keep_from_ms;
     chat->n_bans = row->bans;
+    chat->deleted = row->deleted;
+    chat->purge_steps = row->purge_steps;
     chat->expired_seq = row->expired_seq;
     chat->expired_count = row->expired_count;
     load_channel(chat, row);

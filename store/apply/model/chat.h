@@ -89,6 +89,8 @@ typedef struct store_chat {
     uint64_t expired_count; /* number of the chat's messages up to expired_seq */
     uint64_t picture_seq;   /* the entry that set the group's avatar; 0 if there is none */
     char *picture;          /* file ref of the avatar; NULL if there is none */
+    bool deleted;           /* see store/apply/chat/delete_chat.h */
+    uint64_t purge_steps;
     /* Channels; see ChatRow in proto/store.proto. */
     bool channel;
     uint32_t subscribers;

@@ -8,6 +8,7 @@
 #include "mesh/msg/chat_list.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reactions.h"
@@ -16,6 +17,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/user/account.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/apply/user/unread.h"
 
@@ -40,6 +42,14 @@ static void summary_peer(store_fsm *fsm, mesh_arena *arena, const store_chat *ch
             summary->peer = mesh_arena_strdup(arena, chat->members[i]->user);
             summary->peer_name = store_names_member(fsm, arena, chat->members[i]);
         }
+    }
+}
+
+static void summary_avatar(store_fsm *fsm, mesh_arena *arena, Mesh__Summary *summary)
+{
+    char *metadata;
+    if (fsm->level >= STORE_GROUP_LEVEL_CHANNELS && summary->peer[0] != '\0') {
+        summary->profile_elsewhere = !store_account_local_profile(fsm, arena, summary->peer, &summary->peer_avatar, &metadata);
     }
 }
 
@@ -89,6 +99,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->name = mesh_arena_strdup(arena, chat->name);
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         summary_peer(fsm, arena, chat, member->user, summary);
+        summary_avatar(fsm, arena, summary);
     }
     mesh_err err = last_entry(fsm, arena, chat, member, &summary->last);
     if (err != MESH_OK) {
@@ -133,6 +144,9 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
 static const store_member *head_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                        const Mesh__Heads *heads)
 {
+    if (chat->deleted) {
+        return store_subscriber_lookup_last(chat, heads->user);
+    }
     if (!heads->readable_only || !chat->channel) {
         return store_subscriber_lookup(fsm, arena, chat, heads->user);
     }

@@ -9,6 +9,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/names.h"
 #include "store/apply/read/read.h"
+#include "store/apply/user/account.h"
 
 /* A position in the two sorted lists. */
 typedef struct cursor {
@@ -53,6 +54,7 @@ static void fill_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
         m->read_seq = store_member_visible_read_seq(member, ask->user);
         m->app = member->app;
         m->name = store_names_member(fsm, arena, member);
+        m->profile_elsewhere = ask->profiles && !store_account_local_profile(fsm, arena, m->user, &m->avatar, &m->metadata);
         list->members[list->n_members++] = m;
     }
 }

@@ -39,7 +39,7 @@ static bool fits(const builder *m, size_t bytes, size_t elements)
 static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
-    mesh_err err = store_entry_read_row(m->fsm, m->arena, m->job->chat, seq, of_p);
+    mesh_err err = m->chat != NULL && m->chat->deleted ? MESH_NOT_FOUND : store_entry_read_row(m->fsm, m->arena, m->job->chat, seq, of_p);
     if (err != MESH_OK) {
         *of_p = NULL;
         return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -109,6 +109,7 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
     bool full = false;
     store_key_entries(&key, slot, m->job->chat);
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&key));
+    from = m->chat != NULL && m->chat->deleted ? head : from;
     store_key_entry(&key, slot, m->job->chat, from);
     store_kv_iter_seek(it, store_key_slice(&key));
     for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_SCAN && err == MESH_OK && store_kv_iter_valid(it); n++) {

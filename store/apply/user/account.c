@@ -265,6 +265,26 @@ mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *
     return err;
 }
 
+bool store_account_local_profile(store_fsm *fsm, mesh_arena *arena, const char *user, char **avatar_p, char **metadata_p)
+{
+    store_key key;
+    mesh_slice value;
+    ProtobufCMessage *row;
+    mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
+    if (!store_fsm_owns(fsm, slot)) {
+        return false;
+    }
+    store_key_person(&key, slot, user);
+    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+    if (err == MESH_OK && mesh_wire_unpack(&store__person_row__descriptor, value, arena, &row) == MESH_OK) {
+        *avatar_p = ((Store__PersonRow *)row)->avatar;
+        *metadata_p = ((Store__PersonRow *)row)->metadata;
+    } else if (err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return true;
+}
+
 void store_account_read_profile(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__CardAsk *ask = msg->card_ask;
@@ -298,7 +318,7 @@ void store_account_read_profiles(store_fsm *fsm, mesh_arena *arena, const Mesh__
         Mesh__Card *card = NULL;
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
             response->rest[response->n_rest++] = ask->users[i];
-        } else if (store_account_read_card(fsm, arena, ask->users[i], true, &card) != MESH_OK) {
+        } else if (store_account_read_card(fsm, arena, ask->users[i], !ask->unregistered, &card) != MESH_OK) {
             store_entry_respond_corrupt(fsm, arena, answer);
             return;
         } else if (card != NULL) {

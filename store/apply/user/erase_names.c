@@ -1,4 +1,4 @@
-/* Runs the jobs that remove erased users' names from copies. */
+/* Runs the jobs that remove erased users' names from copies, and the content of deleted chats. */
 #include "store/apply/user/erase_names.h"
 
 #include <string.h>
@@ -7,6 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry_resolve.h"
+#include "store/apply/common/retention_rules.h"
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameRow *job)
@@ -22,29 +23,70 @@ static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameR
     return err == MESH_NOT_FOUND ? err : MESH_CORRUPT;
 }
 
-static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
+static void put_job(store_fsm *fsm, char *chat, char *user, uint64_t upto)
 {
     Store__EraseNameRow job = STORE__ERASE_NAME_ROW__INIT;
     store_key key;
-    mesh_slot slot = mesh_id_slot(fsm->hash_key, entry->chat);
-    if (store_fsm_owns(fsm, slot) || !mesh_qid_valid(user)) {
-        return; /* the chat is on this shard, so its copies hold only reference counts and no names */
-    }
-    store_key_erase_name(&key, slot, entry->chat, user);
+    store_key_erase_name(&key, mesh_id_slot(fsm->hash_key, chat), chat, user);
     if (load_job(fsm, &key, &job) == MESH_CORRUPT) {
         return;
     }
-    job.chat = entry->chat;
+    job.chat = chat;
     job.user = user;
     job.after = 0;
-    job.upto = mesh_max(job.upto, entry->seq);
+    job.upto = mesh_max(job.upto, upto);
     store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
     fsm->sweep.has_name_jobs = true;
     fsm->needs_purge = true; /* a deleted copy with the name may still be in a LevelDB file */
 }
 
+static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
+{
+    /* The copies of a chat on this shard hold only reference counts and no names. */
+    if (!store_fsm_owns_id(fsm, entry->chat) && mesh_qid_valid(user)) {
+        put_job(fsm, entry->chat, user, entry->seq);
+    }
+}
+
+void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_seq)
+{
+    static char everyone[] = "";
+    put_job(fsm, chat, everyone, last_seq - 1);
+}
+
+void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+{
+    ProtobufCMessage *job;
+    mesh_slice value;
+    store_key key;
+    if (!fsm->sweep.has_name_jobs) {
+        return;
+    }
+    store_key_erase_name(&key, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, "");
+    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+    err = err == MESH_OK ? mesh_wire_unpack(&store__erase_name_row__descriptor, value, arena, &job) : err;
+    if (err == MESH_OK && entry->seq <= ((const Store__EraseNameRow *)job)->upto) {
+        store_retention_rules_tombstone(entry);
+    }
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+}
+
+/* Returns true if a deleted chat on this shard still has entries that the job must hide. */
+static bool awaits_entries(store_fsm *fsm, const Store__EraseNameRow *job, mesh_slot slot)
+{
+    store_key key;
+    mesh_slice value;
+    store_key_entry(&key, slot, job->chat, job->upto); /* the last one to be deleted */
+    mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return err == MESH_OK;
+}
+
 void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
 {
+    if (entry->chat_deleted) {
+        store_erase_names_schedule_chat(fsm, entry->chat, entry->seq);
+    }
     if (entry->erased) {
         schedule(fsm, entry, entry->sender);
     }
@@ -60,6 +102,9 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
     mesh_slot slot = mesh_id_slot(fsm->hash_key, job->chat);
     if (fsm->level >= STORE_GROUP_LEVEL_CHANNELS && fsm->slots[slot].state == STORE_SLOT_LEAVING) {
         return false; /* the copies are about to be filled from rows that may still have the name */
+    }
+    if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
+        return !awaits_entries(fsm, job, slot);
     }
     store_key_copy(&key, slot, job->chat, job->after + 1);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof job->after });

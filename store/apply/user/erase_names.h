@@ -20,4 +20,10 @@ bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left);
  * each inbox row that moves to another shard, because the jobs do not move with the row. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
+/* Schedules the job of a deleted chat, which removes the content of all copies before the chat's last entry. */
+void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_seq);
+
+/* Removes the content of an entry that was read for an inbox, if the job of its deleted chat is still pending. */
+void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
+
 #endif

@@ -177,6 +177,7 @@ mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *
         err = err == MESH_OK && references ? refresh(fsm, arena, entry) : err;
     }
     if (err == MESH_OK) {
+        store_erase_names_hide_deleted(fsm, arena, entry);
         entry->shared = entry->noted = false;
         entry->before = row->before;
         *entry_p = entry;

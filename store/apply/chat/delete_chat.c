@@ -1,0 +1,212 @@
+/* Handles chat_delete, and deletes the chat's rows in bounded steps. */
+#include "store/apply/chat/delete_chat.h"
+
+#include <string.h>
+
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
+#include "store/apply/model/admin.h"
+#include "store/apply/user/erase_names.h"
+
+#define ROW_WORK 10 /* what a deleted row counts toward STORE_NOTICE_WORK, which limits the steps per log entry */
+
+/* The tables whose keys start with a chat ID and a zero byte, in the order of deletion. */
+static const char tables[] = "SmdnrtWRBP";
+
+static char empty[] = "";
+
+/* `at` is the key at which the step starts. */
+static void queue_step(store_fsm *fsm, const store_chat *chat, mesh_slice at)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = chat->id;
+    marks.purge_step = chat->purge_steps + 1;
+    marks.purge_at = (ProtobufCBinaryData){ at.size, mesh_arena_alloc(fsm->arena, at.size) };
+    memcpy(marks.purge_at.data, at.data, at.size);
+    store_notice_enqueue(fsm, &marks);
+}
+
+static store_key prefix_of(const store_chat *chat, char table)
+{
+    store_key key;
+    store_key_entries(&key, chat->slot, chat->id);
+    key.data[0] = (uint8_t)table;
+    return key;
+}
+
+/* ---- the request ---- */
+
+static Mesh__Entry *remove_members(store_fsm *fsm, store_chat *chat, const Mesh__ChatDelete *request)
+{
+    Mesh__Entry *entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_REMOVED, request->user, request->user_name,
+                                         request->client_msg_id);
+    entry->chat_deleted = true;
+    entry->users = mesh_arena_alloc(fsm->arena, (chat->n_members + 1) * sizeof *entry->users);
+    for (size_t i = 0; i < chat->n_members; i++) {
+        if (store_member_present(chat->members[i])) {
+            entry->users[entry->n_users++] = mesh_arena_strdup(fsm->arena, chat->members[i]->user);
+        }
+    }
+    store_entry_append(fsm, chat, entry);
+    for (size_t i = 0; i < chat->n_members; i++) {
+        store_member *member = chat->members[i];
+        if (store_member_present(member)) {
+            store_chat_part(chat, member, entry->seq);
+            store_chat_save_member(chat, member, fsm->rows);
+        }
+    }
+    return entry;
+}
+
+/* Reduces the chat to the row that keeps its ID from being reused. It stops being a channel, which ends the access of
+ * all subscribers and viewers. */
+static void close_chat(store_fsm *fsm, store_chat *chat)
+{
+    store_key key;
+    chat->deleted = true;
+    chat->expired_seq = chat->head_seq - 1;
+    chat->expired_count = chat->head_count;
+    chat->channel = false;
+    chat->join_access = chat->read_access = MESH__ACCESS__ACCESS_NONE;
+    chat->subscribers = chat->n_bans = 0;
+    chat->n_pinned = 0;
+    chat->removals = chat->cleanup_ms = 0;
+    mesh_buf_clear(&chat->cleanup_at);
+    store_chat_rename(chat, empty);
+    store_chat_set_metadata(chat, empty);
+    store_chat_set_avatar(chat, 0, NULL);
+    store_chat_save(chat, fsm->rows);
+    store_key_invites(&key, chat->slot, chat->id);
+    store_rows_remove(fsm->rows, &key);
+    store_key_pass(&key, chat->slot, chat->id);
+    store_rows_remove(fsm->rows, &key);
+    fsm->needs_purge = true;
+}
+
+/* Acknowledges a request for a deleted chat, if it comes from the user who deleted the chat or from an admin key. */
+static void respond_deleted(store_fsm *fsm, const store_chat *chat, const Mesh__ChatDelete *request, Mesh__Msg *answer)
+{
+    Mesh__Entry *last;
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, chat->head_seq, &last);
+    if (err != MESH_OK) {
+        store_entry_respond_missing(fsm, err, chat->id, chat->head_seq, answer);
+    } else if (strcmp(last->sender, request->user) == 0 || store_admin_allows(fsm, chat->id, request->user)) {
+        store_entry_respond_head(fsm, chat, request->client_msg_id, answer);
+    } else {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
+    }
+}
+
+void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__ChatDelete *request = msg->chat_delete;
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, request->chat, &chat);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
+        return;
+    }
+    if (err == MESH_OK && chat->deleted) {
+        respond_deleted(fsm, chat, request, answer);
+        return;
+    }
+    const store_member *by =
+        err == MESH_OK ? store_subscriber_lookup_requester(fsm, fsm->arena, chat, request->user) : NULL;
+    mesh_fault fault = by == NULL                           ? FAULT_NOT_FOUND
+                       : by->role != MESH__ROLE__ROLE_OWNER ? FAULT_DENIED
+                       : store_notice_budget_spent(fsm)     ? FAULT_BUSY
+                                                            : FAULT_NONE;
+    if (fault != FAULT_NONE) {
+        store_entry_respond_fault(fsm->arena, answer, fault);
+        return;
+    }
+    bool channel = chat->channel;
+    const Mesh__Entry *entry = remove_members(fsm, chat, request);
+    close_chat(fsm, chat);
+    store_erase_names_schedule_chat(fsm, chat->id, entry->seq);
+    /* Even the first step waits for a later log entry, because an iterator does not see the rows of this one. */
+    store_key first = prefix_of(chat, tables[0]);
+    queue_step(fsm, chat, store_key_slice(&first));
+    store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
+    answer->sent->members = (uint32_t)entry->n_users;
+    answer->sent->channel = channel; /* the announcement makes the viewers' edges read the channel again */
+}
+
+/* ---- steps ---- */
+
+typedef struct step {
+    store_fsm *fsm;
+    const store_chat *chat;
+    size_t rows, bytes; /* visited so far */
+} step;
+
+static void notify_subscriber(const step *s, mesh_slice user)
+{
+    Mesh__ChannelNotice notice = MESH__CHANNEL_NOTICE__INIT;
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = mesh_arena_alloc(s->fsm->arena, user.size + 1);
+    memcpy(marks.to, user.data, user.size);
+    marks.chat = s->chat->id;
+    marks.channel_notice = &notice;
+    marks.read_seq = notice.last_seq = s->chat->head_seq;
+    marks.read_count = notice.count = s->chat->head_count;
+    notice.reason = MESH__NOTICE_REASON__NOTICE_ROSTER;
+    notice.roster_version = UINT64_MAX; /* no notice follows this one */
+    notice.chat_deleted = true;
+    store_notice_enqueue(s->fsm, &marks);
+}
+
+/* Deletes the rows of one table from the key `from` on. Returns true at the end of the table, and otherwise queues the
+ * next step. */
+static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
+{
+    store_fsm *fsm = s->fsm;
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(prefix));
+    for (store_kv_iter_seek(it, from); store_kv_iter_valid(it) && s->rows < STORE_DELETE_CHAT_ROWS &&
+                                       s->bytes < STORE_DELETE_CHAT_BYTES && !store_notice_budget_spent(fsm);
+         store_kv_iter_next(it)) {
+        store_key key;
+        store_key_from(&key, store_kv_iter_key(it));
+        if (key.data[0] == 'm' && store_key_number(store_key_slice(&key)) == s->chat->head_seq) {
+            continue;
+        }
+        if (key.data[0] == 'S') {
+            notify_subscriber(s, store_key_rest(store_key_slice(&key), prefix));
+        }
+        size_t size = key.size + store_kv_iter_value(it).size;
+        store_rows_remove(fsm->rows, &key);
+        store_kv_deleted(fsm->kv, store_key_slice(&key), size);
+        fsm->notice_work += ROW_WORK;
+        s->rows++;
+        s->bytes += size;
+    }
+    bool complete = !store_kv_iter_valid(it);
+    if (!complete) {
+        queue_step(fsm, s->chat, store_kv_iter_key(it));
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    return complete;
+}
+
+void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    if (err != MESH_OK || !chat->deleted || marks->purge_step <= chat->purge_steps) {
+        return; /* a notice can be delivered twice */
+    }
+    chat->purge_steps = marks->purge_step;
+    store_chat_save(chat, fsm->rows);
+    store_erase_names_schedule_chat(fsm, chat->id, chat->head_seq); /* the chat may have moved to this shard */
+    step s = { .fsm = fsm, .chat = chat };
+    const mesh_slice at = { marks->purge_at.data, marks->purge_at.len };
+    const char *first = strchr(tables, at.data[0]);
+    bool complete = true;
+    for (const char *table = first; table != NULL && *table != '\0' && complete; table++) {
+        store_key prefix = prefix_of(chat, *table);
+        complete = delete_rows(&s, &prefix, table == first ? at : store_key_slice(&prefix));
+    }
+}

@@ -1,0 +1,20 @@
+/* Deletes a chat (docs/internals/chat-deletion.md).
+ *
+ * The request appends a last entry that removes all members, and makes the earlier entries unreadable at once. The chat
+ * then sends itself notices, each of which deletes one batch of its rows. */
+#ifndef STORE_DELETE_CHAT_H
+#define STORE_DELETE_CHAT_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Limits of one step. Danger: these values affect how log entries are applied. To change one, follow rule 6 in
+ * proto/README.md. */
+#define STORE_DELETE_CHAT_ROWS 500
+#define STORE_DELETE_CHAT_BYTES (1024u * 1024)
+
+void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
+
+/* Runs the step marks->purge_step, and queues the next one if rows remain. */
+void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks);
+
+#endif

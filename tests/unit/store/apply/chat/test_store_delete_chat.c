@@ -1,0 +1,132 @@
+/* Tests chat_delete, and the removal of message metadata, on the chat's shard and in the copies of another shard. */
+#include "store/apply/chat/delete_chat.h"
+#include "store/core_state.h"
+#include "tests/fixtures/store/copies.h"
+#include "tests/fixtures/store/subscribers.h"
+
+static char metadata[] = "{\"a\":\"" CANARY "\"}";
+
+static Mesh__Msg *delete_chat(harness *r, const char *by, const char *chat)
+{
+    Mesh__ChatDelete request = MESH__CHAT_DELETE__INIT;
+    request.user = fixture_qualify(r, by);
+    request.chat = fixture_qualify(r, chat);
+    request.client_msg_id = fixture_id(r);
+    MESH_MSG(msg, CHAT_DELETE, chat_delete, &request);
+    msg.key = request.chat;
+    return fixture_call(r, &msg);
+}
+
+static void post_metadata(const cast *c)
+{
+    Mesh__Send send = MESH__SEND__INIT;
+    send.user = fixture_qualify(c->home, c->ann);
+    send.chat = c->chat;
+    send.client_msg_id = fixture_id(c->home);
+    send.body = (ProtobufCBinaryData){ 1, (uint8_t *)mesh_arena_strdup(c->home->arena, "x") };
+    send.metadata = metadata;
+    cast_done(c, change_send_more(c->home, &send));
+}
+
+static size_t texts_in_inbox(const cast *c, const char *user)
+{
+    const Mesh__InboxPage *page = fixture_inbox(pair_of(c->p, fixture_qualify(c->home, user)), user, 0, 100);
+    size_t n = 0;
+    for (size_t i = 0; i < page->n_entries; i++) {
+        n += page->entries[i]->entry->body.len > 0 ? 1 : 0;
+    }
+    return n;
+}
+
+TEST(metadata_leaves_all_copies_with_an_edit_or_a_deletion)
+{
+    cast c = cast_new(1, 1);
+    post_metadata(&c);
+    cast_done(&c, change_edit(c.home, c.ann, c.group, 2, "kept"));
+    assert_string_equal(cast_inbox(&c, c.members[0], 2)->metadata, metadata);
+    assert_int_equal(cast_rows_with(&c, CANARY), 2);
+    Mesh__Change edit = change_of(c.home, c.ann, c.group, MESH__CHANGE_OP__CHANGE_EDIT, 2);
+    edit.body = (ProtobufCBinaryData){ 1, (uint8_t *)mesh_arena_strdup(c.home->arena, "y") };
+    edit.metadata = mesh_arena_strdup(c.home->arena, "{}");
+    cast_done(&c, change_request(c.home, &edit));
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    post_metadata(&c);
+    cast_done(&c, change_do(c.home, c.ann, c.group, DELETE, 5));
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    pair_destroy(c.p);
+}
+
+TEST(text_leaves_every_shard_even_if_only_a_former_member_is_there)
+{
+    for (unsigned removed = 0; removed < 2; removed++) {
+        cast c = cast_new(1, 1);
+        cast_post(&c, CANARY);
+        post_metadata(&c);
+        cast_done(&c, change_reply(c.home, c.ann, c.group, 2, CANARY));
+        cast_done(&c, change_react(c.home, c.ann, c.group, 2, CANARY, false));
+        if (removed) {
+            cast_remove(&c, c.members[0]);
+        }
+        assert_true(change_count_rows_with(c.there, CANARY) > 0);
+        cast_done(&c, delete_chat(c.home, c.ann, c.group));
+        assert_int_equal(cast_rows_with(&c, CANARY), 0);
+        assert_int_equal(texts_in_inbox(&c, c.members[0]), 0);
+        assert_int_equal(cast_inbox(&c, c.members[0], 6)->chat_deleted, !removed);
+        assert_int_equal(fixture_rows(c.home, "m"), 1);
+        assert_int_equal(fixture_rows(c.home, "d") + fixture_rows(c.home, "r") + fixture_rows(c.home, "t"), 0);
+        assert_int_equal(fixture_rows(c.home, "E") + fixture_rows(c.there, "E"), 0);
+        pair_destroy(c.p);
+    }
+}
+
+TEST(text_is_unreadable_before_its_rows_are_deleted)
+{
+    cast c = cast_new(1, 0);
+    cast_post(&c, CANARY);
+    c.p->deaf = true;
+    ASSERT_KIND(delete_chat(c.home, c.ann, c.group), SENT);
+    assert_int_equal(cast_rows_with(&c, CANARY), 1);
+    assert_int_equal(texts_in_inbox(&c, c.members[0]), 0);
+    const Mesh__Page *page = fixture_history(c.home, c.members[0], c.group, (Mesh__History)MESH__HISTORY__INIT)->page;
+    assert_string_equal(fixture_seqs(c.home, page), "3");
+    assert_int_equal(fixture_post_text(c.home, c.ann, c.group, "late")->fault->code, FAULT_NOT_FOUND);
+    pair_destroy(c.p);
+}
+
+TEST(deletion_continues_after_a_restart_and_a_slot_move)
+{
+    cast c = cast_new(1, 0);
+    cast_post(&c, CANARY);
+    ASSERT_KIND(delete_chat(c.home, c.ann, c.group), SENT);
+    pair_restart(c.p, 0);
+    pair_move(c.p, c.chat, 1);
+    pair_settle(c.p);
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    assert_true(delete_chat(c.p->shards[1], c.ann, c.group)->sent->dup);
+    pair_destroy(c.p);
+}
+
+TEST(channel_is_deleted_in_bounded_steps_and_its_subscribers_are_notified)
+{
+    enum { BATCHES = 2, SUBSCRIBERS = BATCHES * 1000 };
+    cast c = cast_new(1, 1);
+    store_chat *chat;
+    cast_done(&c, subscribers_convert(c.home, c.ann, c.group, true));
+    for (unsigned i = 0; i < BATCHES; i++) {
+        cast_done(&c, subscribers_add(c.home, c.ann, c.group, subscribers_numbered(c.home, i * 1000, 1000)));
+    }
+    cast_post(&c, CANARY);
+    assert_int_equal(delete_chat(c.home, c.members[0], c.group)->fault->code, FAULT_DENIED);
+    assert_true(delete_chat(c.home, c.ann, c.group)->sent->channel);
+    assert_int_equal(fixture_rows(c.home, "S"), SUBSCRIBERS + 1);
+    assert_int_equal(subscribers_members(c.home, c.members[0], c.group, "", 1)->fault->code, FAULT_NOT_FOUND);
+    pair_settle(c.p);
+    assert_int_equal(fixture_rows(c.home, "S") + fixture_rows(c.home, "W") + fixture_rows(c.home, "N"), 0);
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    assert_int_equal(store_chats_get(c.home->core->fsm->chats, c.chat, &chat), MESH_OK);
+    assert_true(chat->purge_steps > SUBSCRIBERS / STORE_DELETE_CHAT_ROWS);
+    const Mesh__InboxPage *page = fixture_inbox(c.there, c.members[0], 0, 100);
+    const Mesh__ChannelNotice *notice = page->entries[page->n_entries - 1]->entry->channel_notice;
+    assert_true(notice->chat_deleted && notice->role == MESH__ROLE__ROLE_NONE);
+    pair_destroy(c.p);
+}
