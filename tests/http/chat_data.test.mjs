@@ -1,9 +1,9 @@
 // Tests `metadata` on messages, chats and users, chat IDs that the backend chooses, `chat.get`, `chat.delete`, and
-// avatars in lists.
+// avatars in lists. The cluster has two shards.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
-import { until } from '../lib/cluster.mjs';
-import { startServer } from '../lib/server.mjs';
+import { Cluster, until } from '../lib/cluster.mjs';
 
 const ADMIN = Symbol('admin');
 let server;
@@ -12,21 +12,28 @@ let adminKey;
 let requests = 0;
 
 before(async () => {
-  server = await startServer();
-  key = server.command('key', 'make', 'shop', '--rights', 'read,send,manage,import,as,users,export');
-  adminKey = server.command('key', 'make', 'support', '--rights', 'read,send,manage,admin');
-  await server.reload('event=api_keys_read');
+  server = await Cluster.make({ edges: 1, routers: 1, shards: 2 });
+  const makeKey = (name, rights) =>
+    execFileSync(server.binary, ['key', 'make', name, '--rights', rights, '--data', server.data], { encoding: 'utf8', stdio: 'pipe' }).trim();
+  key = makeKey('shop', 'read,send,manage,import,as,users,export');
+  adminKey = makeKey('support', 'read,send,manage,admin');
+  for (const name of server.names()) server.start(name);
+  await server.wait();
+  await until('the cluster level allows chat.get', async () => (await post(null, 'chat.get', { chat: 'a' })).status === 404);
 });
 
 after(() => server.stop());
 
 // `user` is a user ID, ADMIN, or null for the API key.
-async function call(user, type, fields, status = 200) {
-  const response = await fetch(`${server.url}/v1/${type}`, {
+function post(user, type, fields) {
+  return fetch(`http://127.0.0.1:${server.port}/v1/${type}`, {
     method: 'POST',
     headers: { Authorization: `Bearer ${user === ADMIN ? adminKey : user ? server.token(user) : key}` },
     body: JSON.stringify({ client_msg_id: `r${requests++}`, ...fields }),
   });
+}
+async function call(user, type, fields, status = 200) {
+  const response = await post(user, type, fields);
   const text = await response.text();
   assert.equal(response.status, status, text);
   return { text, ...JSON.parse(text) };
@@ -73,6 +80,7 @@ test('an export has the metadata of own messages, but not that of messages that 
   const { chat } = await create('exports', { members: ['cat', 'dan'] });
   await call('cat', 'send', { chat, body: 'a', metadata: { own: 1 } });
   await call('dan', 'send', { chat, body: 'b', mentions: ['cat'], metadata: { foreign: 1 } });
+  await until('the chat is listed', async () => (await call('cat', 'chats', {})).chats);
   let text = '';
   for (let page = { next: '' }; page.next !== undefined; text += page.text)
     page = await call(null, 'user.export', { user: 'cat', after: page.next });

@@ -119,7 +119,7 @@ TEST(channel_is_deleted_in_bounded_steps_and_its_subscribers_are_notified)
     assert_int_equal(delete_chat(c.home, c.members[0], c.group)->fault->code, FAULT_DENIED);
     assert_true(delete_chat(c.home, c.ann, c.group)->sent->channel);
     assert_int_equal(fixture_rows(c.home, "S"), SUBSCRIBERS + 1);
-    assert_int_equal(subscribers_members(c.home, c.members[0], c.group, "", 1)->fault->code, FAULT_NOT_FOUND);
+    assert_int_equal(subscribers_members(c.home, c.members[0], c.group, NULL, 1)->fault->code, FAULT_NOT_FOUND);
     pair_settle(c.p);
     assert_int_equal(fixture_rows(c.home, "S") + fixture_rows(c.home, "W") + fixture_rows(c.home, "N"), 0);
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
