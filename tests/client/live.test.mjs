@@ -20,6 +20,26 @@ after(async () => {
 
 const enter = (user, options) => real.enter(user, options);
 
+test('metadata keeps its keys on messages and chats, and a deleted chat leaves the cache', async () => {
+  const owner = await enter('shop');
+  const buyer = await enter('buyer');
+  const metadata = { order_id: 17, unitPrice: { net_value: 1.5 } };
+  const { chat } = await owner.createGroup('Order', ['buyer'], { metadata });
+  const { seq } = await owner.send({ chat, body: 'offer', metadata });
+  await owner.edit(chat, seq, 'better offer');
+  await owner.setMetadata(chat, { is_paid: true });
+  await until('the change arrives', () => buyer.chat(chat)?.metadata?.is_paid);
+  assert.deepEqual((await buyer.getChat(chat)).metadata, { is_paid: true });
+  const offer = async () => (await buyer.history(chat)).messages.find((one) => one.seq === seq);
+  assert.deepEqual([(await offer()).body, (await offer()).metadata], ['better offer', metadata]);
+
+  await owner.deleteChat(chat);
+  await until('the deletion arrives', () => buyer.chat(chat).deleted);
+  assert.deepEqual([buyer.chat(chat).role, buyer.chat(chat).metadata, buyer.unread], ['none', undefined, 0]);
+  assert.equal(await offer(), undefined);
+  assert.deepEqual(await buyer.search('offer'), []);
+});
+
 test('a direct chat has unread counts, receipts, edits, typing indicators and presence', async () => {
   const ann = await enter('ann');
   const bob = await enter('bob');

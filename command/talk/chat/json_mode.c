@@ -246,6 +246,8 @@ static char **msg_id_of(const Client__Request *r)
         return &r->chat_join->client_msg_id;
     case CLIENT__REQUEST__BODY_CHAT_BAN:
         return &r->chat_ban->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_DELETE:
+        return &r->chat_delete->client_msg_id;
     case CLIENT__REQUEST__BODY_CHAT_CONVERT:
         return &r->chat_convert->client_msg_id;
     default:

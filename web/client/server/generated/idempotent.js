@@ -6,6 +6,7 @@ export const WITH_CLIENT_MSG_ID = new Set([
   'chat.ban',
   'chat.convert',
   'chat.create',
+  'chat.delete',
   'chat.join',
   'chat.leave',
   'chat.remove',
