@@ -327,6 +327,12 @@ test('requests and responses match /v1/openapi.json', async () => {
   );
   await call('user.set', { user: 'dov', name: 'Dov', locale: 'de' }, 200, backend);
   await call('user.revoke', { user: 'dov', device: 'phone' }, 200, backend);
+  await call('user.ban', { user: 'spammer', reason: 'spam' }, 200, backend);
+  await call('user.bans', {}, 200, backend);
+  const moderator = { Authorization: `Bearer ${server.command('key', 'make', 'moderator', '--rights', 'admin')}` };
+  await server.reload('event=api_keys_read');
+  const [reported] = (await call('reports', {}, 200, moderator)).reports;
+  await call('report.resolve', { chat: reported.chat, seq: reported.seq }, 200, moderator);
   for (const type of ['user.export', 'user.erase', 'user.erased']) await call(type, { user: 'dov' }, 200, backend);
   await call('about', {});
   await call('account.code', { code: 'none', client_msg_id: 'o-14' }, 401);

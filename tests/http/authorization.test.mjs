@@ -19,6 +19,7 @@ const STATUS = {
   unauthorized: [401],
   token_expired: [401],
   denied: [403],
+  banned: [403],
   not_found: [404],
   unknown_type: [404],
 };

@@ -3,12 +3,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, environment, until } from '../lib/cluster.mjs';
+import { Cluster, environment, until, within } from '../lib/cluster.mjs';
 import { Connection } from '../lib/connection.mjs';
+import { Poller } from '../lib/poller.mjs';
+import { slotOf } from '../lib/slots.mjs';
 
 const PHONE = '0171 2345678';
 const HAS_ID = /^(send|chat\.(create|add|remove|leave|convert)|message\.react|account\.code)$/;
@@ -16,6 +18,7 @@ const keys = {};
 const moderated = [];
 const sockets = [];
 let cluster, hook, url;
+let oldGroup; // of the tenant `default`, which gets the policy group_presence in the last test
 
 const command = (...args) =>
   execFileSync(cluster.binary, [...args, '--data', cluster.data], {
@@ -112,7 +115,7 @@ async function connect(credential) {
     close: (code) => (session.closed = code),
   });
   session.send = (...frames) => socket.send(frames.map((frame) => JSON.stringify(frame)).join('\n'));
-  session.sees = (user, state) => until(`${user} is ${state}`, () => session.presence[user] === state, 10000);
+  session.sees = (user, state) => until(`${user} is ${state}`, () => session.presence[user] === state);
   sockets.push(socket);
   await until('the session starts', () => session.closed || session.frames.some(({ type }) => type === 'welcome'));
   return session;
@@ -163,7 +166,7 @@ test('with group_presence, the members of a small group see each other while the
   const [buyer, seller, plainBuyer] = await Promise.all(
     [token('buyer'), token('seller'), cluster.token('buyer'), cluster.token('seller')].map(connect),
   );
-  await ok(keys.default, 'chat.create', { members: ['buyer', 'seller'] });
+  oldGroup = await ok(keys.default, 'chat.create', { members: ['buyer', 'seller'] });
   buyer.send({ type: 'watch', id: 2, users: ['seller', ...others] });
   await buyer.sees('seller', 'offline');
   const { chat } = await ok(keys.shop, 'chat.create', { members: ['buyer', 'seller'] });
@@ -185,6 +188,19 @@ test('with group_presence, the members of a small group see each other while the
   await plainBuyer.sees('seller', 'offline');
 });
 
+test('a group that is a message request does not reveal the invited user', async () => {
+  const [wary, asker] = await Promise.all([token('wary'), token('asker')].map(connect));
+  await ok(token('wary'), 'settings', { requests: true });
+  wary.send({ type: 'watch', id: 2, users: ['asker'] });
+  await ok(keys.shop, 'chat.create', { as: 'asker', members: ['wary'] });
+  await wary.sees('asker', 'online');
+  await until('the request arrives', async () => (await ok(token('wary'), 'chats')).chats?.[0].request);
+  asker.send({ type: 'watch', id: 2, users: ['wary'] });
+  await asker.sees('wary', 'offline');
+  await ok(token('wary'), 'chat.answer', { chat: (await ok(token('wary'), 'chats')).chats[0].chat, verdict: 'accept' });
+  await asker.sees('wary', 'online');
+});
+
 test('a ban holds on every transport for every token, until it is lifted', async () => {
   const login = { tenant: 'shop', user: 'eve', password: 'correct horse' };
   const old = token('eve', { iat: seconds() - 60 });
@@ -197,10 +213,14 @@ test('a ban holds on every transport for every token, until it is lifted', async
   await ok(null, 'account.create', login);
   const link = await ok(old, 'upload', upload);
   const session = await connect(old);
+  const poller = new Poller({ port: cluster.port, token: () => old }, 'eve');
+  await poller.poll();
+  const polling = until('a poll is rejected', async () => (await poller.poll()).some(({ name }) => name === 'banned'));
 
   await ok(keys.shop, 'user.ban', { user: 'eve', reason: 'fraud' });
   await until('the socket is closed', () => session.closed, 5000);
   assert.equal(session.frames.at(-1).name, 'banned');
+  assert.ok(await within(polling, 5000), 'the open poll ends');
   for (const credential of [token('eve'), token('eve', { iat: seconds() + 30 })]) {
     assert.equal((await fails('banned', /^This user is banned\.$/, credential, 'chats')).status, 403);
     await fails('banned', /banned/, credential, 'upload', upload);
@@ -211,6 +231,7 @@ test('a ban holds on every transport for every token, until it is lifted', async
   assert.equal(await put(link), 403);
   await fails('banned', /banned/, null, 'account.login', login);
   await fails('unauthorized', /incorrect/, null, 'account.login', { ...login, password: 'wrong horse' });
+  await fails('banned', /banned/, null, 'account.code', { code: command('token', 'eve', '--tenant', 'shop', '--once') });
   await ok(cluster.token('eve'), 'chats');
   await ok(keys.shop, 'profile', { as: 'eve', name: 'Banned user' });
   assert.equal((await ok(keys.shop, 'user.export', { user: 'eve' })).ban.reason, 'fraud');
@@ -295,4 +316,33 @@ test('with before_profiles, the moderation webhook checks names and status texts
   const done = () => session.frames.filter(({ type }) => type === 'done').map(({ id }) => id);
   await until('both statuses are stored', () => done().length === 2);
   assert.deepEqual(done(), [2, 3], 'a status without text does not overtake a held one');
+});
+
+test('a ban and the presence of a group move with their slots', async () => {
+  await ok(keys.shop, 'user.ban', { user: 'mover' });
+  await ok(keys.shop, 'chat.create', { members: ['mia', 'max'] });
+  const [, hashKey] = /hash_key = "(\w{32})"/.exec(readFileSync(join(cluster.data, 'cluster.conf'), 'utf8'));
+  for (const user of ['mover', 'max']) {
+    const slot = slotOf(hashKey, `shop/${user}`);
+    command('cluster', 'move-slots', '--to', slot < 2048 ? '1' : '0', '--slots', `${slot}-${slot}`);
+  }
+  await fails('banned', /banned/, token('mover'), 'chats');
+  const { bans } = await ok(keys.shop, 'user.bans');
+  assert.deepEqual([bans.length, bans.filter(({ user }) => user === 'mover').length], [13, 1]);
+  const [mia] = await Promise.all([token('mia'), token('max')].map(connect));
+  mia.send({ type: 'watch', id: 2, users: ['max'] });
+  await mia.sees('max', 'online');
+});
+
+test('a group from before group_presence shares presence once a member reads it', async () => {
+  for (const name of cluster.names('store')) {
+    await cluster.term(name);
+    cluster.start(name, { env: { STORE_GROUP_PRESENCE: 'on' } });
+  }
+  await cluster.wait();
+  const buyer = await connect(cluster.token('buyer'));
+  buyer.send({ type: 'watch', id: 2, users: ['seller'] });
+  await buyer.sees('seller', 'offline');
+  await ok(cluster.token('buyer'), 'read', { chat: oldGroup.chat, seq: oldGroup.seq });
+  await buyer.sees('seller', 'online');
 });

@@ -79,6 +79,9 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
 {
     if (is_odd(position->request)) {
         notify_request(fsm, user, chat, ++position->request);
+        if (!mesh_id_is_direct(chat) && store_presence_is_shared_in_groups(fsm, chat)) {
+            store_presence_notify_router(fsm, user->id, true); /* changes no row */
+        }
     }
     if (position->standing != (uint32_t)standing) {
         update_feed(fsm, user, chat, false, standing == STORE_STANDING_LEFT && mesh_id_is_direct(chat));

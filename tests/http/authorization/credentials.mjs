@@ -32,6 +32,11 @@ export const credentials = [
   user('an expired token', { iat: seconds(-7200), exp: seconds(-3600) }, { rejected: 'token_expired' }),
   user('a token revoked by its jti', { iat: seconds(-60), jti: 'stolen' }, revoked({ jti: 'stolen' })),
   user('a token of a revoked user', { iat: seconds(-60) }, revoked({})),
+  user(
+    'a token of a banned user',
+    { iat: seconds(30) },
+    { rejected: 'banned', revoked: true, prepare: (f) => f.server.backend('user.ban', { user: f.user }) },
+  ),
   { name: 'a forged token', token: (f) => f.token({}, 'not the key of this server'), rejected: 'unauthorized' },
   { name: 'no credential', token: () => undefined, rejected: 'unauthorized', slow: true },
   ...PERMISSIONS.filter((name) => name !== 'as').map((name) => key(`an API key with ${name} and as`, [name, 'as'])),

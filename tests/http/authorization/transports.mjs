@@ -122,8 +122,8 @@ async function get(server, token, { type, ...fields }) {
   return { status, frame: JSON.parse(text) };
 }
 
-const WEBSOCKET = { session: true, closeCodes: { unauthorized: 4300, token_expired: 4301 } };
-const HTTP_SESSION = { session: true, closeCodes: { unauthorized: 401, token_expired: 401 } };
+const WEBSOCKET = { session: true, closeCodes: { unauthorized: 4300, banned: 4300, token_expired: 4301 } };
+const HTTP_SESSION = { session: true, closeCodes: { unauthorized: 401, banned: 401, token_expired: 401 } };
 
 export const transports = [
   { name: 'SSE', ...HTTP_SESSION, receiveOnly: true, exchange: events },

@@ -34,6 +34,10 @@ static void expect_acme(const mesh_conf *conf)
     assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_INVITATIONS), 100000);
     assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_SOCKETS), MESH_TENANT_UNSET);
     assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_CHATS), 5000);
+    assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_BACKEND_CREATES), 1);
+    assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_CHANGE_NAME), 0);
+    assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_BACKEND_CREATES), 0);
+    assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_CHANGE_NAME), 1);
     assert_string_equal(mesh_conf_tenant_name(conf, 0), "acme");
     assert_null(mesh_conf_tenant_name(conf, 1));
 }
@@ -41,7 +45,8 @@ static void expect_acme(const mesh_conf *conf)
 TEST(tenant_limits_override_the_global_ones)
 {
     mesh_conf *conf = mesh_conf_new(), *again = mesh_conf_new();
-    assert_int_equal(load(conf, ACME "        sockets = 2000\n        new_chats = 0\n"), MESH_OK);
+    assert_int_equal(load(conf, ACME "        sockets = 2000\n        new_chats = 0\n"
+ "        create_chats = backend\n        change_name = off\n"), MESH_OK);
     expect_acme(conf);
     char *text = NULL;
     size_t size;
@@ -69,6 +74,7 @@ TEST(invalid_tenant_limits_are_rejected)
 {
     assert_rejected(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
     assert_rejected(ACME "        sockets = 0\n", "tenant acme: sockets: invalid value");
+    assert_rejected(ACME "        create_chats = 1\n", "tenant acme: create_chats: invalid value");
     assert_rejected(ACME "        rate = -1\n", "tenant acme: rate: invalid value");
     assert_rejected(ACME "        lookups = 199\n", "tenant acme: lookups: invalid value");
     assert_rejected(ACME "        user_mib = 5 MiB\n", "tenant acme: user_mib: invalid value");
