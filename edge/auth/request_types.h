@@ -58,6 +58,8 @@ typedef enum edge_request_flag {
       "Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat.")              \
     X(HISTORY, history, edge_handle_history, READ, READ, 0, "page", "chat",                                            \
       "List the messages of a chat, paginated: the newest, or those before, after or around a message.")               \
+    X(SEARCH, search, edge_handle_search, READ, READ, 0, "search", "query",                                            \
+      "Search the messages of one chat or of all chats, paginated: pass `next` of a page as `after`.")                 \
     X(READ, read, edge_handle_read, OWN, WRITE, 0, "done", "chat seq",                                                 \
       "Mark all messages of a chat up to `seq` as read.")                                                              \
     X(READ_ALL, read_all, edge_handle_read_all, OWN, WRITE, 0, "done", "",                                             \

@@ -24,6 +24,7 @@
 #define EDGE_ATTACH_PER_TURN 256
 #define EDGE_DRAIN_EACH_MS 250 /* longest interval between two `reconnect` events while draining */
 #define EDGE_PAGE_MAX 200      /* maximum items in one page of a list */
+#define EDGE_SEARCH_LIMIT_MAX 50 /* results per page of a search */
 #define EDGE_CHATS_MAX 100     /* maximum chats in one page of `chats` */
 #define EDGE_IMPORT_MAX 200    /* maximum messages in one `chat.import` request */
 #define EDGE_SLOW_S_MAX 86400  /* longest interval of slow mode */

@@ -1,5 +1,5 @@
-/* Unicode normalization and segmentation, by utf8proc. Only edges use it. Stores must not, because its results
- * depend on the library's version, and replicas with different versions would apply a log entry differently. */
+/* Unicode normalization and segmentation, by utf8proc. A store must not use that library to apply a log entry,
+ * because its results depend on its version, and replicas with different versions would diverge. */
 #ifndef EDGE_UNICODE_H
 #define EDGE_UNICODE_H
 

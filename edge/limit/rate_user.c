@@ -15,6 +15,7 @@ struct edge_rate_user {
     unsigned sessions;
     edge_token_bucket limit;
     edge_token_bucket logins;
+    edge_token_bucket searches;
     TAILQ_ENTRY(edge_rate_user) idle; /* link in core->idle_user_rates while the user has no session */
 };
 
@@ -39,7 +40,7 @@ static void evict_refilled(const mesh_turn *turn, edge_core *core)
 {
     edge_rate_user *a;
     while ((a = TAILQ_FIRST(&core->idle_user_rates)) != NULL && is_full(turn, core, &a->limit) &&
-           is_full(turn, core, &a->logins)) {
+           is_full(turn, core, &a->logins) && is_full(turn, core, &a->searches)) {
         evict(core, a);
     }
 }
@@ -62,6 +63,7 @@ static edge_rate_user *find_or_add(const mesh_turn *turn, edge_core *core, const
         a->user = mesh_strdup(user);
         edge_token_bucket_init(&a->limit, core->burst, turn->now.mono);
         edge_token_bucket_init(&a->logins, core->burst, turn->now.mono);
+        edge_token_bucket_init(&a->searches, core->burst, turn->now.mono);
         mesh_table_put(core->user_rates, mesh_table_str(a->user), a);
         TAILQ_INSERT_TAIL(&core->idle_user_rates, a, idle);
     }
@@ -225,6 +227,16 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
     edge_rate_user *a = find_or_add(turn, core, s->user);
     return edge_token_bucket_take(&a->logins, core->rate, core->burst, EDGE_COST_LOGIN * EDGE_TOKEN_BUCKET_REQUEST,
                                   turn->now.mono, after_ms);
+}
+
+bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms)
+{
+    int64_t cost = (int64_t)(first ? EDGE_COST_SEARCH : 1) * EDGE_TOKEN_BUCKET_REQUEST;
+    if (!edge_token_bucket_take(&rate_of(turn, core, s)->searches, core->rate, core->burst, cost, turn->now.mono, after_ms)) {
+        return false;
+    }
+    edge_rate_tenant_charge(s, cost);
+    return true;
 }
 
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)

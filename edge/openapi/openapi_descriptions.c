@@ -73,6 +73,7 @@ static const struct {
     { &client__message_edit__descriptor, "mentions", MESH_MENTIONS_MAX },
     { &client__message_react__descriptor, "reaction", MESH_NAME_BYTES(MESH_REACTION_MAX) },
     { &client__history__descriptor, "limit", EDGE_PAGE_MAX },
+    { &client__search__descriptor, "limit", EDGE_SEARCH_LIMIT_MAX },
     { &client__chats__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__heads__descriptor, "chats", EDGE_CHATS_MAX },
     { &client__chat_rules__descriptor, "slow_s", EDGE_SLOW_S_MAX },

@@ -214,6 +214,7 @@ export const ASYNCHRONOUS = {
   history: { chat: id, options: history },
   search: { words: text, options: options({ chat: id, limit: seq }) },
   searchOlder: { words: text, chat: id, before: optional(count) },
+  searchServer: { words: text, options: options({ chat: id, after: text, limit: seq }) },
   who: { chat: id, seq, options: page },
   members: { chat: id, options: page },
   blocks: { options: page },

@@ -621,6 +621,15 @@ export class BaseClient extends ChannelMethods {
     return this.#call('searchOlder', words, chat, before);
   }
   /**
+   * @param {string} words
+   * @param {{chat?: string, after?: string, limit?: number}} [options]
+   * @returns {Promise<import('./index.js').SearchPage>}
+   */
+  async searchServer(words, options = {}) {
+    const { messages = [], next } = await this.#call('ask', 'search', { ...options, query: words });
+    return { messages, next };
+  }
+  /**
    * @param {string} chat
    * @param {number} seq
    * @param {{after?: string, limit?: number}} [options]

@@ -436,6 +436,11 @@ export declare class Client {
   /** Searches a chat's older messages on the server, until a page has matches or 2,000 messages have been scanned. */
   searchOlder(words: string, chat: string, before?: number): Promise<Older>;
   /**
+   * Searches texts and file names on the server, in one chat or in all. A page may be empty although more follow. Pass
+   * its `next` as `after` until a page has none.
+   */
+  searchServer(words: string, options?: { chat?: string; after?: string; limit?: number }): Promise<SearchPage>;
+  /**
    * Edits, deletions and reactions are applied optimistically in `changed` and `history`. `pending` lists the
    * unconfirmed ones.
    *
@@ -612,6 +617,12 @@ export declare class Accounts {
   logOut(token: string, options?: { everywhere?: boolean }): Promise<void>;
   /** Deletes the account permanently. */
   remove(token: string, password: string): Promise<void>;
+}
+
+/** A page of `searchServer`. The search is complete if `next` is absent. */
+export interface SearchPage {
+  messages: Message[];
+  next?: string;
 }
 
 /** Returns the [start, end) offsets at which the search words occur in a text, for highlighting. */

@@ -18,8 +18,12 @@
 #include "store/apply/common/names.h"
 #include "store/apply/read/message_finder.h"
 #include "store/apply/read/read.h"
+#include "store/apply/read/search_text.h"
 
 #define DEFAULT_ROWS 50
+/* One search read ends after this many entries or bytes, because messages wait while it runs. */
+#define STORE_SEARCH_ENTRIES 128
+#define STORE_SEARCH_BYTES 32768
 
 typedef struct view { /* the part of a chat that one user may see */
     store_fsm *fsm;
@@ -305,6 +309,89 @@ static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *
     return err != MESH_OK ? err : finder.error;
 }
 
+/* ---- search ---- */
+
+/* Adds the size of the folded text to v->bytes, because folding can make a text many times longer. */
+static bool is_match(view *v, store_search_text *search, const Mesh__Entry *entry)
+{
+    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted) {
+        return false;
+    }
+    store_search_text_clear(search);
+    store_search_text_add(search, (mesh_slice){ entry->body.data, entry->body.len });
+    for (size_t i = 0; i < entry->n_attachments; i++) {
+        const char *name = entry->attachments[i]->name;
+        store_search_text_add(search, (mesh_slice){ (const uint8_t *)name, strlen(name) });
+    }
+    v->bytes += search->text.size;
+    return store_search_text_matches(search);
+}
+
+/* Adds the row's entry to the page if it matches. The stored text is tested first, which is cheap. A match is tested
+ * again in the form that this user sees, where the message may be deleted or its text withheld. */
+static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mesh_slice value, Mesh__Page *page)
+{
+    ProtobufCMessage *row;
+    Mesh__Entry *entry;
+    v->bytes += value.size;
+    if (mesh_wire_unpack(&mesh__entry__descriptor, value, v->arena, &row) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    if (!is_match(v, search, (const Mesh__Entry *)row)) {
+        return MESH_OK;
+    }
+    mesh_err err = unpack(v, seq, value, &entry);
+    if (err == MESH_OK && is_match(v, search, entry)) {
+        page->entries[page->n_entries++] = entry;
+        v->bytes += mesh_wire_size(entry);
+    }
+    return err;
+}
+
+/* Scans the visible entries below history->before, newest first. */
+static mesh_err search_entries(view *v, store_search_text *search, const Mesh__History *history, Mesh__Page *page)
+{
+    size_t limit = history->limit == 0 ? DEFAULT_ROWS : mesh_min(history->limit, STORE_SEARCH_ENTRIES);
+    page->entries = mesh_arena_alloc(v->arena, limit * sizeof *page->entries);
+    store_key key;
+    store_key_entries(&key, v->chat->slot, v->chat->id);
+    store_kv_iter *it = store_kv_iter_new(v->fsm->kv, store_key_slice(&key));
+    uint64_t seq = shown_upto(v, history->before > 0 ? history->before - 1 : UINT64_MAX);
+    uint64_t at = 0; /* the iterator's current seq */
+    mesh_err err = MESH_OK;
+    for (size_t n = 0; err == MESH_OK && seq != 0 && page->n_entries < limit && n < STORE_SEARCH_ENTRIES &&
+                       v->bytes < STORE_SEARCH_BYTES;
+         n++) {
+        if (seq + 1 == at) {
+            store_kv_iter_prev(it);
+        } else {
+            store_key_entry(&key, v->chat->slot, v->chat->id, seq);
+            store_kv_iter_seek_back(it, store_key_slice(&key));
+        }
+        at = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
+        if (at == seq) {
+            err = search_row(v, search, seq, store_kv_iter_value(it), page);
+        }
+        seq = shown_upto(v, at == seq ? seq - 1 : at); /* entries are missing only if the data is damaged */
+    }
+    err = err == MESH_OK ? store_kv_iter_status(it) : err;
+    store_kv_iter_destroy(&it);
+    page->next_before = seq != 0 ? seq + 1 : 0;
+    return err;
+}
+
+/* Errors: MESH_MALFORMED if the query has no words or too many, MESH_CORRUPT. */
+static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *page)
+{
+    store_search_text search;
+    mesh_err err =
+        store_search_text_init(&search, history->query) ? search_entries(v, &search, history, page) : MESH_MALFORMED;
+    store_search_text_fini(&search);
+    return err;
+}
+
+/* ---- requests ---- */
+
 mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
                                   Mesh__Page *page)
 {
@@ -347,7 +434,14 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     page->chat = mesh_arena_strdup(arena, chat->id);
     page->oldest_available = shown_from(&v, 1);
     page->last_seq = shown_upto(&v, UINT64_MAX);
-    err = history->messages_only ? fill_messages(v, history, page) : fill_page(&v, history, page);
+    bool searches = history->query[0] != '\0';
+    err = searches                 ? fill_matches(&v, history, page)
+          : history->messages_only ? fill_messages(v, history, page)
+                                   : fill_page(&v, history, page);
+    if (searches && err == MESH_MALFORMED) {
+        store_entry_respond_fault(arena, answer, FAULT_INVALID);
+        return;
+    }
     if (err != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;

@@ -63,6 +63,8 @@ export const rows = [
   row('history', 'page', inChat(), READ, PAST_MEMBERS, { reveals: true }),
   row('history after', 'page', (f) => ({ chat: f.chat, after: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
   row('history around', 'page', (f) => ({ chat: f.chat, around: f.late.seq }), READ, PAST_MEMBERS, { reveals: true }),
+  row('search', 'search', (f) => ({ chat: f.chat, query: 'x' }), READ, PAST_MEMBERS),
+  row('search in all chats', 'search', () => ({ query: 'x' }), READ),
   row('history of a thread', 'page', (f) => ({ chat: f.chat, thread: f.early.seq }), READ, PAST_MEMBERS, {
     reveals: true,
   }),

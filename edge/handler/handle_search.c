@@ -1,0 +1,216 @@
+/* Handler for `search`.
+ *
+ * A store serves a search as a history read with a filter, and scans only a few entries per read, so that it is never
+ * kept from messages for long. The edge sends these reads one after another. It responds when the page is full, or
+ * when the request or the user's search rate limit allows no further read. The response has a cursor to continue from.
+ *
+ * A search of all chats follows the user's chat list. A cursor is "INBOX_SEQ.BEFORE.CHAT": continue in CHAT below the
+ * seq BEFORE, and then with the chats that are listed below INBOX_SEQ. CHAT is empty between two chats. A cursor grants
+ * nothing, because the store authorizes every read. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "edge/handler/handle_channel.h"
+#include "edge/limit/rate_user.h"
+#include "edge/session/client_event.h"
+#include "edge/session/handlers.h"
+#include "edge/upstream/upstream.h"
+#include "mesh/id.h"
+
+#define EDGE_SEARCH_QUERY_MAX 256 /* bytes */
+#define EDGE_SEARCH_READS_MAX 40 /* store reads per request */
+#define LIMIT_DEFAULT 20
+#define STATE_BYTES 32768 /* a page ends early when its messages exceed about this size */
+#define CURSOR_MAX (2 * 21 + MESH_QID_MAX + 1)
+
+static edge_on_response on_response;
+
+static bool is_finished(const Mesh__SearchState *state)
+{
+    return state->n_chats == 0 && !state->more_chats;
+}
+
+static void respond(const edge_ctx *ctx, const Mesh__SearchState *state)
+{
+    char next[CURSOR_MAX] = "";
+    if (!is_finished(state)) {
+        (void)snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu64 ".%s",
+                       state->n_chats > 0 ? state->chats[0]->inbox_seq : state->inbox_seq, state->before,
+                       state->n_chats > 0 ? edge_client_event_bare(state->chats[0]->chat) : "");
+    }
+    Client__SearchResults results = CLIENT__SEARCH_RESULTS__INIT;
+    results.next = next;
+    results.n_messages = state->n_found;
+    results.messages = mesh_arena_alloc(ctx->turn->arena, (state->n_found + 1) * sizeof *results.messages);
+    for (size_t i = 0; i < state->n_found; i++) {
+        results.messages[i] = mesh_arena_alloc(ctx->turn->arena, sizeof **results.messages);
+        edge_client_event_message_for(ctx->turn->arena, ctx->session, state->found[i], results.messages[i]);
+    }
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_SEARCH;
+    event.search = &results;
+    edge_ctx_reply(ctx, &event);
+}
+
+/* Sends the next read: of the current chat, or else of the chat list. Returns false if nothing was sent. For the first
+ * read of a request, the client has then received an error. */
+static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
+{
+    Mesh__History history = MESH__HISTORY__INIT;
+    Mesh__UserChats list = MESH__USER_CHATS__INIT;
+    MESH_MSG(msg, USER_CHATS, user_chats, &list);
+    Mesh__Msg__BodyCase answer = MESH__MSG__BODY_USER_CHAT_PAGE;
+    char *key = list.user = history.user = ctx->session->user;
+    list.before = state->inbox_seq;
+    list.limit = EDGE_SEARCH_READS_MAX;
+    if (state->n_chats > 0) {
+        key = history.chat = state->chats[0]->chat;
+        history.before = state->before;
+        history.query = state->query;
+        history.limit = state->limit - (uint32_t)state->n_found;
+        msg.body_case = MESH__MSG__BODY_HISTORY;
+        msg.history = &history;
+        answer = MESH__MSG__BODY_PAGE;
+    }
+    bool first = state->reads++ == 0;
+    uint32_t after_ms;
+    if (first && !edge_upstream_charge(ctx, &msg)) {
+        return false;
+    }
+    if (!edge_rate_user_search(ctx->turn, ctx->core, ctx->session, first, &after_ms)) {
+        if (first) {
+            edge_session_chat_limited(ctx->turn, ctx->core, ctx->session, ctx->id, after_ms,
+                                      "Too many searches. Try again shortly.", "search");
+        }
+        return false;
+    }
+    mesh_fault refused;
+    edge_request *r = first
+                          ? edge_upstream_send(ctx, &msg, key, answer)
+                          : edge_pending_send(ctx->turn, ctx->core, ctx->session, ctx->id, &msg, key, answer, &refused);
+    if (r != NULL) {
+        r->on_response = on_response;
+        r->uncharged = true;
+        mesh_wire_pack(state, &r->saved);
+    }
+    return r != NULL;
+}
+
+static void leave_chat(Mesh__SearchState *state)
+{
+    state->inbox_seq = state->chats[0]->inbox_seq;
+    state->chats++;
+    state->n_chats--;
+    state->before = 0;
+}
+
+static void take_page(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh__Page *page)
+{
+    Mesh__Entry **found = mesh_arena_alloc(ctx->turn->arena, (state->n_found + page->n_entries + 1) * sizeof *found);
+    for (size_t i = 0; i < state->n_found + page->n_entries; i++) {
+        found[i] = i < state->n_found ? state->found[i] : page->entries[i - state->n_found];
+    }
+    state->found = found;
+    state->n_found += page->n_entries;
+    state->before = page->next_before;
+    if (page->next_before == 0) {
+        leave_chat(state);
+    }
+}
+
+/* Returns true if the fault only means that the user can no longer read a chat of their list. */
+static bool is_skipped(const Mesh__SearchState *state, const Mesh__Fault *fault)
+{
+    return state->all_chats && state->n_chats > 0 && (fault->code == FAULT_NOT_FOUND || fault->code == FAULT_DENIED);
+}
+
+static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    ProtobufCMessage *message;
+    if (mesh_wire_unpack(&mesh__search_state__descriptor, saved, ctx->turn->arena, &message) != MESH_OK) {
+        edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
+        return true;
+    }
+    Mesh__SearchState *state = (Mesh__SearchState *)message;
+    if (response->body_case == MESH__MSG__BODY_PAGE) {
+        take_page(ctx, state, response->page);
+    } else if (response->body_case == MESH__MSG__BODY_USER_CHAT_PAGE) {
+        state->chats = response->user_chat_page->chats;
+        state->n_chats = response->user_chat_page->n_chats;
+        state->more_chats = response->user_chat_page->has_more;
+    } else if (response->fault->code == FAULT_INVALID) {
+        edge_upstream_invalid(ctx, "query: must have 1 to 16 words; punctuation is ignored");
+        return true;
+    } else if (is_skipped(state, response->fault)) {
+        leave_chat(state);
+    } else {
+        return false;
+    }
+    if (is_finished(state) || state->n_found >= state->limit || state->reads == EDGE_SEARCH_READS_MAX ||
+        mesh_wire_size(state) > STATE_BYTES || !read_next(ctx, state)) {
+        respond(ctx, state);
+    }
+    return true;
+}
+
+/* Parses a number and the dot after it. Returns the rest of the text, or NULL. */
+static const char *parse_number(const char *text, uint64_t *number_p)
+{
+    size_t digits = strspn(text, "0123456789");
+    *number_p = strtoull(text, NULL, 10);
+    return digits > 0 && text[digits] == '.' ? text + digits + 1 : NULL;
+}
+
+/* Reads the cursor into `state`. Returns the chat to continue in, "" if there is none, or NULL for an invalid cursor. */
+static const char *parse_cursor(const Client__Search *search, Mesh__SearchState *state)
+{
+    if (search->after[0] == '\0') {
+        return search->chat;
+    }
+    const char *rest = parse_number(search->after, &state->inbox_seq);
+    rest = rest != NULL ? parse_number(rest, &state->before) : NULL;
+    if (rest == NULL || !state->all_chats) {
+        return rest != NULL && strcmp(rest, search->chat) == 0 ? rest : NULL;
+    }
+    return state->inbox_seq != 0 && (rest[0] == '\0' ? state->before == 0 : mesh_id_valid(rest)) ? rest : NULL;
+}
+
+static const char *check_fields(const edge_ctx *ctx, const Client__Search *search)
+{
+    if (search->query[0] == '\0') {
+        return "query: must not be empty";
+    }
+    if (search->chat[0] != '\0' && !mesh_id_valid(search->chat)) {
+        return edge_field_check_id(ctx, "chat", search->chat);
+    }
+    if (search->limit > EDGE_SEARCH_LIMIT_MAX) {
+        return edge_field_check_number(ctx, "limit", search->limit, EDGE_SEARCH_LIMIT_MAX);
+    }
+    return edge_field_check_bytes(ctx, "query", search->query, EDGE_SEARCH_QUERY_MAX);
+}
+
+void edge_handle_search(const edge_ctx *ctx, const Client__Search *search)
+{
+    Mesh__SearchState state = MESH__SEARCH_STATE__INIT;
+    state.query = search->query;
+    state.limit = search->limit == 0 ? LIMIT_DEFAULT : search->limit;
+    state.more_chats = state.all_chats = search->chat[0] == '\0';
+    const char *error = check_fields(ctx, search);
+    const char *chat = parse_cursor(search, &state);
+    if (error != NULL || chat == NULL) {
+        edge_upstream_invalid(ctx, error != NULL ? error : "after: must be `next` of a page of the same search");
+        return;
+    }
+    Mesh__HeadAsk current = MESH__HEAD_ASK__INIT, *chats = &current;
+    if (chat[0] != '\0') {
+        current.chat = edge_upstream_qualify(ctx, chat);
+        current.inbox_seq = state.inbox_seq;
+        state.chats = &chats;
+        state.n_chats = 1;
+    }
+    if (edge_handle_channels_ready(ctx)) {
+        read_next(ctx, &state);
+    }
+}
