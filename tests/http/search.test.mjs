@@ -105,7 +105,7 @@ test('a search finds only what the user sees in history', async () => {
 });
 
 test('a search finds the names of attachments', async () => {
-  const link = await ok('fay', 'upload', { content_type: 'text/plain', size: 2 });
+  const link = await ok('fay', 'upload', { to: 'gus', content_type: 'text/plain', size: 2 });
   await fetch(new URL(link.url, server.url), { method: 'PUT', headers: { 'Content-Type': 'text/plain' }, body: 'hi' });
   const attachments = [{ ref: link.ref, name: 'Résumé_2024.txt', content_type: 'text/plain', size: 2 }];
   const { chat } = await ok('fay', 'send', { to: 'gus', body: 'here', attachments });
