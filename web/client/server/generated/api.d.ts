@@ -302,6 +302,11 @@ export interface Requests {
     request: { after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
     response: ReportListData & IgnoredData & { type: "reports" };
   };
+  /** Search the messages of one chat or of all chats, paginated: pass `next` of a page as `after`. */
+  'search': {
+    request: { query: string; chat?: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: SearchResultsData & IgnoredData & { type: "search" };
+  };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
     request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
@@ -410,6 +415,7 @@ type PushSettingsFields = { zone?: string; locale?: string; previews?: boolean; 
 type QuietHoursFields = { from?: number; to?: number };
 type ReportListData = { reports?: Array<OpenReportData>; next?: string };
 type ReporterData = { user?: string; tsMs?: number; reason?: string };
+type SearchResultsData = { messages?: Array<protocol.Message>; next?: string };
 type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string> };
 type TenantBanData = { user?: string; untilMs?: number; reason?: string; tsMs?: number };
 type TenantBanListData = { bans?: Array<TenantBanData>; next?: string };
