@@ -338,7 +338,9 @@ static void start_files(serve *s)
         s->media_gc = edge_media_gc_new(uv, s->media, s->core, s->out);
     }
     if (edge_media_get_dir(s->media) != NULL) {
-        edge_media_conns_conf conf = { .uv = uv, .media = s->media, .release = on_release, .release_arg = s, .check_user = check_uploader };
+        edge_media_conns_conf conf = {
+            .uv = uv, .media = s->media, .release = on_release, .release_arg = s, .check_user = check_uploader
+        };
         s->files = edge_media_conns_new(&conf);
     }
 }

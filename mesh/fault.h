@@ -57,7 +57,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 /* denied: the chat already has regular messages, so history cannot be imported */
 #define FAULT_DETAIL_BEGUN "begun"
-#define FAULT_DETAIL_DELETED "deleted" /* conflict: the chat ID belongs to a deleted chat */
+#define FAULT_DETAIL_DELETED "deleted"     /* conflict: the chat ID belongs to a deleted chat */
 #define FAULT_DETAIL_LATE "late"           /* denied: the time limit for editing or deleting has passed */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
 #define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */
@@ -76,7 +76,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
 /* denied: the requester is banned from the chat, or the user in Fault.users is, who therefore cannot be added */
 #define FAULT_DETAIL_BANNED "banned"
-#define FAULT_DETAIL_CREATE "create" /* denied: only the backend may create chats in this tenant */
+#define FAULT_DETAIL_CREATE "create"   /* denied: only the backend may create chats in this tenant */
 #define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */
 #define FAULT_DETAIL_POSTS "posts"     /* rate_limited: the subscribers of the channel exceed store.channel_posts */
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */

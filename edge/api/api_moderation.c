@@ -86,7 +86,7 @@ static edge_on_response on_page;
 
 static void ask(const edge_ctx *ctx, listing list, const Mesh__TenantPage *page)
 {
-    mesh_qid key;
+    mesh_qid key = { "" };
     Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
     scan.reports = list.reports != 0;
     scan.after = page->after;

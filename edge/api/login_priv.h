@@ -25,7 +25,7 @@ struct edge_login_request { /* state of one account request */
     mesh_ms revoked_ms;
     bool banned;
     uint64_t banned_until_ms; /* 0 for a permanent ban */
-    edge_jwt_claims code; /* claims of the one-time code being exchanged */
+    edge_jwt_claims code;     /* claims of the one-time code being exchanged */
 };
 
 #define EDGE_LOGIN_DIGEST 33

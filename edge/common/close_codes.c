@@ -58,9 +58,9 @@ unsigned edge_close_status(uint32_t fault)
         { FAULT_UNKNOWN_TYPE, 404 }, { FAULT_TOO_BIG, 413 },       { FAULT_TEXT_TOO_LONG, 413 },
         { FAULT_UNAUTHORIZED, 401 }, { FAULT_TOKEN_EXPIRED, 401 }, { FAULT_NOT_FOUND, 404 },
         { FAULT_DENIED, 403 },       { FAULT_REPLACED, 409 },      { FAULT_CONFLICT, 409 },
-        { FAULT_NO_SUCH_USER, 404 }, { FAULT_REFUSED, 403 }, { FAULT_BANNED, 403 },       { FAULT_UNSUPPORTED, 501 },
-        { FAULT_RATE_LIMITED, 429 }, { FAULT_BUSY, 503 },          { FAULT_UNAVAILABLE, 503 },
-        { FAULT_DISK_FULL, 503 },
+        { FAULT_NO_SUCH_USER, 404 }, { FAULT_REFUSED, 403 },       { FAULT_BANNED, 403 },
+        { FAULT_UNSUPPORTED, 501 },  { FAULT_RATE_LIMITED, 429 },  { FAULT_BUSY, 503 },
+        { FAULT_UNAVAILABLE, 503 },  { FAULT_DISK_FULL, 503 },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         if ((uint32_t)rows[i].fault == fault) {

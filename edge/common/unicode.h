@@ -16,8 +16,8 @@ char *edge_unicode_normalize(const char *text, edge_unicode_form form);
 size_t edge_unicode_characters(const char *text);
 /* Returns true if mesh_content_name accepts the name, and the name has at most max grapheme clusters. */
 bool edge_unicode_is_name(const char *name, size_t max);
-/* Returns true if the text is exactly one emoji (UTS #51): a flag, a keycap, or pictographs that are joined by ZWJ, each
- * with an optional skin tone or variation selector. */
+/* Returns true if the text is exactly one emoji (UTS #51): a flag, a keycap, or pictographs that are joined by ZWJ,
+ * each with an optional skin tone or variation selector. */
 bool edge_unicode_is_emoji(const char *text);
 
 #endif

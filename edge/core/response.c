@@ -173,7 +173,8 @@ static void put_erased(const edge_ctx *ctx, const Mesh__EraseTold *from)
 static const char *chat_limit_of(const mesh_turn *turn, const Mesh__Fault *fault)
 {
     enum { SIZE = MESH_QID_MAX + 128 };
-    const char *limit = strcmp(fault->detail, FAULT_DETAIL_INVITED) == 0 ? "4,000 unanswered chats for group invitations"
+    const char *limit = strcmp(fault->detail, FAULT_DETAIL_INVITED) == 0
+                            ? "4,000 unanswered chats for group invitations"
                         : strcmp(fault->detail, FAULT_DETAIL_ASKED) == 0 ? "5,000 unanswered chats"
                                                                          : "10,000 created or answered chats";
     char *text = mesh_arena_alloc(turn->arena, SIZE);
@@ -338,7 +339,8 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
             edge_rate_user_charge_response(turn, core, ctx.session, msg, size);
         }
         bool handled = done.on_response != NULL && done.on_response(&ctx, msg, mesh_buf_slice(&done.saved));
-        if (!handled && (msg->body_case == MESH__MSG__BODY_MEMBER_LIST || msg->body_case == MESH__MSG__BODY_CHAT_LIST)) {
+        if (!handled &&
+            (msg->body_case == MESH__MSG__BODY_MEMBER_LIST || msg->body_case == MESH__MSG__BODY_CHAT_LIST)) {
             edge_profiles_complete(&ctx, msg, put_answer);
         } else if (!handled) {
             put_answer(&ctx, msg);

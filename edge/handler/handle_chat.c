@@ -110,7 +110,8 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
         return;
     }
     to.chosen_id = create->chat[0] != '\0';
-    if ((to.chosen_id && !accept_chosen_id(ctx, create)) || !edge_metadata_accept(ctx, create->metadata, &to.metadata)) {
+    if ((to.chosen_id && !accept_chosen_id(ctx, create)) ||
+        !edge_metadata_accept(ctx, create->metadata, &to.metadata)) {
         return;
     }
     mesh_qid chat;

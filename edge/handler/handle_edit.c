@@ -155,7 +155,8 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
 
 bool edge_handle_has_more(const Client__Send *send)
 {
-    return send->reply_to != 0 || send->n_mentions > 0 || send->mention_all || send->forward != NULL || send->metadata[0] != '\0';
+    return send->reply_to != 0 || send->n_mentions > 0 || send->mention_all || send->forward != NULL ||
+           send->metadata[0] != '\0';
 }
 
 const char *edge_handle_send_options(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)

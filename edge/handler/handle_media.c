@@ -83,7 +83,8 @@ static void put_upload(const edge_ctx *ctx, const Client__Upload *upload)
     bool ours = edge_media_ref_id(ref, name);
     assert(ours);
     const char *user = ctx->session->by_key ? "" : file.user;
-    mesh_ms until = edge_media_put_upload(ctx->core->media, name, user, file.type, file.size, ctx->turn->now.wall, &url);
+    mesh_ms until =
+        edge_media_put_upload(ctx->core->media, name, user, file.type, file.size, ctx->turn->now.wall, &url);
     put_link(ctx, &url, until, ref, edge_media_is_write_once(ctx->core->media));
 }
 

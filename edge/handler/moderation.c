@@ -30,7 +30,7 @@ struct edge_held_message {
     edge_verdict_kind kind;
     /* the replacement text, rejection reason or error; see edge_verdict */
     char *text;
-    edge_on_response *on_response; /* see edge_moderation_submit_profile */
+    edge_on_response *on_response;             /* see edge_moderation_submit_profile */
     TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
     TAILQ_ENTRY(edge_held_message) asked;      /* link in the list of messages that have no verdict yet */
     TAILQ_ENTRY(edge_held_message) call;       /* link in the list of messages not yet passed to the I/O layer */
@@ -269,7 +269,8 @@ static bool on_rejected(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     return true;
 }
 
-static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict, edge_on_response *on_response)
+static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict,
+                          edge_on_response *on_response)
 {
     edge_request *r;
     switch (verdict->kind) {
@@ -407,7 +408,8 @@ static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
         return true;
     }
     return core->moderation->hook->before_chats != 0 &&
-           (is_edit(msg) ? msg->chat_edit->name[0] != '\0' || msg->chat_edit->picture != NULL || msg->chat_edit->metadata[0] != '\0'
+           (is_edit(msg) ? msg->chat_edit->name[0] != '\0' || msg->chat_edit->picture != NULL ||
+                               msg->chat_edit->metadata[0] != '\0'
                          : msg->chat_create->name[0] != '\0' || msg->chat_create->metadata[0] != '\0');
 }
 

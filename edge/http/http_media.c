@@ -286,7 +286,7 @@ static bool begin_check(transfer *t)
     const edge_media_conns_conf *conf = &t->set->conf;
     if (conf->check_user != NULL && mesh_qid_valid(t->m.link.user)) {
         t->check = conf->check_user(conf->release_arg, t->m.link.user);
-        t->deadline = mesh_clock_now().mono + EDGE_MEDIA_CHECK_MS;
+        t->deadline = mesh_clock_now().mono + EDGE_MEDIA_BAN_CHECK_MS;
         t->set->checking += t->check != 0;
     }
     return t->check != 0;

@@ -24,7 +24,7 @@
 #define EDGE_MEDIA_LINGER_MS 5000
 /* Time that an upload waits for the ban check. Without a response it proceeds, because a banned user cannot send a
  * message with the file. */
-#define EDGE_MEDIA_CHECK_MS 2000
+#define EDGE_MEDIA_BAN_CHECK_MS 2000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */
 
 typedef struct edge_media_conns edge_media_conns;

@@ -321,8 +321,8 @@ bool edge_media_is_write_once(const edge_media *media)
     return media->write_once;
 }
 
-mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type, uint64_t size, mesh_ms wall,
-                              mesh_buf *url)
+mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type,
+                              uint64_t size, mesh_ms wall, mesh_buf *url)
 {
     mesh_ms begin = edge_media_signed_url_begin(wall);
     mesh_ms until = begin + 2 * EDGE_MEDIA_SIGNED_URL_MS;

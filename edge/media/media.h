@@ -41,8 +41,8 @@ mesh_slice edge_media_key(const edge_media *media);
 bool edge_media_is_write_once(const edge_media *media);
 /* These functions append an upload or download URL, which may be relative to the edge's URL. They return its expiry as
  * wall-clock time. */
-mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type, uint64_t size, mesh_ms wall,
-                              mesh_buf *url);
+mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type,
+                              uint64_t size, mesh_ms wall, mesh_buf *url);
 mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *type, const char *name,
                                 mesh_ms wall, mesh_buf *url);
 

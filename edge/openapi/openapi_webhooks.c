@@ -57,7 +57,7 @@ static void put_events(edge_json_schemas *to, mesh_buf *out)
                   "\"joined\",\"left\"]},"
                   "\"kind\":{\"type\":\"string\"},\"user\":{\"type\":\"string\"},\"reason\":{\"type\":\"string\"},"
                   "\"system\":{\"type\":\"boolean\"},"
-"\"reply_to\":{\"type\":\"integer\"},\"imported\":{\"type\":\"boolean\",\"description\":"
+                  "\"reply_to\":{\"type\":\"integer\"},\"imported\":{\"type\":\"boolean\",\"description\":"
                   "\"The message is imported history and has its original timestamp.\"}");
     put_message(to, out);
     mesh_buf_puts(out, "}}}" END_CALL ",\"responses\":{\"2XX\":{\"description\":\"The events were received.\"}}}}");
@@ -65,7 +65,9 @@ static void put_events(edge_json_schemas *to, mesh_buf *out)
 
 static void put_before(edge_json_schemas *to, mesh_buf *out)
 {
-    begin_call("before", false, "Moderation webhook: called before a message, an edit, a group's name or avatar, a display name or a status text is stored. The last two have no chat.",
+    begin_call("before", false,
+               "Moderation webhook: called before a message, an edit, a group's name or avatar, a display name or a "
+               "status text is stored. The last two have no chat.",
                "\"before\":{\"type\":\"object\",\"required\":[\"kind\",\"sender\"],\"properties\":{"
                "\"kind\":{\"enum\":[\"text\",\"edited\",\"renamed\",\"created\",\"profile\",\"status\"]},"
                "\"text\":{\"type\":\"string\"},\"to\":{\"type\":\"string\"},"

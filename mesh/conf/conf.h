@@ -66,20 +66,20 @@ typedef struct mesh_conf mesh_conf;
 
 typedef enum mesh_setting_type {
     MESH_SETTING_INT,
-    MESH_SETTING_TEXT,    /* up to MESH_SETTING_MAX bytes of UTF-8 without control characters */
-    MESH_SETTING_PATH,    /* like TEXT; a file or directory name */
-    MESH_SETTING_WORDS,   /* like TEXT; a space-separated list */
-    MESH_SETTING_NAME,    /* same syntax as a node name */
-    MESH_SETTING_HEX,     /* 32 hex digits */
-    MESH_SETTING_TENANTS, /* space-separated, at least one */
-    MESH_SETTING_ORIGINS, /* see mesh/origin.h */
-    MESH_SETTING_RANGES,  /* see mesh_ip_filter_parse */
-    MESH_SETTING_LEVEL,   /* debug, info, warn, error */
-    MESH_SETTING_SWITCH,  /* on (1) or off (0) */
-    MESH_SETTING_USERS,   /* known (1) or any (0) */
-    MESH_SETTING_CREATORS, /* backend (1) or anyone (0) */
+    MESH_SETTING_TEXT,      /* up to MESH_SETTING_MAX bytes of UTF-8 without control characters */
+    MESH_SETTING_PATH,      /* like TEXT; a file or directory name */
+    MESH_SETTING_WORDS,     /* like TEXT; a space-separated list */
+    MESH_SETTING_NAME,      /* same syntax as a node name */
+    MESH_SETTING_HEX,       /* 32 hex digits */
+    MESH_SETTING_TENANTS,   /* space-separated, at least one */
+    MESH_SETTING_ORIGINS,   /* see mesh/origin.h */
+    MESH_SETTING_RANGES,    /* see mesh_ip_filter_parse */
+    MESH_SETTING_LEVEL,     /* debug, info, warn, error */
+    MESH_SETTING_SWITCH,    /* on (1) or off (0) */
+    MESH_SETTING_USERS,     /* known (1) or any (0) */
+    MESH_SETTING_CREATORS,  /* backend (1) or anyone (0) */
     MESH_SETTING_REACTIONS, /* emoji (1) or any (0) */
-    MESH_SETTING_ACCOUNTS /* off (0), on (1) or known (2) */
+    MESH_SETTING_ACCOUNTS   /* off (0), on (1) or known (2) */
 } mesh_setting_type;
 
 #define MESH_SETTING_MAX 512
@@ -110,7 +110,7 @@ typedef struct mesh_hook_conf {
     uint32_t events;
     mesh_moderation_default before_default;
     uint32_t before_ms;
-    uint32_t before_chats; /* if 1, the moderation webhook also checks group names and avatars */
+    uint32_t before_chats;    /* if 1, the moderation webhook also checks group names and avatars */
     uint32_t before_profiles; /* if 1, it also checks display names and status texts */
     /* seconds without delivery after which a message triggers an `undelivered` event; 0 disables the event */
     uint32_t undelivered_s;
@@ -132,7 +132,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_CHANGE_NAME,     /* users may change their display name */
     MESH_TENANT_EMOJI_ONLY,      /* a reaction must be an emoji */
     MESH_TENANT_GROUP_PRESENCE,  /* the members of a small group see each other's presence */
-    MESH_TENANT_USER_SEARCH, /* 1 if users may search for each other */
+    MESH_TENANT_USER_SEARCH,     /* 1 if users may search for each other */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 

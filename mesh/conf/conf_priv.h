@@ -36,7 +36,7 @@ bool mesh_conf_name_valid(const char *name); /* node or tenant name */
 const char *mesh_conf_choice_word(mesh_setting_type type, bool value);
 /* Returns false if the type has no such word. */
 bool mesh_conf_choice_parse(mesh_setting_type type, const char *text, int64_t *number);
-bool mesh_conf_url_valid(const char *url);   /* http or https, with a host */
+bool mesh_conf_url_valid(const char *url); /* http or https, with a host */
 
 /* Copies the next word of a space-separated setting value to `word` and advances *list_p past it. Returns false at the
  * end of the list. */

@@ -58,7 +58,8 @@ static bool purpose_valid(const mesh_hook_conf *hook)
 {
     bool moderates = hook->before_default != MESH_MODERATION_NONE;
     return moderates ? hook->events == 0 && hook->undelivered_s == 0 && hook->tenant[0] == '\0'
-                     : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0 && hook->before_profiles == 0;
+                     : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0 &&
+                           hook->before_profiles == 0;
 }
 
 static bool are_in_conflict(const mesh_hook_conf *a, const mesh_hook_conf *b)
@@ -192,13 +193,13 @@ bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const cha
 const char *mesh_conf_webhooks_expected(const char *key)
 {
     return is(key, "events") ? "expected a space-separated list from `message changed joined left chat read reported`"
-           : is(key, "undelivered")    ? "expected 10 to 2592000 seconds"
-           : is(key, "before_ms")      ? "expected 50 to 5000 milliseconds"
-           : is(key, "before_chats")   ? "expected 0 or 1"
+           : is(key, "undelivered")     ? "expected 10 to 2592000 seconds"
+           : is(key, "before_ms")       ? "expected 50 to 5000 milliseconds"
+           : is(key, "before_chats")    ? "expected 0 or 1"
            : is(key, "before_profiles") ? "expected 0 or 1"
-           : is(key, "before_default") ? "expected allow or refuse"
-           : is(key, "tenant")         ? "expected a tenant name"
-                                       : "too long, or has indented lines below it";
+           : is(key, "before_default")  ? "expected allow or refuse"
+           : is(key, "tenant")          ? "expected a tenant name"
+                                        : "too long, or has indented lines below it";
 }
 
 static void dump_events(FILE *to, uint32_t events)

@@ -107,7 +107,8 @@ bool store_validate_revoke(const Mesh__Msg *msg)
     return keyed_user(msg->key, m->user) && short_string(m->jti, MESH_JTI_MAX) &&
            short_string(m->password, STORE_PASSWORD_MAX) && short_string(m->was, STORE_PASSWORD_MAX) &&
            (all || (m->password[0] == '\0' && !m->gone)) &&
-           (m->ban == NULL || (all && m->password[0] == '\0' && !m->gone && short_string(m->ban->reason, REASON_MAX_BYTES))) &&
+           (m->ban == NULL ||
+            (all && m->password[0] == '\0' && !m->gone && short_string(m->ban->reason, REASON_MAX_BYTES))) &&
            (m->device[0] == '\0' || (mesh_id_valid(m->device) && m->jti[0] == '\0'));
 }
 

@@ -266,7 +266,8 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('send', { chat, client_msg_id: 'o-11', body: 'yes', reply_to: seq });
   const page = await call('history', { chat, before: seq + 4, limit: 1, messages_only: true });
   assert.deepEqual([page.messages[0].seq, page.messages[0].body], [seq, 'hi all']);
-  for (const type of ['history', 'members', 'chat.get', 'chat.pin', 'chat.archive', 'chat.unread']) await call(type, { chat });
+  for (const type of ['history', 'members', 'chat.get', 'chat.pin', 'chat.archive', 'chat.unread'])
+    await call(type, { chat });
   for (const type of ['chats', 'blocks', 'contacts', 'pushes', 'ping', 'read.all']) await call(type, {});
   await call('who', { chat, seq });
   await call('read', { chat, seq });

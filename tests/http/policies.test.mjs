@@ -231,7 +231,9 @@ test('a ban holds on every transport for every token, until it is lifted', async
   assert.equal(await put(link), 403);
   await fails('banned', /banned/, null, 'account.login', login);
   await fails('unauthorized', /incorrect/, null, 'account.login', { ...login, password: 'wrong horse' });
-  await fails('banned', /banned/, null, 'account.code', { code: command('token', 'eve', '--tenant', 'shop', '--once') });
+  await fails('banned', /banned/, null, 'account.code', {
+    code: command('token', 'eve', '--tenant', 'shop', '--once'),
+  });
   await ok(cluster.token('eve'), 'chats');
   await ok(keys.shop, 'profile', { as: 'eve', name: 'Banned user' });
   assert.equal((await ok(keys.shop, 'user.export', { user: 'eve' })).ban.reason, 'fraud');

@@ -447,7 +447,12 @@ export declare class Client {
    * The message keeps its mentions, unless `options` has `mentions` or `mentionAll`. Then both are replaced. It
    * keeps its metadata, unless `options.metadata` replaces it.
    */
-  edit(chat: string, seq: number, body: string, options?: { mentions?: string[]; mentionAll?: boolean; metadata?: Metadata }): Promise<Sent>;
+  edit(
+    chat: string,
+    seq: number,
+    body: string,
+    options?: { mentions?: string[]; mentionAll?: boolean; metadata?: Metadata },
+  ): Promise<Sent>;
   /** Deletes a message for everyone, or with `forMe` only for this user. */
   remove(chat: string, seq: number, options?: { forMe?: boolean }): Promise<Sent>;
   react(chat: string, seq: number, reaction: string, on?: boolean): Promise<Sent>;
@@ -472,7 +477,11 @@ export declare class Client {
    */
   fileUrl(chat: string, seq: number, ref: string): Promise<string>;
 
-  createGroup(name: string, members: string[], options?: { history?: 'all' | 'from_join'; metadata?: Metadata }): Promise<Sent>;
+  createGroup(
+    name: string,
+    members: string[],
+    options?: { history?: 'all' | 'from_join'; metadata?: Metadata },
+  ): Promise<Sent>;
   createDirect(user: string): Promise<Sent>;
   rename(chat: string, name: string): Promise<Sent>;
   /** Replaces the chat's metadata. An empty object removes it. */

@@ -126,7 +126,8 @@ static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mes
     static char blocked[] = FAULT_DETAIL_BLOCKED, create[] = FAULT_DETAIL_CREATE;
     store_entry_respond_fault(fsm->arena, answer, fault);
     if (fault == FAULT_DENIED && mesh_id_is_direct(send->chat)) {
-        answer->fault->detail = may_not_create(fsm) && store_chats_cached(fsm->chats, send->chat) == NULL ? create : blocked;
+        answer->fault->detail =
+            may_not_create(fsm) && store_chats_cached(fsm->chats, send->chat) == NULL ? create : blocked;
     }
 }
 
@@ -179,8 +180,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     entry->attachments = send->attachments;
     entry->system = send->system && admin != NULL;
     if (msg->body_case != MESH__MSG__BODY_SEND) {
-        const store_member *by = admin != NULL ? admin : chat->channel ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
-                                               : store_chat_ensure_member(chat, send->user);
+        const store_member *by = admin != NULL   ? admin
+                                 : chat->channel ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
+                                                 : store_chat_ensure_member(chat, send->user);
         fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
     }
     if (fault == FAULT_NONE && chat->channel && store_notice_budget_spent(fsm)) {
@@ -190,7 +192,8 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
-    if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && (admin == NULL || store_chat_member(chat, send->user) != NULL)) {
+    if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
+        (admin == NULL || store_chat_member(chat, send->user) != NULL)) {
         store_direct_chat_on_write(fsm, chat, send->user);
     }
     store_entry_append(fsm, chat, entry);

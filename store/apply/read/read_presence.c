@@ -91,7 +91,8 @@ static bool is_visible_to(const Mesh__Shown *shown, const relation *r, const cha
     if (shown->to == MESH__CIRCLE__CIRCLE_NOBODY) {
         return is_excepted(shown, watcher);
     }
-    return (r->contact || ((r->wrote || r->peer) && shown->to == MESH__CIRCLE__CIRCLE_KNOWN)) && !is_excepted(shown, watcher);
+    return (r->contact || ((r->wrote || r->peer) && shown->to == MESH__CIRCLE__CIRCLE_KNOWN)) &&
+           !is_excepted(shown, watcher);
 }
 
 static uint32_t visibility(const Mesh__Audience *audience, const relation *r, const char *user, const char *watcher)
@@ -168,8 +169,8 @@ static mesh_err complete_presence(store_fsm *fsm, mesh_arena *arena, Mesh__Perso
     err = err == MESH_OK ? fill(fsm, arena, user, STORE_MAY_ONLINE | STORE_MAY_LAST_SEEN, &stored) : err;
     const Mesh__Status *status = stored.status;
     if (status != NULL && (status->until_ms == 0 || status->until_ms > fsm->read_ms)) {
-        bool connected = now->state == MESH__PRESENCE_STATE__PRESENCE_ONLINE ||
-                         now->state == MESH__PRESENCE_STATE__PRESENCE_AWAY;
+        bool connected =
+            now->state == MESH__PRESENCE_STATE__PRESENCE_ONLINE || now->state == MESH__PRESENCE_STATE__PRESENCE_AWAY;
         if (status->show == MESH__STATUS_SHOW__STATUS_INVISIBLE) {
             now->state = MESH__PRESENCE_STATE__PRESENCE_OFFLINE;
             now->since_ms = 0;

@@ -265,7 +265,8 @@ mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *
     return err;
 }
 
-bool store_account_local_profile(store_fsm *fsm, mesh_arena *arena, const char *user, char **avatar_p, char **metadata_p)
+bool store_account_local_profile(store_fsm *fsm, mesh_arena *arena, const char *user, char **avatar_p,
+                                 char **metadata_p)
 {
     store_key key;
     mesh_slice value;

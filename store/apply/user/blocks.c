@@ -185,7 +185,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         answer(fsm, user, entry->chat, position, STORE_STANDING_ANSWERED);
     } else if (is_new_member(position) || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
         mesh_qid direct;
-        ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct), entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
+        ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct),
+            entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
     } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
         notify_request(fsm, user, entry->chat, position->request); /* a chat records requests only for its members */
     }

@@ -86,7 +86,10 @@ export const rows = [
   row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL),
 
   // Messages
-  row('send a system message', 'ack', inChat({ body: 'notice', system: true }), { ...backend('admin'), key: ['send', 'admin'] }),
+  row('send a system message', 'ack', inChat({ body: 'notice', system: true }), {
+    ...backend('admin'),
+    key: ['send', 'admin'],
+  }),
   row('send', 'ack', inChat({ body: 'new' }), SEND, MEMBERS),
   row('send to a user', 'ack', (f) => ({ to: f.peer, body: 'new' }), SEND),
   row('send with reply_to', 'ack', (f) => ({ chat: f.chat, body: 'new', reply_to: f.late.seq }), SEND, MEMBERS),

@@ -46,7 +46,8 @@ TEST(tenant_limits_override_the_global_ones)
 {
     mesh_conf *conf = mesh_conf_new(), *again = mesh_conf_new();
     assert_int_equal(load(conf, ACME "        sockets = 2000\n        new_chats = 0\n"
- "        create_chats = backend\n        change_name = off\n"), MESH_OK);
+                                     "        create_chats = backend\n        change_name = off\n"),
+                     MESH_OK);
     expect_acme(conf);
     char *text = NULL;
     size_t size;
