@@ -28,6 +28,7 @@
 typedef struct watch { /* heap-allocated, because libuv uses the handle until its close callback */
     uv_poll_t poll;
     int fd;
+    bool *flag; /* see mesh_loop_watch_flag; NULL if there is none */
     struct watch *next;
 } watch;
 
@@ -39,6 +40,7 @@ struct mesh_loop {
     uv_async_t async;
     uv_poll_t stop_poll;
     watch *watches;
+    mesh_ms turn_at; /* start of the previous turn */
     struct {
         mesh_loop_ready *ready;
         void *arg;
@@ -134,11 +136,18 @@ static void on_async(uv_async_t *async)
     }
 }
 
-static void on_nothing_poll(uv_poll_t *poll, int status, int events)
+static void set_flag(const watch *w)
 {
-    (void)poll;
+    if (w->flag != NULL) {
+        *w->flag = true;
+    }
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
     (void)status;
     (void)events;
+    set_flag(poll->data);
 }
 
 static void on_stop_poll(uv_poll_t *poll, int status, int events)
@@ -161,7 +170,16 @@ static bool any_ready(const mesh_loop *loop)
 static void on_prepare(uv_prepare_t *prepare)
 {
     mesh_loop *loop = prepare->data;
-    mesh_ms deadline = loop->turn(loop->arg, mesh_clock_now());
+    mesh_time start = mesh_clock_now();
+    /* The process may have been suspended since the last poll. The turn must read what arrived in that time, or it
+     * would conclude that its peers are silent. */
+    if (start.mono - loop->turn_at >= MESH_LOOP_PAUSE_MS) {
+        for (const watch *w = loop->watches; w != NULL; w = w->next) {
+            set_flag(w);
+        }
+    }
+    loop->turn_at = start.mono;
+    mesh_ms deadline = loop->turn(loop->arg, start);
     mesh_ms now = mesh_clock_now().mono;
 
     uv_timer_stop(&loop->timer);
@@ -244,12 +262,18 @@ uv_loop_t *mesh_loop_uv(mesh_loop *loop)
 
 void mesh_loop_watch_fd(mesh_loop *loop, int fd)
 {
+    mesh_loop_watch_flag(loop, fd, NULL);
+}
+
+void mesh_loop_watch_flag(mesh_loop *loop, int fd, bool *flag)
+{
     watch *w = mesh_alloc(sizeof *w);
     w->fd = fd;
+    w->flag = flag;
     int rc = uv_poll_init(&loop->uv, &w->poll, fd);
     assert(rc == 0);
     w->poll.data = w;
-    rc = uv_poll_start(&w->poll, UV_READABLE, on_nothing_poll);
+    rc = uv_poll_start(&w->poll, UV_READABLE, on_readable);
     assert(rc == 0);
     w->next = loop->watches;
     loop->watches = w;

@@ -7,8 +7,8 @@
  * `turn` is the last callback before the poll. All output that other callbacks produced is therefore sent before the
  * loop blocks.
  *
- * `turn` must read the links even if no file descriptor was signaled, because ZMQ_FD is edge-triggered and one event
- * can cover many frames. */
+ * `turn` must always call the links' receive functions, because ZMQ_FD is edge-triggered and one event can cover many
+ * frames. */
 #ifndef MESH_LOOP_H
 #define MESH_LOOP_H
 
@@ -27,6 +27,10 @@ void mesh_loop_destroy(mesh_loop **loop_p);
 uv_loop_t *mesh_loop_uv(mesh_loop *loop);           /* for libwebsockets; borrowed */
 void mesh_loop_watch_fd(mesh_loop *loop, int fd);   /* wakes the loop when fd is readable */
 void mesh_loop_unwatch_fd(mesh_loop *loop, int fd); /* call before closing fd */
+/* Like mesh_loop_watch_fd, and sets *flag before each turn in which fd may be readable. The caller clears it. The flag
+ * must stay valid until mesh_loop_unwatch_fd. */
+void mesh_loop_watch_flag(mesh_loop *loop, int fd, bool *flag);
+#define MESH_LOOP_PAUSE_MS 50 /* a turn that starts this long after the previous one sets all flags */
 /* Called at the end of each iteration, before the loop blocks. Returns true if there is work that no file descriptor
  * will signal; the next iteration then starts immediately. A loop has at most MESH_LOOP_READY such callbacks,
  * identified by `arg`. */

@@ -34,8 +34,7 @@ typedef struct source { /* an edge's SUB socket to one router, or a router's own
     const mesh_node_conf *node;
     bool wanted;
     bool connected;
-    void *socket, *monitor; /* monitor is NULL for the XPUB */
-    int fd, monitor_fd;
+    mesh_link_sock *socket;
     uint64_t tries; /* attempts to open the socket; reset when it connects and when `wanted` is set */
     mesh_ms retry_at;
 } source;
@@ -57,43 +56,17 @@ struct mesh_hint_socket {
 
 /* ---- sockets ---- */
 
-static void watch(mesh_hint_socket *hints, source *s)
-{
-    s->fd = mesh_link_sock_fd(s->socket);
-    s->monitor_fd = s->monitor != NULL ? mesh_link_sock_fd(s->monitor) : -1;
-    if (hints->loop != NULL) {
-        mesh_loop_watch_fd(hints->loop, s->fd);
-        if (s->monitor != NULL) {
-            mesh_loop_watch_fd(hints->loop, s->monitor_fd);
-        }
-    }
-}
-
-static void close_source(mesh_hint_socket *hints, source *s)
-{
-    if (s->socket == NULL) {
-        return;
-    }
-    if (hints->loop != NULL) {
-        mesh_loop_unwatch_fd(hints->loop, s->fd);
-        if (s->monitor != NULL) {
-            mesh_loop_unwatch_fd(hints->loop, s->monitor_fd);
-        }
-    }
-    mesh_link_sock_close(&s->socket, s->monitor != NULL ? &s->monitor : NULL, 0);
-}
-
 /* Opens the socket of s, and schedules a retry in case it fails. */
 static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
 {
     const mesh_link_keys *keys = hints->secure ? &hints->keys : NULL;
     bool publish = s->node == hints->node;
-    close_source(hints, s);
+    mesh_link_sock_close(&s->socket, 0);
     s->retry_at = now.mono + mesh_backoff(MESH_HINT_SOCKET_RETRY_MS, MESH_HINT_SOCKET_RETRY_MAX, s->tries);
     s->tries++;
-    s->socket = publish ? mesh_link_sock_publish(s->endpoint, keys, MESH_HINT_SOCKET_HWM)
-                        : mesh_link_sock_subscribe(s->endpoint, s->node->public_key, hints->node->name, s->tries, keys,
-                                                   &s->monitor);
+    s->socket = publish ? mesh_link_sock_publish(hints->loop, s->endpoint, keys, MESH_HINT_SOCKET_HWM)
+                        : mesh_link_sock_subscribe(hints->loop, s->endpoint, s->node->public_key, hints->node->name,
+                                                   s->tries, keys);
     if (s->socket == NULL) {
         if (s->tries == 1) {
             mesh_log(MESH_WARN, "no_hints", "endpoint=%s reason=%s", s->endpoint, zmq_strerror(zmq_errno()));
@@ -101,7 +74,6 @@ static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
         return;
     }
     s->connected = publish || !hints->secure;
-    watch(hints, s);
 }
 
 /* Returns true if any hint socket has a frame to read. The loop calls this before it sleeps, because a ZeroMQ socket's
@@ -154,7 +126,7 @@ void mesh_hint_socket_destroy(mesh_hint_socket **hints_p)
         return;
     }
     for (size_t i = 0; i < hints->n; i++) {
-        close_source(hints, &hints->sources[i]);
+        mesh_link_sock_close(&hints->sources[i].socket, 0);
     }
     if (hints->loop != NULL) {
         mesh_loop_unwatch_ready(hints->loop, hints);
@@ -181,7 +153,7 @@ void mesh_hint_socket_up(mesh_hint_socket *hints, mesh_peer router, mesh_time no
 void mesh_hint_socket_down(mesh_hint_socket *hints, mesh_peer router)
 {
     hints->sources[router].wanted = false;
-    close_source(hints, &hints->sources[router]);
+    mesh_link_sock_close(&hints->sources[router].socket, 0);
 }
 
 /* ---- router side ---- */
@@ -241,12 +213,12 @@ void mesh_hint_socket_send(mesh_hint_socket *hints, mesh_out *out)
     mesh_peer to;
     mesh_buf bytes;
     while (mesh_out_take(out, &to, &bytes)) {
-        void *socket = hints->sources[hints->self].socket;
+        mesh_link_sock *socket = hints->sources[hints->self].socket;
         if (socket == NULL) {
             mesh_stats_add(hints->stats, STAT_DROPPED, 1);
             mesh_buf_fini(&bytes);
         } else {
-            publish(hints, socket, mesh_conf_node(hints->conf, to)->name, &bytes);
+            publish(hints, mesh_link_sock_use(socket), mesh_conf_node(hints->conf, to)->name, &bytes);
         }
     }
 }
@@ -256,7 +228,7 @@ void mesh_hint_socket_send(mesh_hint_socket *hints, mesh_out *out)
 static void handle_events(source *s)
 {
     mesh_link_event event;
-    while ((event = mesh_link_sock_event(s->monitor)) != MESH_LINK_NONE) {
+    while ((event = mesh_link_sock_event(s->socket)) != MESH_LINK_NONE) {
         if (event == MESH_LINK_REFUSED) {
             mesh_log(MESH_WARN, "key_refused_by", "peer=%s", s->node->name);
         }
@@ -299,7 +271,7 @@ static bool drain(mesh_hint_socket *hints, source *s, mesh_time now)
         if (err == MESH_MALFORMED) {
             mesh_stats_add(hints->stats, STAT_MALFORMED, 1);
         } else if (err == MESH_OK && publishes) {
-            handle_subscription(hints, s->socket, &frame);
+            handle_subscription(hints, mesh_link_sock_use(s->socket), &frame);
         } else if (err == MESH_OK) {
             handle_frame(hints, (mesh_peer)(s - hints->sources),
                          (mesh_slice){ zmq_msg_data(&frame), zmq_msg_size(&frame) }, now);
@@ -315,10 +287,8 @@ bool mesh_hint_socket_receive(mesh_hint_socket *hints, mesh_time now)
     bool more = false;
     for (size_t i = 0; i < hints->n; i++) {
         source *s = &hints->sources[i];
-        if (s->monitor != NULL) {
-            handle_events(s);
-        }
         if (s->socket != NULL) {
+            handle_events(s);
             more = drain(hints, s, now) || more;
         }
     }

@@ -198,18 +198,14 @@ static mesh_err start(mesh_link *link)
         return MESH_OK;
     }
     link->secure = !is_plain(endpoint);
-    link->listener = mesh_link_sock_listen(endpoint, link->secure ? &link->keys : NULL);
+    link->listener = mesh_link_sock_listen(link->loop, endpoint, link->secure ? &link->keys : NULL);
     if (link->listener == NULL) {
         mesh_log(MESH_ERROR, "bind_failed", "endpoint=%s reason=%s", endpoint, zmq_strerror(zmq_errno()));
         return MESH_IO;
     }
-    if (link->node->local[0] != '\0' && zmq_bind(link->listener, link->node->local) != 0) {
+    if (link->node->local[0] != '\0' && zmq_bind(mesh_link_sock_use(link->listener), link->node->local) != 0) {
         mesh_log(MESH_WARN, "no_operator_socket", "endpoint=%s reason=%s", link->node->local,
                  zmq_strerror(zmq_errno())); /* not fatal: some file systems do not support Unix sockets */
-    }
-    link->listener_fd = mesh_link_sock_fd(link->listener);
-    if (link->loop != NULL) {
-        mesh_loop_watch_fd(link->loop, link->listener_fd);
     }
     return MESH_OK;
 }
@@ -258,14 +254,9 @@ void mesh_link_destroy(mesh_link **link_p)
     for (size_t i = 0; i < link->n_peers; i++) {
         mesh_link_list_clear(&link->peers[i].out);
         mesh_link_list_clear(&link->peers[i].in);
-        mesh_link_peer_hang_up(link, &link->peers[i], LINGER_MS);
+        mesh_link_sock_close(&link->peers[i].socket, LINGER_MS);
     }
-    if (link->listener != NULL) {
-        if (link->loop != NULL) {
-            mesh_loop_unwatch_fd(link->loop, link->listener_fd);
-        }
-        mesh_link_sock_close(&link->listener, NULL, LINGER_MS);
-    }
+    mesh_link_sock_close(&link->listener, LINGER_MS);
     if (link->loop != NULL) {
         mesh_loop_unwatch_ready(link->loop, link);
     }

@@ -95,20 +95,9 @@ static void show_versions(mesh_link *link, const char *rid)
     zmq_msg_close(&frame);
 }
 
-void mesh_link_peer_hang_up(mesh_link *link, mesh_link_peer *peer, int linger_ms)
-{
-    if (peer->socket != NULL) {
-        if (link->loop != NULL) {
-            mesh_loop_unwatch_fd(link->loop, peer->fd);
-            mesh_loop_unwatch_fd(link->loop, peer->monitor_fd);
-        }
-        mesh_link_sock_close(&peer->socket, &peer->monitor, linger_ms);
-    }
-}
-
 void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {
-    mesh_link_peer_hang_up(link, peer, 0);
+    mesh_link_sock_close(&peer->socket, 0);
     peer->broken = false;
     peer->dialed_at = now.mono;
     bool local = link->node->role == MESH_OPERATOR && peer->node->local[0] != '\0';
@@ -118,18 +107,11 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     peer->next_hello = now.mono;
     peer->socket_n++;
     mesh_link_rid(peer->rid, link->node->name, link->boot, peer->socket_n);
-    peer->socket = mesh_link_sock_dial(endpoint, peer->node->public_key, peer->rid, peer->socket_n,
-                                       secure ? &link->keys : NULL, &peer->monitor);
+    peer->socket = mesh_link_sock_dial(link->loop, endpoint, peer->node->public_key, peer->rid, peer->socket_n,
+                                       secure ? &link->keys : NULL);
     if (peer->socket == NULL) {
         mesh_log(MESH_ERROR, "dial_failed", "peer=%s endpoint=%s reason=%s", peer->node->name, endpoint,
                  zmq_strerror(zmq_errno()));
-    } else {
-        peer->fd = mesh_link_sock_fd(peer->socket);
-        peer->monitor_fd = mesh_link_sock_fd(peer->monitor);
-        if (link->loop != NULL) {
-            mesh_loop_watch_fd(link->loop, peer->fd);
-            mesh_loop_watch_fd(link->loop, peer->monitor_fd);
-        }
     }
     if (peer->state != LINK_HELLO) {
         move_to(peer, LINK_HELLO);

@@ -57,10 +57,8 @@ typedef struct mesh_link_peer {
     /* boot IDs from before the peer's restarts; a delayed hello with one of them is rejected */
     uint64_t old_boots[LINK_OLD_BOOTS];
     unsigned n_old_boots;
-    void *socket; /* DEALER; NULL if the peer is not dialed or socket creation failed */
-    void *monitor;
-    int fd, monitor_fd;
-    mesh_ms received_at; /* time of the last received message */
+    mesh_link_sock *socket; /* DEALER; NULL if the peer is not dialed or socket creation failed */
+    mesh_ms received_at;    /* time of the last received message */
     mesh_ms next_ping;
     mesh_ms next_hello;
     mesh_ms dialed_at;  /* time at which the socket was created */
@@ -108,8 +106,7 @@ struct mesh_link {
     void *arg;
     mesh_link_keys keys;
     bool secure; /* the listener uses CURVE */
-    void *listener;
-    int listener_fd;
+    mesh_link_sock *listener;
     /* indexed by mesh_peer, including the extra entries for operators (see mesh_conf_peers) */
     mesh_link_peer *peers;
     size_t n_nodes, n_peers;
@@ -179,7 +176,6 @@ void mesh_link_audit_answered(mesh_link *link, mesh_link_peer *peer, mesh_slice 
 void mesh_link_peer_send(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg *msg);
 void mesh_link_peer_send_hello(mesh_link *link, mesh_link_peer *peer);
 void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now); /* with a new socket and identity */
-void mesh_link_peer_hang_up(mesh_link *link, mesh_link_peer *peer, int linger_ms);
 
 void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, const char *reason);
 /* Handles a hello, and returns the peer if it is now up, or else NULL. If the hello is the response of a peer that

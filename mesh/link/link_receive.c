@@ -18,7 +18,7 @@
 static void handle_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {
     mesh_link_event event;
-    while ((event = mesh_link_sock_event(peer->monitor)) != MESH_LINK_NONE) {
+    while ((event = mesh_link_sock_event(peer->socket)) != MESH_LINK_NONE) {
         switch (event) {
         case MESH_LINK_CONNECTED:
             peer->connected = true;
@@ -246,7 +246,7 @@ static bool drain(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {
     mesh_err err = MESH_OK;
     unsigned n = 0;
-    void *socket = peer != NULL ? peer->socket : link->listener;
+    mesh_link_sock *socket = peer != NULL ? peer->socket : link->listener;
     for (; n < LINK_DRAIN_FRAMES && link->backlog < LINK_BACKLOG_MAX && (err == MESH_OK || err == MESH_MALFORMED);
          n++) {
         zmq_msg_t id;

@@ -6,13 +6,50 @@
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "mesh/alloc.h"
 #include "mesh/host.h"
 #include "mesh/log.h"
 #include "mesh/wire.h"
 
 #define NEVER_MS (24 * 3600 * 1000) /* reconnect interval of one day, which in effect disables it */
+
+typedef struct watched {
+    void *zmq;
+    int fd;
+    bool unchecked; /* the socket may have input */
+} watched;
+
+struct mesh_link_sock {
+    mesh_loop *loop;
+    watched data;
+    watched monitor; /* receives the connection events of `data`; zmq is NULL for a listener */
+};
+
+static void watch(mesh_loop *loop, watched *w, void *socket)
+{
+    size_t size = sizeof w->fd;
+    int rc = zmq_getsockopt(socket, ZMQ_FD, &w->fd, &size);
+    assert(rc == 0);
+    w->zmq = socket;
+    w->unchecked = true;
+    if (loop != NULL) {
+        mesh_loop_watch_flag(loop, w->fd, &w->unchecked);
+    }
+}
+
+static mesh_link_sock *sock_new(mesh_loop *loop, void *socket, void *monitor)
+{
+    mesh_link_sock *sock = mesh_alloc(sizeof *sock);
+    sock->loop = loop;
+    watch(loop, &sock->data, socket);
+    if (monitor != NULL) {
+        watch(loop, &sock->monitor, monitor);
+    }
+    return sock;
+}
 
 static void set_int(void *socket, int option, int value)
 {
@@ -85,7 +122,7 @@ static int bind_endpoint(void *socket, const char *endpoint)
 }
 
 /* Binds socket and returns it. On error, closes it and returns NULL. */
-static void *open_listener(void *socket, const char *endpoint, const mesh_link_keys *keys)
+static mesh_link_sock *open_listener(mesh_loop *loop, void *socket, const char *endpoint, const mesh_link_keys *keys)
 {
     if (keys != NULL) {
         mesh_link_auth_guard(socket, keys);
@@ -96,10 +133,10 @@ static void *open_listener(void *socket, const char *endpoint, const mesh_link_k
         errno = saved;
         return NULL;
     }
-    return socket;
+    return sock_new(loop, socket, NULL);
 }
 
-void *mesh_link_sock_listen(const char *endpoint, const mesh_link_keys *keys)
+mesh_link_sock *mesh_link_sock_listen(mesh_loop *loop, const char *endpoint, const mesh_link_keys *keys)
 {
     void *socket = zmq_socket(mesh_link_auth_context(), ZMQ_ROUTER);
     if (socket == NULL) {
@@ -107,10 +144,10 @@ void *mesh_link_sock_listen(const char *endpoint, const mesh_link_keys *keys)
     }
     set_common(socket);
     set_int(socket, ZMQ_ROUTER_MANDATORY, 1);
-    return open_listener(socket, endpoint, keys);
+    return open_listener(loop, socket, endpoint, keys);
 }
 
-void *mesh_link_sock_publish(const char *endpoint, const mesh_link_keys *keys, int hwm)
+mesh_link_sock *mesh_link_sock_publish(mesh_loop *loop, const char *endpoint, const mesh_link_keys *keys, int hwm)
 {
     void *socket = zmq_socket(mesh_link_auth_context(), ZMQ_XPUB);
     if (socket == NULL) {
@@ -120,7 +157,7 @@ void *mesh_link_sock_publish(const char *endpoint, const mesh_link_keys *keys, i
     set_int(socket, ZMQ_SNDHWM, hwm);
     set_int(socket, ZMQ_XPUB_MANUAL, 1); /* the owner controls subscriptions */
     set_int(socket, ZMQ_XPUB_NODROP, 1); /* fail when the queue is full, so that drops can be counted */
-    return open_listener(socket, endpoint, keys);
+    return open_listener(loop, socket, endpoint, keys);
 }
 
 /* Creates a monitor socket that receives the connection events of `socket`. */
@@ -157,9 +194,19 @@ static bool by_ipv6(const char *endpoint, uint64_t tries)
     return is_ipv6(endpoint) || (end > endpoint && !numeric && tries % 2 == 0);
 }
 
+static void close_with_monitor(void *socket, void *monitor, int linger_ms)
+{
+    zmq_socket_monitor(socket, NULL, 0);
+    set_int(socket, ZMQ_LINGER, linger_ms);
+    zmq_close(socket);
+    if (monitor != NULL) {
+        zmq_close(monitor);
+    }
+}
+
 /* Connects socket and returns it. On error, closes it and returns NULL. */
-static void *open_dialer(void *socket, const char *endpoint, const char *server_key, uint64_t tries,
-                         const mesh_link_keys *keys, void **monitor_p)
+static mesh_link_sock *open_dialer(mesh_loop *loop, void *socket, const char *endpoint, const char *server_key,
+                                   uint64_t tries, const mesh_link_keys *keys)
 {
     /* Disable libzmq's automatic reconnect. Each socket is used for one connection, and link_peer.c creates a new
      * socket when that connection fails or ends.
@@ -177,16 +224,15 @@ static void *open_dialer(void *socket, const char *endpoint, const char *server_
     void *monitor = ok ? monitor_of(socket) : NULL;
     if (monitor == NULL || zmq_connect(socket, endpoint) != 0) {
         int saved = zmq_errno();
-        mesh_link_sock_close(&socket, &monitor, 0);
+        close_with_monitor(socket, monitor, 0);
         errno = saved;
         return NULL;
     }
-    *monitor_p = monitor;
-    return socket;
+    return sock_new(loop, socket, monitor);
 }
 
-void *mesh_link_sock_dial(const char *endpoint, const char *server_key, const char *rid, uint64_t tries,
-                          const mesh_link_keys *keys, void **monitor_p)
+mesh_link_sock *mesh_link_sock_dial(mesh_loop *loop, const char *endpoint, const char *server_key, const char *rid,
+                                    uint64_t tries, const mesh_link_keys *keys)
 {
     void *socket = zmq_socket(mesh_link_auth_context(), ZMQ_DEALER);
     if (socket == NULL) {
@@ -195,11 +241,11 @@ void *mesh_link_sock_dial(const char *endpoint, const char *server_key, const ch
     set_common(socket);
     int rc = zmq_setsockopt(socket, ZMQ_ROUTING_ID, rid, strlen(rid));
     assert(rc == 0);
-    return open_dialer(socket, endpoint, server_key, tries, keys, monitor_p);
+    return open_dialer(loop, socket, endpoint, server_key, tries, keys);
 }
 
-void *mesh_link_sock_subscribe(const char *endpoint, const char *server_key, const char *topic, uint64_t tries,
-                               const mesh_link_keys *keys, void **monitor_p)
+mesh_link_sock *mesh_link_sock_subscribe(mesh_loop *loop, const char *endpoint, const char *server_key,
+                                         const char *topic, uint64_t tries, const mesh_link_keys *keys)
 {
     void *socket = zmq_socket(mesh_link_auth_context(), ZMQ_SUB);
     if (socket == NULL) {
@@ -208,35 +254,39 @@ void *mesh_link_sock_subscribe(const char *endpoint, const char *server_key, con
     set_common(socket);
     int rc = zmq_setsockopt(socket, ZMQ_SUBSCRIBE, topic, strlen(topic) + 1);
     assert(rc == 0);
-    return open_dialer(socket, endpoint, server_key, tries, keys, monitor_p);
+    return open_dialer(loop, socket, endpoint, server_key, tries, keys);
 }
 
-void mesh_link_sock_close(void **socket_p, void **monitor_p, int linger_ms)
+void mesh_link_sock_close(mesh_link_sock **sock_p, int linger_ms)
 {
-    if (*socket_p != NULL) {
-        if (monitor_p != NULL) {
-            zmq_socket_monitor(*socket_p, NULL, 0);
+    mesh_link_sock *sock = *sock_p;
+    if (sock == NULL) {
+        return;
+    }
+    if (sock->loop != NULL) {
+        mesh_loop_unwatch_fd(sock->loop, sock->data.fd);
+        if (sock->monitor.zmq != NULL) {
+            mesh_loop_unwatch_fd(sock->loop, sock->monitor.fd);
         }
-        set_int(*socket_p, ZMQ_LINGER, linger_ms);
-        zmq_close(*socket_p);
-        *socket_p = NULL;
     }
-    if (monitor_p != NULL && *monitor_p != NULL) {
-        zmq_close(*monitor_p);
-        *monitor_p = NULL;
-    }
+    close_with_monitor(sock->data.zmq, sock->monitor.zmq, linger_ms);
+    free(sock);
+    *sock_p = NULL;
 }
 
-int mesh_link_sock_fd(void *socket)
+void *mesh_link_sock_use(mesh_link_sock *sock)
 {
-    int fd = -1;
-    size_t size = sizeof fd;
-    int rc = zmq_getsockopt(socket, ZMQ_FD, &fd, &size);
-    assert(rc == 0);
-    return fd;
+    sock->data.unchecked = true;
+    return sock->data.zmq;
 }
 
-bool mesh_link_sock_readable(void *socket)
+/* Records that ZeroMQ has no input for this socket. Only a loop can report new input. */
+static void found_empty(const mesh_link_sock *sock, watched *w)
+{
+    w->unchecked = sock->loop == NULL;
+}
+
+static bool has_input(void *socket)
 {
     int events = 0;
     size_t size = sizeof events;
@@ -245,6 +295,15 @@ bool mesh_link_sock_readable(void *socket)
         rc = zmq_getsockopt(socket, ZMQ_EVENTS, &events, &size);
     } while (rc != 0 && zmq_errno() == EINTR);
     return rc == 0 && (events & ZMQ_POLLIN) != 0;
+}
+
+bool mesh_link_sock_readable(mesh_link_sock *sock)
+{
+    if (sock->data.unchecked && has_input(sock->data.zmq)) {
+        return true;
+    }
+    found_empty(sock, &sock->data);
+    return false;
 }
 
 static int receive_part(void *socket, zmq_msg_t *part)
@@ -268,10 +327,15 @@ static void skip_parts(void *socket)
     zmq_msg_close(&part);
 }
 
-mesh_err mesh_link_sock_receive(void *socket, zmq_msg_t *rid, zmq_msg_t *frame)
+mesh_err mesh_link_sock_receive(mesh_link_sock *sock, zmq_msg_t *rid, zmq_msg_t *frame)
 {
+    if (!sock->data.unchecked) {
+        return MESH_AGAIN;
+    }
+    void *socket = sock->data.zmq;
     zmq_msg_t *first = rid != NULL ? rid : frame;
     if (receive_part(socket, first) < 0) {
+        found_empty(sock, &sock->data);
         return zmq_errno() == EAGAIN ? MESH_AGAIN : MESH_CLOSED;
     }
     if (rid != NULL) {
@@ -307,16 +371,17 @@ static int try_send(void *socket, const char *rid, zmq_msg_t *frame)
     return n;
 }
 
-mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *frame)
+mesh_link_sent mesh_link_sock_send(mesh_link_sock *sock, const char *rid, zmq_msg_t *frame)
 {
+    void *socket = mesh_link_sock_use(sock);
     if (try_send(socket, rid, frame) >= 0) {
         return MESH_LINK_SENT;
     }
     if (zmq_errno() == EAGAIN) {
         /* The queue may have free space that this socket does not know about yet. ZeroMQ reports free space through
-         * an internal mailbox, and a failed send does not read that mailbox. mesh_link_sock_readable does, so call
+         * an internal mailbox, and a failed send does not read that mailbox. has_input does, so call
          * it and retry once. */
-        (void)mesh_link_sock_readable(socket);
+        (void)has_input(socket);
         if (try_send(socket, rid, frame) >= 0) {
             return MESH_LINK_SENT;
         }
@@ -324,8 +389,12 @@ mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *fra
     return zmq_errno() == EAGAIN ? MESH_LINK_WAIT : MESH_LINK_GONE;
 }
 
-mesh_link_event mesh_link_sock_event(void *monitor)
+mesh_link_event mesh_link_sock_event(mesh_link_sock *sock)
 {
+    if (!sock->monitor.unchecked) {
+        return MESH_LINK_NONE;
+    }
+    void *monitor = sock->monitor.zmq;
     mesh_link_event event = MESH_LINK_NONE;
     zmq_msg_t part;
     zmq_msg_init(&part);
@@ -337,6 +406,8 @@ mesh_link_event mesh_link_sock_event(void *monitor)
         if (zmq_msg_more(&part) != 0) {
             skip_parts(monitor);
         }
+    } else {
+        found_empty(sock, &sock->monitor);
     }
     zmq_msg_close(&part);
     switch (kind) {

@@ -1,12 +1,18 @@
-/* Non-blocking ZeroMQ sockets for links, with all their options. Internal to mesh/link/. */
+/* Non-blocking ZeroMQ sockets for links, with all their options. Internal to mesh/link/.
+ *
+ * Asking ZeroMQ whether a socket has input costs two system calls. A socket that was found empty is therefore not asked
+ * again until its file descriptor fires or it is used for sending, which can consume that signal. */
 #ifndef MESH_LINK_SOCK_H
 #define MESH_LINK_SOCK_H
 
 #include <zmq.h>
 
 #include "mesh/link/link_auth.h"
+#include "mesh/loop.h"
 
 #define MESH_LINK_HWM 256 /* frames that ZeroMQ queues per connection (high-water mark) */
+
+typedef struct mesh_link_sock mesh_link_sock;
 
 typedef enum mesh_link_event {
     MESH_LINK_NONE,
@@ -21,33 +27,37 @@ typedef enum mesh_link_sent {
     MESH_LINK_GONE  /* no connection has that identity; the caller still owns the frame */
 } mesh_link_sent;
 
-/* Creates a ROUTER socket bound to endpoint. If the host is a name, the DNS lookup blocks. keys is NULL for inproc.
- * Returns NULL on error, with the reason in zmq_errno. */
-void *mesh_link_sock_listen(const char *endpoint, const mesh_link_keys *keys);
+/* A new socket wakes `loop` when it has input. If loop is NULL, the caller polls, and every call asks ZeroMQ. The
+ * constructors return NULL on error, with the reason in zmq_errno. */
+
+/* Creates a ROUTER socket bound to endpoint. If the host is a name, the DNS lookup blocks. keys is NULL for inproc. */
+mesh_link_sock *mesh_link_sock_listen(mesh_loop *loop, const char *endpoint, const mesh_link_keys *keys);
 /* Creates a DEALER socket that connects to endpoint with the identity rid. tries counts the connection attempts. keys
- * is NULL without CURVE, and server_key is the listener's public key. *monitor_p receives the socket for
- * mesh_link_sock_event. Returns NULL on error, with the reason in zmq_errno. */
-void *mesh_link_sock_dial(const char *endpoint, const char *server_key, const char *rid, uint64_t tries,
-                          const mesh_link_keys *keys, void **monitor_p);
+ * is NULL without CURVE, and server_key is the listener's public key. */
+mesh_link_sock *mesh_link_sock_dial(mesh_loop *loop, const char *endpoint, const char *server_key, const char *rid,
+                                    uint64_t tries, const mesh_link_keys *keys);
 /* Sockets for hint_socket.c. mesh_link_sock_publish is like mesh_link_sock_listen, but creates an XPUB in manual mode
  * that queues up to hwm frames per subscriber. mesh_link_sock_subscribe is like mesh_link_sock_dial, but creates a SUB
  * for `topic`, including its terminating NUL. */
-void *mesh_link_sock_publish(const char *endpoint, const mesh_link_keys *keys, int hwm);
-void *mesh_link_sock_subscribe(const char *endpoint, const char *server_key, const char *topic, uint64_t tries,
-                               const mesh_link_keys *keys, void **monitor_p);
-void mesh_link_sock_close(void **socket_p, void **monitor_p, int linger_ms);
-int mesh_link_sock_fd(void *socket);
+mesh_link_sock *mesh_link_sock_publish(mesh_loop *loop, const char *endpoint, const mesh_link_keys *keys, int hwm);
+mesh_link_sock *mesh_link_sock_subscribe(mesh_loop *loop, const char *endpoint, const char *server_key,
+                                         const char *topic, uint64_t tries, const mesh_link_keys *keys);
+void mesh_link_sock_close(mesh_link_sock **sock_p, int linger_ms);
+/* Returns the ZeroMQ socket for immediate use. Do not keep it, because each use must be followed by a check for
+ * input. */
+void *mesh_link_sock_use(mesh_link_sock *sock);
 /* Returns true if a frame can be read. Also processes the socket's mailbox, through which ZeroMQ's I/O threads notify
  * it. */
-bool mesh_link_sock_readable(void *socket);
-mesh_link_event mesh_link_sock_event(void *monitor); /* next event, or MESH_LINK_NONE */
+bool mesh_link_sock_readable(mesh_link_sock *sock);
+/* Returns the next connection event, or MESH_LINK_NONE. Only sockets that connect have events. */
+mesh_link_event mesh_link_sock_event(mesh_link_sock *sock);
 
 /* Reads the next frame into `frame`, which the caller has initialized. rid receives the sender's identity, and is NULL
  * for a dialing socket. Errors: MESH_AGAIN if there is no frame; MESH_MALFORMED if the message had the wrong number of
  * parts and was discarded; MESH_CLOSED if the context is shutting down. */
-MESH_MUST mesh_err mesh_link_sock_receive(void *socket, zmq_msg_t *rid, zmq_msg_t *frame);
+MESH_MUST mesh_err mesh_link_sock_receive(mesh_link_sock *sock, zmq_msg_t *rid, zmq_msg_t *frame);
 /* Sends one frame without blocking. `rid` is the receiver's routing ID on a listening socket, or NULL on a dialing
  * socket. */
-mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *frame);
+mesh_link_sent mesh_link_sock_send(mesh_link_sock *sock, const char *rid, zmq_msg_t *frame);
 
 #endif
