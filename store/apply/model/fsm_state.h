@@ -120,6 +120,7 @@ typedef struct store_fsm {
     /* random ID of the history of this shard's inboxes; 0 until the first log entry (genesis) is applied */
     uint64_t era;
     uint64_t applied, term, last_id;
+    uint64_t inbox_rewrites; /* counts changes of existing inbox rows; see store/apply/user/inbox_tail.h */
     store_retention_clock retention_clock;
     uint64_t purge_index; /* index of the last log entry that deleted text, or 0; see store/purge.h */
     uint32_t level;       /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */

@@ -48,6 +48,7 @@ static void user_free(store_user *user)
     store_recent_drop(&user->recent);
     free_devices(user);
     store_revoked_tokens_free(user);
+    free(user->tail);
     free(user->erasing);
     free(user->name);
     free(user->id);

@@ -117,17 +117,18 @@ typedef struct store_user {
     uint32_t rule_days[STORE_USER_RULES];
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
-    store_erasing *erasing;    /* NULL if the user was never erased; see store/apply/user/erase.h */
-    uint32_t n_push_devices;   /* number of devices registered for push notifications */
-    uint64_t seen;             /* highest store_device.seen of any deleted device */
-    bool push_scheduled;       /* the user is already listed in fsm->push_candidates */
-    bool push_log_loaded;      /* `push_log_head` is loaded */
-    uint64_t push_log_head;    /* number of the last line in the notification log */
-    store_recent *recent;      /* chats, newest first; NULL if not loaded */
-    bool is_placeholder;       /* placeholder user; see store/apply/model/placeholder_user.h */
-    bool state_known;          /* `state_head` is loaded */
-    uint64_t state_head;       /* state_seq of the last change in the state feed */
-    struct store_state *state; /* feed items read by the current log entry, or NULL */
+    store_erasing *erasing;        /* NULL if the user was never erased; see store/apply/user/erase.h */
+    uint32_t n_push_devices;       /* number of devices registered for push notifications */
+    uint64_t seen;                 /* highest store_device.seen of any deleted device */
+    bool push_scheduled;           /* the user is already listed in fsm->push_candidates */
+    bool push_log_loaded;          /* `push_log_head` is loaded */
+    uint64_t push_log_head;        /* number of the last line in the notification log */
+    store_recent *recent;          /* chats, newest first; NULL if not loaded */
+    bool is_placeholder;           /* placeholder user; see store/apply/model/placeholder_user.h */
+    bool state_known;              /* `state_head` is loaded */
+    uint64_t state_head;           /* state_seq of the last change in the state feed */
+    struct store_state *state;     /* feed items read by the current log entry, or NULL */
+    struct store_inbox_tail *tail; /* see store/apply/user/inbox_tail.h; NULL if there is none */
     bool devices_loaded;
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */

@@ -19,6 +19,7 @@
 #include "store/apply/user/inbox_notice.h"
 #include "store/apply/user/inbox_retention.h"
 #include "store/apply/user/inbox_row.h"
+#include "store/apply/user/inbox_tail.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
@@ -110,6 +111,7 @@ static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *
 
 static void tombstone_head(store_fsm *fsm, const store_key *key, Mesh__Entry *row)
 {
+    fsm->inbox_rewrites++;
     store_inbox_row_release(fsm, key);
     store_retention_rules_tombstone(row);
     store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
@@ -284,6 +286,7 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
         store_inbox_row_link(d->row, before);
     }
     store_rows_add(fsm->rows, &key, mesh_buf_slice(d->row), d->use);
+    store_inbox_tail_append(fsm, user, entry);
     d->rows++;
     trim_after_append(fsm, user);
     return fsm->error;

@@ -83,6 +83,7 @@ bool store_inbox_row_is_blank(const Mesh__Entry *row)
 void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry)
 {
     Mesh__Entry row = *entry;
+    fsm->inbox_rewrites++;
     row.reference = row.counted = row.body_elsewhere = false;
     if (!store_inbox_row_is_blank(entry)) {
         row = reference_to(fsm, entry);

@@ -12,6 +12,7 @@
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/hidden_messages.h"
+#include "store/apply/user/inbox_tail.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
@@ -378,6 +379,16 @@ static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *c
     return err == MESH_OK ? row.request : 0;
 }
 
+static void send_delivered(store_fsm *fsm, const store_user *user, received last)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = last.chat;
+    marks.user = user->id;
+    marks.delivered_seq = last.seq;
+    marks.request = request_of(fsm, user, marks.to);
+    store_notice_send(fsm, &marks);
+}
+
 void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto)
 {
     if (upto <= from) {
@@ -390,16 +401,19 @@ void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t fr
         store_receipts_scan(fsm, user, &sweep);
         return;
     }
+    uint64_t seq;
+    const char *chat = store_inbox_tail_received(fsm, user, from, upto, &seq);
+    if (chat != NULL) {
+        if (seq != 0) {
+            send_delivered(fsm, user, (received){ mesh_arena_strdup(fsm->arena, chat), seq });
+        }
+        return;
+    }
     received *chats = mesh_arena_alloc(fsm->arena, (upto - from) * sizeof *chats);
     size_t n = 0;
     mesh_err err = (upto - from <= FEW ? read_few : read_many)(fsm, user, from, upto, chats, &n);
     fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
     for (size_t i = 0; i < n && fsm->error == MESH_OK; i++) {
-        Mesh__Marks marks = MESH__MARKS__INIT;
-        marks.to = chats[i].chat;
-        marks.user = user->id;
-        marks.delivered_seq = chats[i].seq;
-        marks.request = request_of(fsm, user, marks.to);
-        store_notice_send(fsm, &marks);
+        send_delivered(fsm, user, chats[i]);
     }
 }

@@ -1,0 +1,87 @@
+/* Maintains the in-memory tail of each cached user's inbox. */
+#include "store/apply/user/inbox_tail.h"
+
+#include <string.h>
+
+#include "mesh/alloc.h"
+#include "mesh/version.h"
+
+typedef struct store_inbox_tail {
+    uint64_t from, upto; /* the tail covers the rows after `from` up to `upto` */
+    uint64_t seq;        /* chat seq of the row `upto` */
+    uint64_t rewrites;   /* fsm->inbox_rewrites when the tail began */
+    uint64_t applied;    /* fsm->applied at the last append */
+    uint64_t committed;  /* `upto` before the log entry of the last append */
+    /* one bit per row, indexed by inbox_seq: the row is a message from another user */
+    uint8_t received[STORE_INBOX_TAIL_ROWS / 8];
+    char chat[];
+} store_inbox_tail;
+
+static size_t byte_of(uint64_t inbox_seq)
+{
+    return inbox_seq % STORE_INBOX_TAIL_ROWS / 8;
+}
+
+static uint8_t bit_of(uint64_t inbox_seq)
+{
+    return (uint8_t)(1u << inbox_seq % 8);
+}
+
+static bool continues(const store_fsm *fsm, const store_user *user, const Mesh__Entry *entry)
+{
+    const store_inbox_tail *tail = user->tail;
+    return tail != NULL && tail->rewrites == fsm->inbox_rewrites && tail->upto + 1 == user->head &&
+           tail->seq + 1 == entry->seq && strcmp(tail->chat, entry->chat) == 0;
+}
+
+static void restart(const store_fsm *fsm, store_user *user, const char *chat)
+{
+    size_t size = strlen(chat) + 1;
+    uint64_t from = user->head - 1;
+    user->tail = mesh_realloc(user->tail, sizeof *user->tail + size);
+    *user->tail = (store_inbox_tail){ .from = from, .upto = from, .committed = from, .rewrites = fsm->inbox_rewrites };
+    memcpy(user->tail->chat, chat, size);
+}
+
+void store_inbox_tail_append(const store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
+        return; /* edits and erasures rewrite legacy rows */
+    }
+    if (!continues(fsm, user, entry)) {
+        restart(fsm, user, entry->chat);
+    }
+    store_inbox_tail *tail = user->tail;
+    if (tail->applied != fsm->applied) {
+        tail->applied = fsm->applied;
+        tail->committed = tail->upto;
+    }
+    tail->upto = user->head;
+    tail->seq = entry->seq;
+    if (tail->upto - tail->from > STORE_INBOX_TAIL_ROWS) {
+        tail->from++;
+    }
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && strcmp(entry->sender, user->id) != 0) {
+        tail->received[byte_of(tail->upto)] |= bit_of(tail->upto);
+    } else {
+        tail->received[byte_of(tail->upto)] &= (uint8_t)~bit_of(tail->upto);
+    }
+}
+
+const char *store_inbox_tail_received(const store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto,
+                                      uint64_t *seq_p)
+{
+    const store_inbox_tail *tail = user->tail;
+    if (tail == NULL || tail->rewrites != fsm->inbox_rewrites || from < tail->from || from < user->trimmed) {
+        return NULL;
+    }
+    /* A read of the rows does not find those that the current log entry has appended. */
+    if (upto > (tail->applied == fsm->applied ? tail->committed : tail->upto)) {
+        return NULL;
+    }
+    while (upto > from && (tail->received[byte_of(upto)] & bit_of(upto)) == 0) {
+        upto--;
+    }
+    *seq_p = upto > from ? tail->seq - (tail->upto - upto) : 0;
+    return tail->chat;
+}

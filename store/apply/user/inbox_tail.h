@@ -1,0 +1,23 @@
+/* Remembers the newest rows of an inbox, as long as they are consecutive entries of one chat. Most acks cover only such
+ * rows, and then need not read them to send delivery receipts.
+ *
+ * Danger: replicas have different caches, for example after a restart. An answer from the tail must therefore be
+ * exactly the answer from the committed rows. Code that changes an existing inbox row must increment
+ * fsm->inbox_rewrites, which invalidates all tails. */
+#ifndef STORE_INBOX_TAIL_H
+#define STORE_INBOX_TAIL_H
+
+#include "store/apply/model/fsm_state.h"
+
+#define STORE_INBOX_TAIL_ROWS 256 /* maximum rows in a tail */
+
+/* Call after writing the entry's row at user->head. */
+void store_inbox_tail_append(const store_fsm *fsm, store_user *user, const Mesh__Entry *entry);
+
+/* Looks up the inbox rows after `from` up to `upto`. Returns their chat, or NULL if the rows must be read. Sets *seq_p
+ * to the seq of the last message from another user among them, or to 0 if there is none. The result is valid until the
+ * next append. */
+const char *store_inbox_tail_received(const store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto,
+                                      uint64_t *seq_p);
+
+#endif
