@@ -35,6 +35,16 @@ MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescri
                                    ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as,
                                    edge_json_error *error);
 
+/* The fast path of edge_json_parse. Returns NULL unless the line is a valid frame in the usual form: at most 8 KiB,
+ * `type` first or after `id`, only known fields, and no metadata, whitespace, \u escape, null, empty array or empty
+ * object. */
+ProtobufCMessage *edge_json_quick(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
+                                  uint64_t *id_p);
+/* Convert the JSON string of a fixed64 or an enum value. Return false if it is invalid. */
+bool edge_json_fixed64(const char *s, uint64_t *out);
+bool edge_json_enum(const char *s, const ProtobufCEnumDescriptor *desc, int *out);
+size_t edge_json_item_size(const ProtobufCFieldDescriptor *field); /* bytes per item of a repeated field */
+
 /* Like edge_json_parse, for the fields of an HTTP request of the given type. They must not include `type` or `id`.
  * Adds the unknown fields to `ignored`. */
 MESH_MUST mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena,

@@ -79,13 +79,9 @@ static bool read_uint(const json_t *value, uint64_t max, uint64_t *out)
     return true;
 }
 
-static bool read_fixed64(const json_t *value, uint64_t *out)
+bool edge_json_fixed64(const char *s, uint64_t *out)
 {
-    if (!json_is_string(value)) {
-        return false;
-    }
-    const char *s = json_string_value(value);
-    size_t n = json_string_length(value);
+    size_t n = strlen(s);
     uint64_t v = 0;
     for (size_t i = 0; i < n; i++) {
         if (s[i] < '0' || s[i] > '9') {
@@ -101,12 +97,8 @@ static bool read_fixed64(const json_t *value, uint64_t *out)
     return n >= 1 && n <= 20;
 }
 
-static bool read_enum(const json_t *value, const ProtobufCEnumDescriptor *desc, int *out)
+bool edge_json_enum(const char *s, const ProtobufCEnumDescriptor *desc, int *out)
 {
-    if (!json_is_string(value)) {
-        return false;
-    }
-    const char *s = json_string_value(value);
     size_t prefix = edge_json_enum_prefix(desc);
     for (unsigned i = 0; i < desc->n_values; i++) {
         const char *name = desc->values[i].name + prefix;
@@ -192,7 +184,8 @@ static bool read_value(reader *r, json_t *value, const ProtobufCFieldDescriptor 
     case PROTOBUF_C_TYPE_UINT64:
         return read_uint(value, EDGE_JSON_INT_MAX, at) || wrong(r, field, "an integer from 0 to 2^53-1");
     case PROTOBUF_C_TYPE_FIXED64:
-        return read_fixed64(value, at) || wrong(r, field, "a string of decimal digits");
+        return (json_is_string(value) && edge_json_fixed64(json_string_value(value), at)) ||
+               wrong(r, field, "a string of decimal digits");
     case PROTOBUF_C_TYPE_UINT32:
         if (!read_uint(value, UINT32_MAX, &n)) {
             return wrong(r, field, "an integer from 0 to 2^32-1");
@@ -203,7 +196,7 @@ static bool read_value(reader *r, json_t *value, const ProtobufCFieldDescriptor 
         *(protobuf_c_boolean *)at = json_is_true(value);
         return json_is_boolean(value) || wrong(r, field, "true or false");
     case PROTOBUF_C_TYPE_ENUM:
-        return read_enum(value, field->descriptor, at) ||
+        return (json_is_string(value) && edge_json_enum(json_string_value(value), field->descriptor, at)) ||
                refuse(r->error, json_is_string(value) ? FAULT_INVALID : FAULT_MALFORMED,
                       "%s must be one of the documented values", field->name);
     case PROTOBUF_C_TYPE_MESSAGE:
@@ -222,6 +215,13 @@ static bool wrong_item(reader *r, const char *list, size_t i)
     return refuse(r->error, r->error->fault, "%s[%zu]: %s", list, i, what);
 }
 
+size_t edge_json_item_size(const ProtobufCFieldDescriptor *field)
+{
+    bool wide = field->type == PROTOBUF_C_TYPE_STRING || field->type == PROTOBUF_C_TYPE_MESSAGE ||
+                field->type == PROTOBUF_C_TYPE_UINT64 || field->type == PROTOBUF_C_TYPE_FIXED64;
+    return wide ? sizeof(uint64_t) : sizeof(uint32_t);
+}
+
 static bool read_array(reader *r, json_t *value, const ProtobufCFieldDescriptor *field, char *base)
 {
     if (!json_is_array(value)) {
@@ -233,9 +233,7 @@ static bool read_array(reader *r, json_t *value, const ProtobufCFieldDescriptor 
         return refuse(r->error, FAULT_MALFORMED, "%s: the frame has %zu array items; the limit is %d", field->name,
                       r->items, MESH_WIRE_ELEMENTS);
     }
-    bool wide = field->type == PROTOBUF_C_TYPE_STRING || field->type == PROTOBUF_C_TYPE_MESSAGE ||
-                field->type == PROTOBUF_C_TYPE_UINT64 || field->type == PROTOBUF_C_TYPE_FIXED64;
-    size_t size = wide ? sizeof(uint64_t) : sizeof(uint32_t);
+    size_t size = edge_json_item_size(field);
     char *items = mesh_arena_alloc(r->arena, n * size + 1);
     for (size_t i = 0; i < n; i++) {
         if (!read_value(r, json_array_get(value, i), field, items + i * size)) {
@@ -370,6 +368,11 @@ static bool read_root(reader *r, json_t *root, const ProtobufCMessageDescriptor 
 mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                          ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as, edge_json_error *error)
 {
+    ProtobufCMessage *quick = as == NULL ? edge_json_quick(line, desc, arena, id_p) : NULL;
+    if (quick != NULL) {
+        *message_p = quick;
+        return MESH_OK;
+    }
     reader r = { .arena = arena, .error = error };
     json_t *root = load(line, error);
     *id_p = root != NULL ? 0 : edge_frame_id_of_json(line);

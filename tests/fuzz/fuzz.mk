@@ -18,10 +18,10 @@ build-corpus: $(CORPUS)
 fuzz-run:
 	tests/fuzz/run.sh build/fuzz $(FUZZ_SECONDS) $(FUZZ_T)
 
-$(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tests/fuzz/response.o $(B)/tests/fixtures/mesh/wire_reference.o $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
+$(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tests/fuzz/response.o $(B)/tests/fixtures/mesh/wire_reference.o $(B)/tests/fixtures/edge/json_reference.o $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
 	$(LINK) -fsanitize=fuzzer $(LDLIBS)
 
-$(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tests/fuzz/response.o $(B)/tests/fixtures/mesh/wire_reference.o $(B)/tests/fuzz/replay.o $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
+$(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/fuzz.o $(B)/tests/fuzz/response.o $(B)/tests/fixtures/mesh/wire_reference.o $(B)/tests/fixtures/edge/json_reference.o $(B)/tests/fuzz/replay.o $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
 $(B)/tests/fuzz/seeds: $(B)/tests/fuzz/seeds.o $(B)/tests/fuzz/seeds_store.o $(B)/tests/fuzz/seeds_text.o $(B)/tests/fuzz/seeds_socket.o $(B)/tests/fuzz/seeds_http.o $(B)/libparley.a

@@ -1,5 +1,8 @@
-/* Fuzzes the decoder of JSON client requests. */
+/* Fuzzes the decoder of JSON client requests, and compares its two parsers. */
+#include <string.h>
+
 #include "edge/codec/codec.h"
+#include "tests/fixtures/edge/json_reference.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -8,6 +11,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (arena == NULL) {
         arena = mesh_arena_new();
     }
+    const uint8_t *newline = size > 0 ? memchr(data, '\n', size) : NULL;
+    const mesh_slice line = { data, newline != NULL ? (size_t)(newline - data) : size };
+    (void)json_reference_check(line, &client__request__descriptor, arena);
+    (void)json_reference_check(line, &client__event__descriptor, arena);
     edge_codec_reader reader;
     Client__Request *request;
     uint64_t id;

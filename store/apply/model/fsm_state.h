@@ -139,11 +139,11 @@ typedef struct store_fsm {
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     mesh_arena *arena;
     uint64_t stamp;
-    uint64_t trace;                 /* trace ID of the current message */
-    const Mesh__ApiKey *api_key;    /* the API key of the current message or read; NULL unless it is of the same tenant */
-    Mesh__RoomCheck quota_check;    /* how to check the chat limits of users on other shards */
-    bool registered_only;           /* the current message may only add registered users to a chat */
-    const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
+    uint64_t trace;              /* trace ID of the current message */
+    const Mesh__ApiKey *api_key; /* the API key of the current message or read; NULL unless it is of the same tenant */
+    Mesh__RoomCheck quota_check; /* how to check the chat limits of users on other shards */
+    bool registered_only;        /* the current message may only add registered users to a chat */
+    const Mesh__Begin *quotas;   /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for a quota or a rejected new member, or NULL */
     char **fault_users;             /* users to report in an ask_room error */
     size_t n_fault_users;

@@ -1,0 +1,223 @@
+/* Parses compact JSON frames in one pass, straight into their structs. It reports no errors: it declines every frame
+ * that is invalid or unusual, and jansson then parses that frame (edge/codec/json_in.c). A frame that it accepts must
+ * give the same message as with jansson; tests/fixtures/edge/json_reference.c checks this. */
+#include <assert.h>
+#include <string.h>
+
+#include "edge/codec/json.h"
+#include "mesh/utf8.h"
+
+#define LINE_MAX_BYTES 8192 /* too short to exceed the limits on elements */
+#define DEPTH_MAX 8
+#define FIELDS_MAX 64 /* bits in the set of fields that an object has used */
+#define DIGITS_MAX 15 /* such a number is below EDGE_JSON_INT_MAX */
+
+static_assert(LINE_MAX_BYTES <= MESH_WIRE_ELEMENTS, "a line must not hold too many array items");
+static_assert(LINE_MAX_BYTES <= EDGE_JSON_ELEMENTS, "a line must not hold too many values");
+
+typedef struct parser {
+    char *at; /* position in a NUL-terminated copy of the line, in which strings are unescaped */
+    mesh_arena *arena;
+    unsigned depth;
+} parser;
+
+static bool parse_object(parser *p, const ProtobufCMessageDescriptor *desc, ProtobufCMessage **out);
+
+static bool take(parser *p, char c)
+{
+    bool found = *p->at == c;
+    p->at += found;
+    return found;
+}
+
+static bool take_text(parser *p, const char *text)
+{
+    size_t size = strlen(text);
+    bool found = strncmp(p->at, text, size) == 0;
+    p->at += found ? size : 0;
+    return found;
+}
+
+/* Returns the character of a one-letter escape, or 0 for any other escape. */
+static char unescape(char letter)
+{
+    static const char letters[] = "\"\\/bfnrt", characters[] = "\"\\/\b\f\n\r\t";
+    const char *found = memchr(letters, letter, sizeof letters - 1);
+    return characters[found != NULL ? (size_t)(found - letters) : sizeof characters - 1];
+}
+
+static bool parse_string(parser *p, char **out)
+{
+    if (!take(p, '"')) {
+        return false;
+    }
+    char *from = p->at, *to = p->at;
+    for (; *from != '"'; from++) {
+        char c = *from;
+        if (c == '\\') {
+            c = unescape(*++from);
+        } else if ((unsigned char)c < ' ') {
+            return false;
+        }
+        if (c == '\0') {
+            return false;
+        }
+        *to++ = c;
+    }
+    *to = '\0';
+    *out = p->at;
+    p->at = from + 1;
+    return true;
+}
+
+/* Stops at a fraction or an exponent, which the caller then declines in place of a delimiter. */
+static bool parse_uint(parser *p, uint64_t *out)
+{
+    const char *first = p->at;
+    for (*out = 0; *p->at >= '0' && *p->at <= '9' && p->at - first < DIGITS_MAX; p->at++) {
+        *out = *out * 10 + (uint64_t)(*p->at - '0');
+    }
+    return p->at - first == 1 || (p->at > first && *first != '0');
+}
+
+static bool parse_value(parser *p, const ProtobufCFieldDescriptor *field, void *at)
+{
+    char *text;
+    uint64_t n;
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_STRING:
+        return !edge_json_is_object_field(field) && parse_string(p, at);
+    case PROTOBUF_C_TYPE_UINT64:
+        return parse_uint(p, at);
+    case PROTOBUF_C_TYPE_UINT32:
+        if (!parse_uint(p, &n) || n > UINT32_MAX) {
+            return false;
+        }
+        *(uint32_t *)at = (uint32_t)n;
+        return true;
+    case PROTOBUF_C_TYPE_FIXED64:
+        return parse_string(p, &text) && edge_json_fixed64(text, at);
+    case PROTOBUF_C_TYPE_ENUM:
+        return parse_string(p, &text) && edge_json_enum(text, field->descriptor, at);
+    case PROTOBUF_C_TYPE_BOOL:
+        *(protobuf_c_boolean *)at = take_text(p, "true");
+        return *(protobuf_c_boolean *)at || take_text(p, "false");
+    case PROTOBUF_C_TYPE_MESSAGE:
+        return parse_object(p, field->descriptor, at);
+    default:
+        return false;
+    }
+}
+
+static bool parse_array(parser *p, const ProtobufCFieldDescriptor *field, char *base)
+{
+    size_t size = edge_json_item_size(field), n = 0;
+    char *items = NULL;
+    if (!take(p, '[')) {
+        return false;
+    }
+    do {
+        if ((n & (n - 1)) == 0) { /* n is 0 or a power of two, so the array is full */
+            char *larger = mesh_arena_alloc(p->arena, (2 * n + 1) * size);
+            items = n > 0 ? memcpy(larger, items, n * size) : larger;
+        }
+        if (!parse_value(p, field, items + n++ * size)) {
+            return false;
+        }
+    } while (take(p, ','));
+    *(size_t *)(void *)(base + field->quantifier_offset) = n;
+    *(char **)(void *)(base + field->offset) = items;
+    return take(p, ']');
+}
+
+static bool parse_key(parser *p, char **key_p)
+{
+    return parse_string(p, key_p) && take(p, ':');
+}
+
+/* Parses the value of `key`. Declines an unknown key, and one that is already in the set `seen`. */
+static bool parse_field(parser *p, const char *key, ProtobufCMessage *message, uint64_t *seen)
+{
+    const ProtobufCMessageDescriptor *desc = message->descriptor;
+    const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(desc, key);
+    if (field == NULL || field - desc->fields >= FIELDS_MAX || (*seen >> (field - desc->fields) & 1) != 0) {
+        return false;
+    }
+    *seen |= UINT64_C(1) << (field - desc->fields);
+    char *base = (char *)message;
+    return field->label == PROTOBUF_C_LABEL_REPEATED ? parse_array(p, field, base)
+                                                     : parse_value(p, field, base + field->offset);
+}
+
+static ProtobufCMessage *new_message(parser *p, const ProtobufCMessageDescriptor *desc)
+{
+    ProtobufCMessage *message = mesh_arena_alloc_uninit(p->arena, desc->sizeof_message);
+    protobuf_c_message_init(desc, message);
+    return message;
+}
+
+static bool parse_object(parser *p, const ProtobufCMessageDescriptor *desc, ProtobufCMessage **out)
+{
+    uint64_t seen = 0;
+    char *key;
+    if (++p->depth > DEPTH_MAX || !take(p, '{')) {
+        return false;
+    }
+    *out = new_message(p, desc);
+    do {
+        if (!parse_key(p, &key) || !parse_field(p, key, *out, &seen)) {
+            return false;
+        }
+    } while (take(p, ','));
+    p->depth--;
+    return take(p, '}');
+}
+
+/* Parses the members after `type`. They are the fields of the body, and the frame's `id` unless that came first. */
+static bool parse_body(parser *p, ProtobufCMessage *body, bool has_id, uint64_t *id_p)
+{
+    uint64_t seen = 0;
+    char *key;
+    while (take(p, ',')) {
+        if (!parse_key(p, &key) || strcmp(key, "type") == 0) {
+            return false;
+        }
+        bool is_id = strcmp(key, "id") == 0;
+        if (is_id ? has_id || !parse_uint(p, id_p) : !parse_field(p, key, body, &seen)) {
+            return false;
+        }
+        has_id = has_id || is_id;
+    }
+    /* jansson would also store the frame's ID in a field of the body with the same name. */
+    return take(p, '}') && (!has_id || protobuf_c_message_descriptor_get_field_by_name(body->descriptor, "id") == NULL);
+}
+
+ProtobufCMessage *edge_json_quick(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
+                                  uint64_t *id_p)
+{
+    if (line.size == 0 || line.size > LINE_MAX_BYTES || !mesh_utf8_valid(line.data, line.size, NULL)) {
+        return NULL;
+    }
+    parser p = { .at = memcpy(mesh_arena_alloc_uninit(arena, line.size + 1), line.data, line.size), .arena = arena };
+    char *end = p.at + line.size, *type;
+    *end = '\0';
+    *id_p = 0;
+    bool has_id = take_text(&p, "{\"id\":");
+    bool opened = has_id ? parse_uint(&p, id_p) && take(&p, ',') : take(&p, '{');
+    if (!opened || !take_text(&p, "\"type\":") || !parse_string(&p, &type)) {
+        return NULL;
+    }
+    const ProtobufCFieldDescriptor *kind = edge_json_find_body(desc, type);
+    if (kind == NULL) {
+        return NULL;
+    }
+    ProtobufCMessage *body = new_message(&p, kind->descriptor);
+    if (!parse_body(&p, body, has_id, id_p) || p.at != end) {
+        return NULL;
+    }
+    char *frame = (char *)new_message(&p, desc);
+    *(uint64_t *)(void *)(frame + protobuf_c_message_descriptor_get_field(desc, 1)->offset) = *id_p;
+    *(ProtobufCMessage **)(void *)(frame + kind->offset) = body;
+    *(uint32_t *)(void *)(frame + kind->quantifier_offset) = kind->id;
+    return (ProtobufCMessage *)(void *)frame;
+}
