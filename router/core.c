@@ -17,6 +17,7 @@
 #include "router/channel_follow.h"
 #include "router/chat_quota.h"
 #include "router/chats.h"
+#include "router/confirm.h"
 #include "router/edge_load.h"
 #include "router/fanout.h"
 #include "router/focus.h"
@@ -122,6 +123,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->leaders = router_leaders_new(conf->conf);
     core->requests = router_requests_new(conf->conf, conf->boot);
     core->held_bytes = router_shard_budget_new(conf->conf, ROUTER_DELIVER_BYTES_MAX);
+    core->confirmations = router_confirm_new(conf->conf);
     core->ages = mesh_alloc(ROUTER_AGES * sizeof *core->ages);
     core->registry =
         router_registry_new(mesh_conf_hash_key(conf->conf), (size_t)mesh_conf_int(conf->conf, "router.sessions_max"));
@@ -164,6 +166,7 @@ void router_core_destroy(router_core **core_p)
         router_requests_destroy(&core->requests);
         router_shard_budget_destroy(&core->held_bytes);
         router_registry_destroy(&core->registry);
+        free(core->confirmations);
         free(core->ages);
         free(core->edges);
         mesh_ring_destroy(&core->ring);
@@ -322,6 +325,7 @@ void router_core_message(router_core *core, mesh_peer from, const Mesh__Msg *msg
 
 static void store_down(const mesh_turn *turn, router_core *core, mesh_peer store)
 {
+    router_confirm_down(core, store);
     router_retry_down(turn, core, store);
     router_lease_moved(core, store, turn->now);
 }
@@ -421,6 +425,7 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out)
     next = mesh_earlier(next, router_focus_turn(&turn, core));
     next = mesh_earlier(next, router_watch_turn(&turn, core));
     next = mesh_earlier(next, router_presence_turn(&turn, core));
+    next = mesh_earlier(next, router_confirm_turn(&turn, core));
     oldest = router_requests_oldest(core->requests);
     return oldest ? mesh_earlier(next, oldest->deadline) : next;
 }

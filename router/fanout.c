@@ -4,14 +4,20 @@
 #include "router/fanout.h"
 
 #include "mesh/alloc.h"
+#include "router/confirm.h"
 #include "router/session.h"
 #include "router/upstream.h"
 
-static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, const Mesh__Deliver *deliver,
+/* Responds to a Deliver whose packed size is `size`. A failure is reported at once, and a success may wait. */
+static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, const Mesh__Deliver *deliver, size_t size,
                       Mesh__Delivered *response)
 {
     if (deliver->item == 0) {
         return; /* A Deliver with item 0 only resends a missed entry, and the store expects no response. */
+    }
+    if (!response->retry && response->n_gaps == 0) {
+        router_confirm_put(turn, core, to, deliver, size);
+        return;
     }
     response->item = deliver->item;
     response->parcel = deliver->parcel;
@@ -27,7 +33,7 @@ static void retry_later(const mesh_turn *turn, router_core *core, mesh_peer to, 
 {
     Mesh__Delivered response = MESH__DELIVERED__INIT;
     response.retry = true;
-    delivered(turn, core, to, deliver, &response);
+    delivered(turn, core, to, deliver, 0, &response);
 }
 
 static bool owns_all(const router_core *core, const Mesh__Deliver *deliver)
@@ -152,7 +158,7 @@ void router_fanout_deliver(const mesh_turn *turn, router_core *core, mesh_peer f
     append.n_users = offer_appended(turn, core, deliver, msg->trace, append.users);
     if (append.n_users == 0) {
         Mesh__Delivered done = MESH__DELIVERED__INIT;
-        delivered(turn, core, from, deliver, &done);
+        delivered(turn, core, from, deliver, packed.size, &done);
         return;
     }
     send_append(turn, core, from, msg, &append, packed);
@@ -227,6 +233,6 @@ void router_fanout_appended(const mesh_turn *turn, router_core *core, router_req
     } else {
         result.retry = true;
     }
-    delivered(turn, core, req->from, deliver, &result);
+    delivered(turn, core, req->from, deliver, req->context_size, &result);
     drop_held(core, req);
 }

@@ -76,7 +76,8 @@ struct router_core {
     mesh_ms ring_at;        /* when the current ring arrived */
     mesh_ms *ring_sent_at;  /* by peer: when the ring was last resent to a store that had an old one */
     bool leaving;
-    router_shard_budget *held_bytes; /* bytes of deliveries that wait for an Append response */
+    router_shard_budget *held_bytes;            /* bytes of deliveries that wait for an Append response */
+    struct router_confirmations *confirmations; /* indexed by peer; see router/confirm.h */
     mesh_ms next_lease;
     mesh_peer lease_to;     /* recipient of the last lease request */
     mesh_ms lease_since;    /* when the oldest pending lease request was sent, or MESH_NEVER */

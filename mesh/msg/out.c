@@ -142,6 +142,11 @@ bool mesh_out_take(mesh_out *out, mesh_peer *peer_p, mesh_buf *frame_p)
     return true;
 }
 
+bool mesh_out_has(const mesh_out *out, mesh_peer peer)
+{
+    return out->others.open[peer] != NULL;
+}
+
 size_t mesh_out_bytes(const mesh_out *out)
 {
     return out->waiting;

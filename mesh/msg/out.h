@@ -25,6 +25,7 @@ void mesh_out_put_kept(mesh_out *out, mesh_peer peer, uint64_t corr, uint32_t tt
 /* Removes the oldest control frame, or else the oldest frame. The caller owns *frame_p. Returns false if there is
  * none. */
 bool mesh_out_take(mesh_out *out, mesh_peer *peer_p, mesh_buf *frame_p);
-size_t mesh_out_bytes(const mesh_out *out); /* total bytes queued */
+bool mesh_out_has(const mesh_out *out, mesh_peer peer); /* true if a frame to peer is being filled */
+size_t mesh_out_bytes(const mesh_out *out);             /* total bytes queued */
 
 #endif

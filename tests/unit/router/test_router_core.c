@@ -442,7 +442,7 @@ TEST_WITH(sessions_of_a_disconnected_edge_are_removed, steps_setup, router_teard
     router_collect(f);
     steps_appended(f, steps_deliver(f, 900, 5)->corr, MESH__APPEND_STATE__APPEND_DONE, 11, 0);
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
-    assert_int_equal(count(f, MESH__MSG__BODY_DELIVERED), 1);
+    assert_int_equal(steps_confirmed(f)->item, 900);
 }
 
 TEST_WITH(malformed_messages_change_nothing, steps_setup, router_teardown)

@@ -45,7 +45,7 @@ TEST_WITH(next_entry_is_delivered_live, steps_setup, router_teardown)
     steps_appended(f, steps_deliver(f, 900, 5)->corr, MESH__APPEND_STATE__APPEND_DONE, 11, 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->targets[0]->inbox_seq, 11);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_LIVE)->live->targets[0]->session, 2);
-    Mesh__Delivered *done = router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered;
+    Mesh__Delivered *done = steps_confirmed(f);
     assert_int_equal(done->item, 900);
     assert_int_equal(done->parcel, 3);
     assert_false(done->retry);
@@ -82,10 +82,10 @@ TEST_WITH(entry_appended_by_the_store_is_delivered_immediately, steps_setup, rou
     assert_int_equal(count(f, MESH__MSG__BODY_APPEND), 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->targets[0]->inbox_seq, 11);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->era, f->era);
-    assert_false(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
+    assert_false(steps_confirmed(f)->retry);
     deliver_to_two(f, 11, 3); /* a duplicate: bob's session has already received entry 11 */
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
-    assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
+    assert_int_equal(steps_confirmed(f)->item, 900);
     deliver_to_two(f, 13, 4); /* a gap: the missing entries are read immediately */
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_READ)->inbox_read->after, 11);
@@ -103,7 +103,7 @@ TEST_WITH(append_skips_users_who_already_have_the_entry, steps_setup, router_tea
     assert_int_equal(count(f, MESH__MSG__BODY_DELIVERED), 0);
     steps_appended(f, append->corr, MESH__APPEND_STATE__APPEND_DONE, 11, 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->targets[0]->inbox_seq, 11);
-    assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->n_gaps, 0);
+    assert_int_equal(steps_confirmed(f)->n_gaps, 0);
 
     f->era = 0; /* without an era, the inbox_seq values are ignored */
     deliver_to_two(f, 12, 4);
@@ -145,7 +145,7 @@ TEST_WITH(duplicate_append_only_raises_the_head, steps_setup, router_teardown)
     steps_appended(f, steps_deliver(f, 900, 5)->corr, MESH__APPEND_STATE__APPEND_DUP, 10, 0);
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
     assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0);
-    assert_false(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
+    assert_false(steps_confirmed(f)->retry);
 }
 
 TEST_WITH(credit_pauses_a_session_that_does_not_ack, steps_setup, router_teardown)

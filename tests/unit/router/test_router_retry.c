@@ -1,4 +1,5 @@
 /* Tests request retries during leader failover: which store gets the request, how often, and which response counts. */
+#include "router/confirm.h"
 #include "tests/fixtures/router/retry.h"
 #include "tests/fixtures/router/router.h"
 
@@ -333,8 +334,6 @@ static void append_pull_and_ack(fixture *f)
     MESH_MSG(done, APPENDED, appended, &appended);
     done.corr = expect_resend(f, MESH__MSG__BODY_APPEND, 4);
     router_feed(f, S1, &done);
-    /* Delivered goes to the store that sent the delivery (S3), not to the current leader. */
-    assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
     Mesh__InboxEntry row = MESH__INBOX_ENTRY__INIT;
     Mesh__InboxEntry *rows[] = { &row };
     row.inbox_seq = 1;
@@ -354,6 +353,12 @@ static void append_pull_and_ack(fixture *f)
     acked.key = ack.user;
     router_feed(f, EDGE, &acked);
     expect_resend(f, MESH__MSG__BODY_INBOX_ACK, 6);
+    router_feed(f, S3, &deliver);
+    done.corr = expect_resend(f, MESH__MSG__BODY_APPEND, 7);
+    router_feed(f, S1, &done);
+    router_advance(f, ROUTER_CONFIRM_DELAY_MS);
+    /* Delivered goes to the store that sent the delivery (S3), not to the current leader. */
+    assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
 }
 
 TEST_WITH(every_request_type_is_retried, retry_fixture_setup, router_teardown)
