@@ -14,6 +14,7 @@
 #include "edge/core/session_cleanup.h"
 #include "edge/handler/discovery.h"
 #include "edge/handler/moderation.h"
+#include "edge/inbox/acks.h"
 #include "edge/inbox/attach.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/load_shed.h"
@@ -321,6 +322,8 @@ void edge_core_closed(edge_core *core, edge_session_id session, mesh_time now, m
         return;
     }
     log_end(s, now);
+    const mesh_turn turn = { now, out, core->arena };
+    edge_acks_flush(&turn, core, s); /* the router ignores an ack that follows the detach */
     if (s->user != NULL && s->router != MESH_NO_PEER && core->up[s->router]) {
         Mesh__Detach detach = MESH__DETACH__INIT;
         detach.user = s->user;

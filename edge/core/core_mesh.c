@@ -9,6 +9,7 @@
 #include "edge/handler/discovery.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/moderation.h"
+#include "edge/inbox/acks.h"
 #include "edge/inbox/attach.h"
 #include "edge/inbox/delivery.h"
 #include "edge/inbox/state_feed.h"
@@ -149,7 +150,7 @@ mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out)
     mesh_ms next = edge_moderation_turn(&turn, core);
     edge_session_timeout_turn(&turn, core);
     edge_attach_turn(&turn, core);
-    edge_delivery_acks(&turn, core);
+    next = mesh_earlier(next, edge_acks_turn(&turn, core));
     next = mesh_earlier(next, edge_hints_turn(&turn, core));
     next = mesh_earlier(next, edge_focus_turn(&turn, core));
     next = mesh_earlier(next, edge_channel_turn(&turn, core));

@@ -9,6 +9,7 @@
 #include "edge/api/login.h"
 #include "edge/api/revocation_check.h"
 #include "edge/handler/moderation.h"
+#include "edge/inbox/acks.h"
 #include "edge/inbox/attach.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/limit/rate_user.h"
@@ -30,14 +31,12 @@ static void leave_mesh(edge_core *core, edge_session *s)
     edge_watch_forget(core, s);
     edge_activity_forget(core, s);
     edge_attach_move(core, s, EDGE_ATTACH_NONE);
-    if (s->ack_queued) {
-        TAILQ_REMOVE(&core->ack_queue, s, ack);
-        s->ack_queued = false;
-    }
+    edge_session_unqueue_ack(core, s);
 }
 
 void edge_session_cleanup_closed(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
+    edge_acks_flush(turn, core, s);
     edge_activity_end(turn, core, s);
     leave_mesh(core, s);
 }

@@ -1,4 +1,5 @@
 /* Handlers for the requests that need only the session's own state: `ack`, `ping` and `state`. */
+#include "edge/inbox/acks.h"
 #include "edge/presence/activity.h"
 #include "edge/session/handlers.h"
 #include "mesh/fault.h"
@@ -10,8 +11,7 @@ void edge_handle_ack(const edge_ctx *ctx, const Client__Ack *ack)
         return;
     }
     if (ack->inbox_seq >= ctx->session->acked) {
-        ctx->session->acked = ack->inbox_seq;
-        edge_session_queue_ack(ctx->core, ctx->session);
+        edge_acks_put(ctx->turn, ctx->core, ctx->session, ack->inbox_seq, ctx->id != 0);
     }
     edge_ctx_done(ctx);
 }

@@ -114,31 +114,3 @@ void edge_delivery_replaced(const mesh_turn *turn, edge_core *core, mesh_peer fr
     }
     edge_attach_failed(turn, core, s, code); /* FAULT_REPLACED closes the session; other codes cause a new attach */
 }
-
-void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
-{
-    edge_session *s;
-    while ((s = TAILQ_FIRST(&core->ack_queue)) != NULL) {
-        TAILQ_REMOVE(&core->ack_queue, s, ack);
-        s->ack_queued = false;
-        if (s->router == MESH_NO_PEER ||
-            (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_PAUSED)) {
-            /* The session is not subscribed to its inbox, so skip its ack for now. The next attach carries the ack,
-             * and the ack is also queued again when that attach succeeds. */
-            continue;
-        }
-        Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
-        ack.user = s->user;
-        ack.device = s->device;
-        ack.session = s->id;
-        ack.inbox_seq = s->acked;
-        ack.receipts = core->receipts;
-        ack.active = edge_session_is_active(s);
-        MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
-        edge_pending_stamp(core, &msg, s->user);
-        mesh_out_put(turn->out, s->router, &msg);
-        s->acked_sent = s->acked;
-        s->active_sent = ack.active;
-        mesh_stats_add(core->stats, EDGE_METRIC_ACKS, 1);
-    }
-}

@@ -134,10 +134,34 @@ void edge_session_schedule(edge_core *core, edge_session *s)
     edge_timer_wheel_put(&core->wheel, s, due(core, s));
 }
 
+static bool has_unsent_ack(const edge_session *s)
+{
+    return s->acked > s->acked_sent || edge_session_is_active(s) != s->active_sent;
+}
+
+void edge_session_unqueue_ack(edge_core *core, edge_session *s)
+{
+    if (s->ack_queued) {
+        TAILQ_REMOVE(&core->ack_queue, s, ack);
+        s->ack_queued = false;
+    }
+}
+
 void edge_session_queue_ack(edge_core *core, edge_session *s)
 {
-    if ((s->acked > s->acked_sent || edge_session_is_active(s) != s->active_sent) && !s->ack_queued) {
+    if (has_unsent_ack(s)) {
+        edge_session_unqueue_ack(core, s);
         s->ack_queued = true;
+        s->ack_due = 0;
+        TAILQ_INSERT_HEAD(&core->ack_queue, s, ack);
+    }
+}
+
+void edge_session_defer_ack(edge_core *core, edge_session *s, mesh_ms due)
+{
+    if (has_unsent_ack(s) && !s->ack_queued) {
+        s->ack_queued = true;
+        s->ack_due = due;
         TAILQ_INSERT_TAIL(&core->ack_queue, s, ack);
     }
 }

@@ -163,7 +163,8 @@ struct edge_session {
     uint64_t forwarded; /* last inbox entry sent to the client */
     uint64_t acked;     /* last inbox entry that the client has stored */
     uint64_t acked_sent;
-    uint64_t head; /* latest known inbox entry */
+    mesh_ms ack_due; /* when the queued ack is sent; 0: in this turn */
+    uint64_t head;   /* latest known inbox entry */
     /* The latest inbox entry at the time of the attach. The client gets `live` when `forwarded` reaches it. */
     uint64_t live_at;
     /* The inbox_seq that this session was missing at the router's last periodic report, or 0. If it is still missing
@@ -220,8 +221,12 @@ void edge_session_move(edge_session *s, edge_state to);
 /* Schedules the timeout check of s for its next deadline. Call this after any change that can make a deadline
  * earlier. */
 void edge_session_schedule(edge_core *core, edge_session *s);
-/* Queues the client's latest ack for the router, unless it is already sent or queued. */
+/* Queues the client's latest ack for the router, unless it is already sent. It is sent at the end of this turn. */
 void edge_session_queue_ack(edge_core *core, edge_session *s);
+/* Like edge_session_queue_ack, but the ack is sent at `due`, unless it is already queued. It also waits
+ * for the acks that were deferred before it. */
+void edge_session_defer_ack(edge_core *core, edge_session *s, mesh_ms due);
+void edge_session_unqueue_ack(edge_core *core, edge_session *s);
 /* Returns true if the client has explicitly reported that the user is active. Messages delivered to it then count as
  * seen, so the user's other devices get no push notification. A client that never reports its state does not count
  * as active here, although its user appears as active in presence. */

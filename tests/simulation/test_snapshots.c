@@ -265,7 +265,7 @@ TEST(low_disk_space_releases_the_retained_log)
         scenario_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
     }
     sim_start(s, behind);
-    write_until_copied(s, ann, behind, 700000);
+    write_until_copied(s, ann, behind, 1500000); /* long enough for the log to need compaction */
     sim_run(s, 500);
     for (unsigned i = 1; i <= 3; i++) {
         char store[32];

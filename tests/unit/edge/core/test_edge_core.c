@@ -2,6 +2,8 @@
 /* Tests sessions in the edge core: hello, attach, token expiry, timeouts and draining. */
 #include "tests/fixtures/edge/edge.h"
 
+#include "edge/inbox/acks.h"
+
 EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
 {
     world *w = *state;
@@ -57,7 +59,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
     message_text(want, 11, "hi");
     assert_string_equal(read_output(w, id), want);
     send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":10}");
-    edge_turn(w);
+    advance_clock(w, EDGE_ACK_DELAY_MS);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 10);
 }
 

@@ -2,6 +2,8 @@
  * timeouts. */
 #include "tests/fixtures/edge/edge.h"
 
+#include "edge/inbox/acks.h"
+
 EDGE_TEST(attach_is_retried_until_it_succeeds)
 {
     world *w = *state;
@@ -65,7 +67,7 @@ EDGE_TEST(a_new_ring_moves_the_session)
     edge_core_up(w->core, ROUTER2, 102, w->now, w->out);
     live(w, ROUTER1, &id, 1, 11, "x");
     send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
-    edge_turn(w);
+    advance_clock(w, EDGE_ACK_DELAY_MS);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 11);
     read_output(w, id);
     set_ring(w, false, true);

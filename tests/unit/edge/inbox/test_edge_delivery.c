@@ -1,6 +1,7 @@
 /* Tests delivery of inbox entries to a session, acknowledgments, and the send queue. */
 #include "tests/fixtures/edge/edge.h"
 
+#include "edge/inbox/acks.h"
 #include "edge/session/core_state.h"
 
 /* ---- entries ---- */
@@ -210,7 +211,7 @@ EDGE_TEST(acks_are_cumulative_and_coalesced)
     edge_turn(w);
     assert_mesh_idle(w);
     send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":20}");
-    edge_turn(w);
+    advance_clock(w, EDGE_ACK_DELAY_MS);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 20);
 }
 

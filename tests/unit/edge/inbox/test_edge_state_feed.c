@@ -391,7 +391,7 @@ EDGE_TEST(acks_and_reads_include_the_receipts_setting)
         send_json(w, id, "{\"id\":5,\"type\":\"read\",\"chat\":\"a\",\"seq\":3}");
         assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_READ)->read->receipts, on);
         live(w, ROUTER1, &id, 1, 11, "hi");
-        send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
+        send_json(w, id, "{\"id\":6,\"type\":\"ack\",\"inbox_seq\":11}");
         edge_turn(w);
         assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts, on);
     }

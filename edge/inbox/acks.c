@@ -1,0 +1,63 @@
+/* Decides when a client's ack is forwarded, and sends it. */
+#include "edge/inbox/acks.h"
+
+#include "edge/common/metrics.h"
+#include "edge/inbox/attach.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/pending.h"
+
+/* Delayed acks leave at multiples of this interval on the wall clock, so that those of all edges reach a store
+ * together. A longer interval would save few commits, and its larger bursts would delay messages. */
+#define TICK_MS 20
+
+void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t inbox_seq, bool awaited)
+{
+    s->acked = inbox_seq;
+    /* The router stops sending at EDGE_CREDIT unacknowledged entries, so a session that nears this limit or is catching
+     * up cannot wait. */
+    if (awaited || s->state != EDGE_LIVE || s->forwarded >= s->acked_sent + EDGE_CREDIT / 2) {
+        edge_session_queue_ack(core, s);
+    } else {
+        mesh_ms since_tick = (mesh_ms)((uint64_t)turn->now.wall % TICK_MS);
+        edge_session_defer_ack(core, s, turn->now.mono - since_tick + EDGE_ACK_DELAY_MS);
+    }
+}
+
+void edge_acks_flush(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    if (!s->ack_queued) {
+        return;
+    }
+    edge_session_unqueue_ack(core, s);
+    if (s->router == MESH_NO_PEER || (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_PAUSED)) {
+        /* The session is not subscribed to its inbox, so skip its ack for now. The next attach carries the ack, and the
+         * ack is also queued again when that attach succeeds. */
+        return;
+    }
+    Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
+    ack.user = s->user;
+    ack.device = s->device;
+    ack.session = s->id;
+    ack.inbox_seq = s->acked;
+    ack.receipts = core->receipts;
+    ack.active = edge_session_is_active(s);
+    MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
+    edge_pending_stamp(core, &msg, s->user);
+    mesh_out_put(turn->out, s->router, &msg);
+    s->acked_sent = s->acked;
+    s->active_sent = ack.active;
+    mesh_stats_add(core->stats, EDGE_METRIC_ACKS, 1);
+}
+
+mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
+{
+    edge_session *s;
+    while ((s = TAILQ_FIRST(&core->ack_queue)) != NULL) {
+        /* The clients of a draining edge are about to attach elsewhere, after which their acks would be rejected. */
+        if (s->ack_due > turn->now.mono && !core->draining) {
+            return s->ack_due;
+        }
+        edge_acks_flush(turn, core, s);
+    }
+    return MESH_NEVER;
+}

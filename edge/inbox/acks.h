@@ -1,0 +1,19 @@
+/* Forwards the clients' acks to the routers. Each forwarded ack costs a write on the user's shard, and usually a
+ * delivery receipt. A live session's ack therefore waits briefly, so that it can cover later entries and share a log
+ * entry with the acks of other sessions. An ack that is lost with its edge only causes entries to be sent again. */
+#ifndef EDGE_ACKS_H
+#define EDGE_ACKS_H
+
+#include "edge/session/session.h"
+#include "mesh/msg/turn.h"
+
+#define EDGE_ACK_DELAY_MS 100 /* maximum time for which an ack waits */
+
+/* Records that the client has stored its inbox up to inbox_seq. If `awaited` is set, the ack is not delayed. */
+void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t inbox_seq, bool awaited);
+/* Sends the session's queued ack now, if it has one. Call before the session detaches. */
+void edge_acks_flush(const mesh_turn *turn, edge_core *core, edge_session *s);
+/* Sends the acks that are due. Returns the time of the next one, or MESH_NEVER. */
+mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core);
+
+#endif
