@@ -21,9 +21,9 @@ static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS
 
 /* The budgets per message, summed over all nodes, in the order of count_names. */
 static const double budgets[WORKLOADS][COUNTS] = {
-    [DIRECT] = { 16.44, 1869, 16.74, 1689, 0.99, 103 },
-    [GROUP] = { 20.72, 2776, 78.07, 6599, 1.12, 181 },
-    [CROSS_SHARD] = { 34.70, 4992, 72.32, 7686, 5.97, 288 },
+    [DIRECT] = { 10.29, 1498, 11.11, 1222, 0.78, 39.36 },
+    [GROUP] = { 11.05, 2239, 69.49, 5883, 0.83, 96.62 },
+    [CROSS_SHARD] = { 22.81, 3715, 48.43, 5616, 4.65, 175 },
 };
 
 /* ---- allocations: the Makefile links this program with --wrap for these functions ---- */
