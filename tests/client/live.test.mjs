@@ -146,6 +146,12 @@ test('group, chat state, contact and settings methods work', async () => {
   await cat.readAll();
   await cat.archiveChat(chat);
   assert.equal(cat.chat(chat).archived, true);
+  await cat.tagChat(chat, ['food']);
+  assert.deepEqual(cat.chat(chat).tags, ['food']);
+  assert.equal((await cat.filterChats({ tag: 'food', archived: true })).chats[0].chat, chat);
+  assert.equal((await cat.filterChats({ tag: 'food', archived: false })).chats, undefined);
+  assert.equal((await cat.unreadTotals()).mentions, 0);
+  await assert.rejects(cat.searchUsers('d'), /edge\.user_search/);
 
   await cat.setName('Catherine');
   await cat.addContact('dan', 'Danny');

@@ -110,3 +110,11 @@ test('user.presence reports the status, and an invisible user as offline', async
   const { state, text } = await presence();
   assert.deepEqual([state, text], ['offline', undefined]);
 });
+
+test('deleted chats leave the totals and the list', async () => {
+  await write('ann', 'send', { chat: chats.group, body: 'five', mentions: ['bob'] });
+  await expectTotals([4, 1, 3]);
+  for (const chat of Object.values(chats)) await write('admin', 'chat.delete', { chat });
+  await expectTotals([0, 0, 0]);
+  assert.deepEqual(await all('admin', 'chat.list'), []);
+});

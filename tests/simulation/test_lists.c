@@ -1,4 +1,4 @@
-/* Unread totals across shards and upgrades. */
+/* Unread totals and user search across shards, slot moves and upgrades. */
 #include "scenario.h"
 
 static const Client__Event *answer(sim *s, sim_op *op)
@@ -60,5 +60,43 @@ TEST(totals_are_exact_for_chats_from_before_the_upgrade)
     sim_start(s, "store2");
     sim_run(s, 30000);
     assert_int_equal(total(s, scenario_connect(s, "bob", "phone", "edge1")), 2);
+    scenario_end(&s);
+}
+
+#define USERS 12
+
+TEST(search_finds_each_user_once_while_slots_move)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 3, .seed = 463 });
+    sim_client *c = NULL;
+    char id[32];
+    for (int i = 0; i < USERS; i++) {
+        snprintf(id, sizeof id, "user%d", i);
+        c = scenario_connect(s, id, "phone", "edge1");
+        answer(s, sim_profile(c, i > 0 ? "Ann Smith" : "Bob Blacksmith"));
+    }
+    Client__UserSearch search = CLIENT__USER_SEARCH__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    search.prefix = (char *)"smi";
+    search.limit = 5;
+    request.body_case = CLIENT__REQUEST__BODY_USER_SEARCH;
+    request.user_search = &search;
+    unsigned found[USERS] = { 0 };
+    do {
+        const Client__UserPage *page = answer(s, sim_ask(c, &request, true))->users;
+        for (size_t i = 0; i < page->n_users; i++) {
+            found[strtoul(page->users[i]->user + strlen("user"), NULL, 10)]++;
+        }
+        search.after = page->next;
+        if (page->next[0] != '\0') { /* move the slot in which the next page starts */
+            snprintf(id, sizeof id, "default/%s", page->users[page->n_users - 1]->user);
+            uint32_t to = (sim_shard(s, id) + 1) % 3;
+            assert_true(sim_move_slot(s, (unsigned)strtoul(page->next, NULL, 10), to));
+            WITHIN(s, 20000, sim_shard(s, id) == to && !sim_moving(s));
+        }
+    } while (search.after[0] != '\0');
+    for (int i = 0; i < USERS; i++) {
+        assert_int_equal(found[i], i > 0);
+    }
     scenario_end(&s);
 }
