@@ -69,8 +69,8 @@ static void fill_connection_state(router_core *core, mesh_ms mono, Mesh__PersonN
     if (user->state == PRESENCE_OFFLINE) {
         now->state = MESH__PRESENCE_STATE__PRESENCE_OFFLINE;
     } else if (user->state != PRESENCE_UNKNOWN) {
-        now->state = user->state == PRESENCE_AWAY ? MESH__PRESENCE_STATE__PRESENCE_AWAY
-                                                  : MESH__PRESENCE_STATE__PRESENCE_ONLINE;
+        now->state =
+            user->state == PRESENCE_AWAY ? MESH__PRESENCE_STATE__PRESENCE_AWAY : MESH__PRESENCE_STATE__PRESENCE_ONLINE;
         now->since_ms = wall_of(core, user->since);
     }
     presence_core_release(core->presence->core, user);

@@ -232,7 +232,8 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms)
 {
     int64_t cost = (int64_t)(first ? EDGE_COST_SEARCH : 1) * EDGE_TOKEN_BUCKET_REQUEST;
-    if (!edge_token_bucket_take(&rate_of(turn, core, s)->searches, core->rate, core->burst, cost, turn->now.mono, after_ms)) {
+    if (!edge_token_bucket_take(&rate_of(turn, core, s)->searches, core->rate, core->burst, cost, turn->now.mono,
+                                after_ms)) {
         return false;
     }
     edge_rate_tenant_charge(s, cost);

@@ -55,7 +55,9 @@ test('unread sums direct chats, groups and channels, and follows later changes',
   await expectTotals([0, 0, 0]);
   chats.direct = (await write('ann', 'send', { to: 'bob', body: 'one' })).chat;
   chats.group = (await write('ann', 'chat.create', { name: 'Group', members: ['bob'] })).chat;
-  chats.channel = (await write('ann', 'chat.create', { name: 'News', members: ['bob'], channel: true, metadata: { a: 1 } })).chat;
+  chats.channel = (
+    await write('ann', 'chat.create', { name: 'News', members: ['bob'], channel: true, metadata: { a: 1 } })
+  ).chat;
   await write('ann', 'send', { chat: chats.group, body: 'two', mentions: ['bob'] });
   for (const body of ['three', 'four']) await write('ann', 'send', { chat: chats.channel, body });
   await expectTotals([4, 1, 3]);
@@ -95,7 +97,8 @@ test('the backend lists the users and chats of its own tenant only', async () =>
 
 test('user.search is off for users by default, folds case and accents, and omits erased users', async () => {
   assert.match((await call('bob', 'user.search', { prefix: 'z' }, 501)).message, /edge\.user_search/);
-  for (const prefix of ['ZOE', 'mul', 'zoë m']) assert.deepEqual(await all('admin', 'user.search', { prefix }), ['zoe']);
+  for (const prefix of ['ZOE', 'mul', 'zoë m'])
+    assert.deepEqual(await all('admin', 'user.search', { prefix }), ['zoe']);
   for (const prefix of ['oe', '\u0301']) assert.deepEqual(await all('admin', 'user.search', { prefix }), []);
   await call('admin', 'user.erase', { user: 'zoe' });
   assert.deepEqual(await all('admin', 'user.search', { prefix: 'z' }), []);

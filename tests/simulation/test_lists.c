@@ -19,7 +19,8 @@ static uint64_t total(sim *s, sim_client *c)
 
 static uint64_t rows_read(sim *s)
 {
-    return scenario_store_metric(s, "store1", "parley_store_list_rows_total") + scenario_store_metric(s, "store2", "parley_store_list_rows_total");
+    return scenario_store_metric(s, "store1", "parley_store_list_rows_total") +
+           scenario_store_metric(s, "store2", "parley_store_list_rows_total");
 }
 
 TEST(totals_read_only_the_chats_that_changed)
@@ -47,7 +48,8 @@ TEST(totals_read_only_the_chats_that_changed)
 /* Below the cluster level, rows are written without has_position. */
 TEST(totals_are_exact_for_chats_from_before_the_upgrade)
 {
-    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 462, .old_node = "store2" });
+    sim *s =
+        sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 462, .old_node = "store2" });
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *chat = scenario_group_at(s, ann, "cat", shard);

@@ -70,8 +70,19 @@ export function newChat(id) {
  */
 export function asDeleted(message) {
   if (message.deleted) return message;
-  const { body, contentType, attachments, mentions, mentionAll, quote, forwarded, editedMs, reactions, metadata, ...rest } =
-    message;
+  const {
+    body,
+    contentType,
+    attachments,
+    mentions,
+    mentionAll,
+    quote,
+    forwarded,
+    editedMs,
+    reactions,
+    metadata,
+    ...rest
+  } = message;
   return { ...rest, ...(rest.kind === 'renamed' && { off: true }), deleted: true };
 }
 

@@ -421,7 +421,13 @@ export class BaseClient extends ChannelMethods {
    */
   edit(chat, seq, body, { metadata, ...options } = {}) {
     const hasMentions = Object.values(options).some((value) => value !== undefined);
-    return this.#write('message.edit', { ...(hasMentions ? options : { keepMentions: true }), ...(metadata && { metadata }), chat, seq, body });
+    return this.#write('message.edit', {
+      ...(hasMentions ? options : { keepMentions: true }),
+      ...(metadata && { metadata }),
+      chat,
+      seq,
+      body,
+    });
   }
   /** @param {string} chat @param {number} seq @param {{forMe?: boolean}} [options] @returns {Promise<Sent>} */
   remove(chat, seq, { forMe } = {}) {

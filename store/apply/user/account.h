@@ -60,8 +60,9 @@ store_fsm_handler store_apply_spend;
 MESH_MUST mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *id, bool known,
                                            Mesh__Card **card_p);
 
-/* Reads a user's avatar and metadata, and leaves both unchanged if the user has no profile. Returns false if the user is
- * on another shard. */
-bool store_account_local_profile(store_fsm *fsm, mesh_arena *arena, const char *user, char **avatar_p, char **metadata_p);
+/* Reads a user's avatar and metadata, and leaves both unchanged if the user has no profile. Returns false if the user
+ * is on another shard. */
+bool store_account_local_profile(store_fsm *fsm, mesh_arena *arena, const char *user, char **avatar_p,
+                                 char **metadata_p);
 
 #endif
