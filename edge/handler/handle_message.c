@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/handler/chat_filter.h"
 #include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_edit.h"
 #include "edge/handler/handle_media.h"
@@ -11,7 +12,6 @@
 #include "edge/handler/moderation.h"
 #include "edge/handler/policy.h"
 #include "edge/limit/daily_quota.h"
-#include "edge/list/chat_filter.h"
 #include "edge/presence/focus.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
@@ -233,11 +233,12 @@ void edge_handle_chats(const edge_ctx *ctx, const Client__Chats *chats)
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", chats->limit, EDGE_CHATS_MAX));
         return;
     }
+    uint32_t limit = chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit;
     if (edge_chat_filter_is_set(chats)) {
-        edge_chat_filter_handle(ctx, chats);
-        return;
+        edge_chat_filter_handle(ctx, chats, limit);
+    } else {
+        request_chats(ctx, chats->before, limit);
     }
-    request_chats(ctx, chats->before, chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit);
 }
 
 void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)

@@ -77,7 +77,8 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
     Mesh__KindFilter kind = direct         ? MESH__KIND_FILTER__KIND_DIRECT
                             : row->channel ? MESH__KIND_FILTER__KIND_CHANNEL
                                            : MESH__KIND_FILTER__KIND_GROUP;
-    if ((s->scan->kind != MESH__KIND_FILTER__KIND_ANY && s->scan->kind != kind) || mesh_id_is_probe(row->creator)) {
+    if ((s->scan->kind != MESH__KIND_FILTER__KIND_ANY && s->scan->kind != kind) || row->deleted ||
+        mesh_id_is_probe(row->creator)) {
         return MESH_OK;
     }
     Mesh__ListedChat *chat = s->scan->chats[s->scan->n_chats++] = mesh_arena_alloc(s->arena, sizeof *chat);

@@ -1,9 +1,8 @@
 /* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidates. This module then removes
  * those whose summary does not match, because only the chat's shard knows the exact unread count and kind. */
-#include "edge/list/chat_filter.h"
+#include "edge/handler/chat_filter.h"
 
 #include "edge/handler/handle_channel.h"
-#include "edge/handler/handle_message.h"
 #include "edge/handler/handle_state.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
@@ -71,7 +70,7 @@ static bool on_candidates(const edge_ctx *ctx, const Mesh__Msg *response, mesh_s
     return true;
 }
 
-void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats)
+void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats, uint32_t limit)
 {
     if (chats->archived && chats->no_archived) {
         edge_upstream_invalid(ctx, "archived, no_archived: at most one may be set");
@@ -90,7 +89,7 @@ void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats)
     Mesh__Chats to = MESH__CHATS__INIT;
     to.user = ctx->session->user;
     to.before = chats->before;
-    to.limit = chats->limit == 0 ? EDGE_PAGE_DEFAULT : chats->limit;
+    to.limit = limit;
     to.filter = &filter;
     MESH_MSG(msg, CHATS, chats, &to);
     Client__Request request = CLIENT__REQUEST__INIT;

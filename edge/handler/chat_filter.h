@@ -5,7 +5,7 @@
 #include "edge/session/ctx.h"
 
 bool edge_chat_filter_is_set(const Client__Chats *chats);
-/* Handles a `chats` request that has a filter and a valid limit. */
-void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats);
+/* Handles a `chats` request that has a filter. `limit` is the page size. */
+void edge_chat_filter_handle(const edge_ctx *ctx, const Client__Chats *chats, uint32_t limit);
 
 #endif
