@@ -44,7 +44,9 @@ static bool authorize(const edge_ctx *ctx, const Client__Request *request)
         (void)snprintf(why, sizeof why, "This API key lacks the `%s` permission.", edge_permissions_name(missing));
     } else if (only_key) {
         (void)snprintf(why, sizeof why, "%srequires an API key with the `%s` permission",
-                       request->body_case != CLIENT__REQUEST__BODY_SEND ? "" : missing == EDGE_RIGHT_ADMIN ? "system: " : "ts_ms: ",
+                       request->body_case != CLIENT__REQUEST__BODY_SEND ? ""
+                       : missing == EDGE_RIGHT_ADMIN                    ? "system: "
+                                                                        : "ts_ms: ",
                        edge_permissions_name(missing));
     }
     edge_ctx_error(ctx, FAULT_DENIED, why);

@@ -53,9 +53,11 @@ export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, me, 
     const isNewDay = !before || !isSameDay(before.tsMs ?? 0, tsMs);
     if (isNewDay) lines.push({ key: `day ${seq}`, type: 'day', ms: tsMs });
     if (message === isNew) lines.push({ key: 'new', type: 'new' });
-    const isNext = !isNewDay && message !== isNew && before?.kind === 'text' && !before.system && before.sender === sender;
+    const isNext =
+      !isNewDay && message !== isNew && before?.kind === 'text' && !before.system && before.sender === sender;
     const key = keyOf(message, me);
-    if (kind === 'text' && (!message.system || message.attachments)) lines.push({ key: keys.has(key) ? `at ${seq}` : key, type: 'message', message, isNext });
+    if (kind === 'text' && (!message.system || message.attachments))
+      lines.push({ key: keys.has(key) ? `at ${seq}` : key, type: 'message', message, isNext });
     else lines.push({ key: `at ${seq}`, type: 'event', message });
     keys.add(key);
     before = message;

@@ -25,9 +25,9 @@ store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const s
 store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                                 const char *user);
 
-/* Like store_subscriber_lookup_requester, for requests that only read. If anyone may read the channel, a user who is not in it
- * gets a temporary record with ROLE_NONE, unless the user is banned. Danger: the result depends on fsm->read_ms, so
- * log entry handlers must not call this function. */
+/* Like store_subscriber_lookup_requester, for requests that only read. If anyone may read the channel, a user who is
+ * not in it gets a temporary record with ROLE_NONE, unless the user is banned. Danger: the result depends on
+ * fsm->read_ms, so log entry handlers must not call this function. */
 store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                              const char *user);
 

@@ -329,9 +329,10 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     entry->n_users = e->n_users;
     /* Record the chat's current name in the entry. For a new member, this may be the only visible entry that contains
      * the name. A removed member keeps seeing this name, because later renames must stay hidden from them. */
-    entry->name =
-        renames(request) ? request->name : mesh_arena_strdup(fsm->arena, e->chat->name);
-    entry->metadata = request->op == MESH__EDIT_OP__EDIT_ADD ? store_chat_metadata(e->chat, fsm->arena) : request->op == MESH__EDIT_OP__EDIT_RENAME ? request->metadata : empty;
+    entry->name = renames(request) ? request->name : mesh_arena_strdup(fsm->arena, e->chat->name);
+    entry->metadata = request->op == MESH__EDIT_OP__EDIT_ADD      ? store_chat_metadata(e->chat, fsm->arena)
+                      : request->op == MESH__EDIT_OP__EDIT_RENAME ? request->metadata
+                                                                  : empty;
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {
         store_apply_rules_change(fsm, e->chat, request, entry);
     }

@@ -164,7 +164,8 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     content.user_name = empty;
     content.grow = false; /* a retry may pass through an edge with another setting */
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
-    if (!create->chosen_id && store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
+    if (!create->chosen_id &&
+        store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
         return;
     }
     if (create->channel &&

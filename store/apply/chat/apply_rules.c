@@ -182,8 +182,7 @@ static void change_role(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *
     }
 }
 
-void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit,
-                              Mesh__Entry *entry)
+void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit, Mesh__Entry *entry)
 {
     if (edit->op == MESH__EDIT_OP__EDIT_ROLE) {
         change_role(fsm, chat, edit);

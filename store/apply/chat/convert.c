@@ -121,11 +121,13 @@ static mesh_fault find_as_owner(store_fsm *fsm, const Mesh__ChatConvert *request
         fsm->error = MESH_CORRUPT;
         return FAULT_UNAVAILABLE;
     }
-    const store_member *by = err == MESH_OK ? store_subscriber_lookup_requester(fsm, fsm->arena, *chat_p, request->user) : NULL;
+    const store_member *by =
+        err == MESH_OK ? store_subscriber_lookup_requester(fsm, fsm->arena, *chat_p, request->user) : NULL;
     if (by == NULL) {
         return FAULT_NOT_FOUND;
     }
-    return by->role == MESH__ROLE__ROLE_OWNER && (*chat_p)->kind != MESH__CHAT_KIND__CHAT_DIRECT ? FAULT_NONE : FAULT_DENIED;
+    return by->role == MESH__ROLE__ROLE_OWNER && (*chat_p)->kind != MESH__CHAT_KIND__CHAT_DIRECT ? FAULT_NONE
+                                                                                                 : FAULT_DENIED;
 }
 
 static void reject(store_fsm *fsm, const Mesh__ChatConvert *request, mesh_fault fault, Mesh__Msg *answer)

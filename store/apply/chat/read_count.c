@@ -16,7 +16,8 @@ Mesh__ReadBy *store_read_count(const store_chat *chat, mesh_arena *arena)
     read_by->seq = chat->last_seq;
     for (size_t i = 0; i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
-        bool shown = member != chat->last_by && store_direct_chat_is_listed(chat, member) && store_chat_counts_member(chat, member);
+        bool shown = member != chat->last_by && store_direct_chat_is_listed(chat, member) &&
+                     store_chat_counts_member(chat, member);
         read_by->count += shown && store_member_visible_read_seq(member, "") >= chat->last_seq;
     }
     return read_by;

@@ -189,7 +189,8 @@ static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_r
 
 /* ---- changes ---- */
 
-void store_receipts_chat_begin(const store_fsm *fsm, store_chat *chat, const store_member *member, store_receipts_change *change)
+void store_receipts_chat_begin(const store_fsm *fsm, store_chat *chat, const store_member *member,
+                               store_receipts_change *change)
 {
     bool ignores_apps = fsm->level >= STORE_GROUP_LEVEL_CHANNELS;
     chat->lowest_known = chat->lowest_known && chat->lowest_ignores_apps == ignores_apps;

@@ -23,7 +23,8 @@ typedef struct store_receipts_change {
     uint64_t member_delivered, member_read;
 } store_receipts_change;
 
-void store_receipts_chat_begin(const store_fsm *fsm, store_chat *chat, const store_member *member, store_receipts_change *change);
+void store_receipts_chat_begin(const store_fsm *fsm, store_chat *chat, const store_member *member,
+                               store_receipts_change *change);
 
 /* Notifies the authors whose messages are affected by the change. */
 void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_receipts_change *change);

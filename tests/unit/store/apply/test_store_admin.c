@@ -49,9 +49,12 @@ TEST(admin_access_needs_an_admin_key_of_the_chats_tenant_and_its_own_user)
         const char *user, *key_user;
         bool admin, allowed;
     } cases[] = {
-        { "default/app", "default/app", true, true },   { "default/app", "default/app", false, false },
-        { "default/eve", "default/app", true, false },  { "default/app", "other/app", true, false },
-        { "other/app", "other/app", true, false },      { "defaults/app", "defaults/app", true, false },
+        { "default/app", "default/app", true, true },
+        { "default/app", "default/app", false, false },
+        { "default/eve", "default/app", true, false },
+        { "default/app", "other/app", true, false },
+        { "other/app", "other/app", true, false },
+        { "defaults/app", "defaults/app", true, false },
         { "default/app", "", true, false },
     };
     harness *r = ready("ann bob", NULL);
