@@ -60,7 +60,7 @@ test('an admin key reads, posts to and moderates a direct chat without joining i
   await refused('denied', 'admin', 'message.edit', { chat, seq, body: 'forged' });
   await ok('admin', 'message.delete', { chat, seq });
   assert.equal((await ok('bob', 'history', { chat })).messages[0].deleted, true);
-  await ok('admin', 'chat.rules', { chat, rules: { keep_days: 30 } });
+  await ok('admin', 'chat.rules', { chat, keep_days: 30 });
   await refused('denied', 'admin', 'chat.add', { chat, members: ['cat'] });
   await refused('denied', 'admin', 'chat.ban', { chat, user: 'ann' });
   await refused('denied', 'admin', 'chat.invite', { chat });
@@ -69,13 +69,14 @@ test('an admin key reads, posts to and moderates a direct chat without joining i
   assert.equal(await roles(chat), 'ann:member,bob:member');
   const { peer, member_count } = await summary('ann', chat);
   assert.deepEqual([peer, member_count], ['bob', 2]);
+  assert.equal((await ok('admin', 'chat.get', { chat })).rules.keep_days, 30);
 });
 
 for (const channel of [false, true])
   test(`an admin key outranks the owner of a ${channel ? 'channel' : 'group'}`, async () => {
     const { chat } = await ok('ann', 'chat.create', { name: 'Ours', members: ['bob', 'cat'], channel });
     const { seq } = await ok('ann', 'send', { chat, body: 'spam' });
-    await ok('admin', 'chat.rules', { chat, rules: { post: 'owner', slow_s: 60 } });
+    await ok('admin', 'chat.rules', { chat, post: 'owner', slow_s: 60 });
     await ok('admin', 'send', { chat, body: 'one', mention_all: true });
     await ok('admin', 'send', { forward: { chat, seq }, to: 'moderator' });
     await ok('admin', 'message.react', { chat, seq, reaction: '👀' });

@@ -8,7 +8,7 @@ typedef struct people {
     char *chat, *ann, *others[3];
 } people;
 
-static people create_with(fixture *f, Mesh__Begin *begin, size_t n)
+static people create_by(fixture *f, Mesh__ApiKey *key, Mesh__Begin *begin, size_t n)
 {
     people p = { .chat = shards_fixture_id(f, "g:", 0, 0), .ann = shards_fixture_id(f, "u", 0, 0) };
     p.others[0] = shards_fixture_id(f, "u", 2, 0);
@@ -24,8 +24,14 @@ static people create_with(fixture *f, Mesh__Begin *begin, size_t n)
     msg.corr = 9;
     msg.ttl_ms = TTL_MS;
     msg.begin = begin;
+    msg.api_key = key;
     router_feed(f, EDGE, &msg);
     return p;
+}
+
+static people create_with(fixture *f, Mesh__Begin *begin, size_t n)
+{
+    return create_by(f, NULL, begin, n);
 }
 
 static people create_within(fixture *f, Mesh__Begin *begin)
@@ -74,6 +80,7 @@ TEST_WITH(each_shard_checks_the_chat_limit_before_creation, shards_fixture_setup
     assert_string_equal(room->users[1], p.others[2]);
     assert_string_equal(room->by, p.ann);
     assert_true(room->group);
+    assert_false(room->assigned);
     answer_room(f, S2, FAULT_NONE);
     assert_string_equal(router_only(f, S1, MESH__MSG__BODY_ROOM_ASK)->room_ask->users[0], p.others[1]);
     f->now.mono += 100;
@@ -87,6 +94,17 @@ TEST_WITH(each_shard_checks_the_chat_limit_before_creation, shards_fixture_setup
     answer.corr = again->corr;
     router_feed(f, S0A, &answer);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_SENT)->corr, 9);
+}
+
+TEST_WITH(limit_check_and_retry_keep_the_api_key, shards_fixture_setup, router_teardown)
+{
+    fixture *f = *state;
+    Mesh__ApiKey key = MESH__API_KEY__INIT;
+    people p = create_by(f, &key, NULL, 1);
+    refuse(f, p.others, 1);
+    assert_true(router_only(f, S2, MESH__MSG__BODY_ROOM_ASK)->room_ask->assigned);
+    answer_room(f, S2, FAULT_NONE);
+    assert_non_null(router_only(f, S0A, MESH__MSG__BODY_CHAT_CREATE)->api_key);
 }
 
 TEST_WITH(member_at_the_chat_limit_fails_the_request, shards_fixture_setup, router_teardown)

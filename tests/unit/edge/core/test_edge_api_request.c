@@ -2,6 +2,7 @@
 #include "edge/api/revocation_check.h"
 #include "edge/codec/json.h"
 #include "edge/core/api_request.h"
+#include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
 
 /* ---- conversion to a frame ---- */
@@ -275,6 +276,28 @@ EDGE_TEST(message_has_the_current_name_of_its_sender)
     expect_sent_as(w, "E");
     call(w, 7, "chats", "{\"as\":\"zoe\"}", key); /* this request needs no name */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+}
+
+EDGE_TEST(only_an_api_key_without_as_requests_admin_access)
+{
+    world *w = *state;
+    char key[EDGE_API_KEY_MAX + 1], name[] = "Ann";
+    make_key(w, key);
+    w->core->api_keys.all[0].rights |= EDGE_RIGHT_ADMIN;
+    call(w, 1, "history", "{\"chat\":\"c\"}", key);
+    const Mesh__ApiKey *sent = edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key;
+    assert_string_equal(sent->user, "default/app");
+    assert_true(sent->admin);
+    call(w, 2, "history", "{\"chat\":\"c\",\"as\":\"eve\"}", key);
+    assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key->admin);
+    call(w, 3, "history", "{\"chat\":\"c\",\"admin\":true}", w->token);
+    answer_named(w, name);
+    assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key);
+
+    mesh_ring_destroy(&w->core->ring);
+    w->core->ring = mesh_ring_new(w->conf); /* a new ring has level 0 */
+    call(w, 4, "history", "{\"chat\":\"c\"}", key);
+    expect_reply(w, 4, 503, "once every node of the cluster is upgraded");
 }
 
 /* Uses one token signed with a key of the identity provider, and one signed with the application's own key. */
