@@ -208,9 +208,11 @@ static void add_summaries(const mesh_turn *turn, router_core *core, router_reque
 }
 
 /* Requests the summaries of one shard's chats. */
-static void request_shard_heads(const mesh_turn *turn, router_core *core, router_request *list, Mesh__Heads *part)
+static void request_shard_heads(const mesh_turn *turn, router_core *core, router_request *list, Mesh__Heads *part,
+ Mesh__ApiKey *api_key)
 {
     MESH_MSG(msg, HEADS, heads, part);
+    msg.api_key = api_key;
     msg.corr = list->corr;
     msg.trace = list->trace;
     msg.ttl_ms = (uint32_t)mesh_later(list->deadline - turn->now.mono, 1);
@@ -224,7 +226,8 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
  *
  * A request that fails immediately can complete and free `list`, but only if no other chats are pending. That is
  * true only for the last request, after which this function no longer uses `list`. */
-static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads)
+static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads,
+ Mesh__ApiKey *api_key)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);
     for (size_t i = 0; i < heads->n_chats; i++) {
@@ -239,7 +242,7 @@ static void request_heads(const mesh_turn *turn, router_core *core, router_reque
             }
         }
         if (part.n_chats > 0) {
-            request_shard_heads(turn, core, list, &part);
+            request_shard_heads(turn, core, list, &part, api_key);
         }
     }
 }
@@ -268,7 +271,10 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         s->attach_corr = list->corr;
     }
     save_progress(list, heads, &none);
-    request_heads(turn, core, list, heads);
+    /* Only chats that the client has selected can need admin access. */
+    const Mesh__Msg *rows =
+        heads->readable_only ? unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size) : NULL;
+    request_heads(turn, core, list, heads, rows != NULL ? rows->api_key : NULL);
 }
 
 /* Returns the valid rows of a page: at most MESH_CHAT_LIST_MAX, without duplicates. Other rows are counted as
@@ -327,6 +333,7 @@ void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer f
         rows.selected[rows.n_selected] = heads.chats[rows.n_selected]->chat;
     }
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
+    ask.api_key = msg->api_key;
     ask.corr = msg->corr;
     ask.trace = msg->trace;
     ask.ttl_ms = msg->ttl_ms;
@@ -373,7 +380,7 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
         without(turn->arena, asked->heads, answered.chats, answered.n_chats);
     add_summaries(turn, core, list, &answered, filter_requested(turn, core, &answered, got));
     if (again.n_chats > 0) {
-        request_heads(turn, core, list, &again);
+        request_heads(turn, core, list, &again, asked->api_key);
     }
 }
 

@@ -70,6 +70,10 @@ test('an admin key reads, posts to and moderates a direct chat without joining i
   const { peer, member_count } = await summary('ann', chat);
   assert.deepEqual([peer, member_count], ['bob', 2]);
   assert.equal((await ok('admin', 'chat.get', { chat })).rules.keep_days, 30);
+  assert.match(JSON.stringify(await ok('admin', 'search', { chat, query: 'phone' })), /No phone numbers/);
+  await ok('admin', 'chat.delete', { chat });
+  await refused('not_found', 'admin', 'send', { chat, body: 'x' });
+  await refused('not_found', 'admin', 'chat.get', { chat });
 });
 
 for (const channel of [false, true])
@@ -103,6 +107,7 @@ test('only the own user of an admin key of the same tenant has admin access', as
   keys.token = cluster.token('app', { app: true, ...claims });
   for (const [who, fields] of [['plain'], ['foreign'], ['token', claims], ['admin', { as: 'eve' }]]) {
     await refused('not_found', who, 'history', { chat, ...fields });
+    for (const type of ['chat.get', 'chat.delete']) await refused('not_found', who, type, { chat, ...fields });
     await refused('not_found', who, 'send', { chat, body: 'x', ...fields });
     await refused('not_found', who, 'chat.remove', { chat, members: ['bob'], ...fields });
   }

@@ -16,6 +16,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
+#include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/inbox_row.h"
@@ -97,7 +98,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->chat = mesh_arena_strdup(arena, chat->id);
     summary->kind = chat->kind;
     summary->name = mesh_arena_strdup(arena, chat->name);
-    if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
+    if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT && !member->admin) {
         summary_peer(fsm, arena, chat, member->user, summary);
         summary_avatar(fsm, arena, summary);
     }
@@ -130,7 +131,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     const Store__SubscriberRow *row = member->subscriber ? store_subscriber_get(fsm, arena, chat, member->user) : NULL;
     summary->notify = row != NULL ? store_notices_setting(chat, row) : MESH__NOTIFY__NOTIFY_NONE;
     summary->channel = chat->channel;
-    summary->role = member->role;
+    summary->role = member->admin ? MESH__ROLE__ROLE_NONE : member->role;
     summary->inbox_seq = ask->inbox_seq;
     summary->imported_ms = ask->imported_ms;
     summary->request = ask->request;
@@ -146,6 +147,10 @@ static const store_member *head_reader(store_fsm *fsm, mesh_arena *arena, const 
 {
     if (chat->deleted) {
         return store_subscriber_lookup_last(chat, heads->user);
+    }
+    if (store_admin_allows(fsm, chat->id, heads->user)) { /* a key that is in the chat gets its own summary */
+        const store_member *own = store_subscriber_lookup(fsm, arena, chat, heads->user);
+        return own != NULL && store_member_present(own) ? own : store_admin_member(fsm, arena, chat, heads->user);
     }
     if (!heads->readable_only || !chat->channel) {
         return store_subscriber_lookup(fsm, arena, chat, heads->user);
