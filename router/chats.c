@@ -209,7 +209,7 @@ static void add_summaries(const mesh_turn *turn, router_core *core, router_reque
 
 /* Requests the summaries of one shard's chats. */
 static void request_shard_heads(const mesh_turn *turn, router_core *core, router_request *list, Mesh__Heads *part,
- Mesh__ApiKey *api_key)
+                                Mesh__ApiKey *api_key)
 {
     MESH_MSG(msg, HEADS, heads, part);
     msg.api_key = api_key;
@@ -227,7 +227,7 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
  * A request that fails immediately can complete and free `list`, but only if no other chats are pending. That is
  * true only for the last request, after which this function no longer uses `list`. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads,
- Mesh__ApiKey *api_key)
+                          Mesh__ApiKey *api_key)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);
     for (size_t i = 0; i < heads->n_chats; i++) {

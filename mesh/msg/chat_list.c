@@ -68,7 +68,8 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
             cut_entry(s->last);
         }
         /* A list of the size that clients can request also has room for each chat's metadata. */
-        size_t metadata = list->n_chats <= MESH_CHAT_LIST_MAX / 2 ? mesh_min(strlen(s->metadata), MESH_METADATA_MAX) : 0;
+        size_t metadata =
+            list->n_chats <= MESH_CHAT_LIST_MAX / 2 ? mesh_min(strlen(s->metadata), MESH_METADATA_MAX) : 0;
         if (mesh_wire_size(s) > SUMMARY_BYTES + metadata || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {
             mesh_chat_list_set_unavailable(s, s->chat, s->inbox_seq);
             dropped++;

@@ -50,7 +50,8 @@ static void summary_avatar(store_fsm *fsm, mesh_arena *arena, Mesh__Summary *sum
 {
     char *metadata;
     if (fsm->level >= STORE_GROUP_LEVEL_CHANNELS && summary->peer[0] != '\0') {
-        summary->profile_elsewhere = !store_account_local_profile(fsm, arena, summary->peer, &summary->peer_avatar, &metadata);
+        summary->profile_elsewhere =
+            !store_account_local_profile(fsm, arena, summary->peer, &summary->peer_avatar, &metadata);
     }
 }
 
