@@ -82,7 +82,8 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
     bool number = field->type == PROTOBUF_C_TYPE_UINT64 || field->type == PROTOBUF_C_TYPE_UINT32;
     bool digits = text[0] != '\0' && text[strspn(text, "0123456789")] == '\0';
     bool truth = strcmp(text, "true") == 0 || strcmp(text, "false") == 0;
-    if (field->label == PROTOBUF_C_LABEL_REPEATED || field->type == PROTOBUF_C_TYPE_MESSAGE || edge_json_is_object_field(field)) {
+    if (field->label == PROTOBUF_C_LABEL_REPEATED || field->type == PROTOBUF_C_TYPE_MESSAGE ||
+        edge_json_is_object_field(field)) {
         return refuse(error, FAULT_INVALID, "use POST to send an array or an object");
     }
     if ((number && !digits) || (field->type == PROTOBUF_C_TYPE_BOOL && !truth)) {

@@ -1,4 +1,5 @@
-/* Handlers for `chat.convert`, `chat.notify`, `heads` and `chat.get`, and validation of the rules that channels added. */
+/* Handlers for `chat.convert`, `chat.notify`, `heads` and `chat.get`, and validation of the rules that channels added.
+ */
 #include "edge/handler/handle_channel.h"
 
 #include <string.h>

@@ -194,7 +194,8 @@ static bool check_notice(const Mesh__Marks *m, const char *to)
         return check_channel_notice(m, to);
     }
     if (m->purge_step > 0) {
-        return strcmp(m->to, to) == 0 && mesh_qid_chat_valid(to) && m->purge_at.len > 0 && m->purge_at.len <= STORE_KEY_MAX;
+        return strcmp(m->to, to) == 0 && mesh_qid_chat_valid(to) && m->purge_at.len > 0 &&
+               m->purge_at.len <= STORE_KEY_MAX;
     }
     if (m->claim != NULL) {
         return check_claim(m, to);

@@ -33,8 +33,8 @@ static mesh_fault change_content(const Mesh__Change *m)
     if (text == MESH_TEXT_TOO_LONG) {
         return FAULT_TEXT_TOO_LONG;
     }
-    return text == MESH_TEXT_VALID && mesh_content_reaction(m->reaction) == reacts && mesh_content_metadata(m->metadata) &&
-                   name_or_none(m->reaction_as_sent, MESH_REACTION_MAX) &&
+    return text == MESH_TEXT_VALID && mesh_content_reaction(m->reaction) == reacts &&
+                   mesh_content_metadata(m->metadata) && name_or_none(m->reaction_as_sent, MESH_REACTION_MAX) &&
                    name_or_none(m->user_name, MESH_USER_NAME_MAX)
                ? FAULT_NONE
                : FAULT_INVALID;
@@ -146,15 +146,16 @@ mesh_fault store_validate_content_chat_delete(const Mesh__Msg *msg)
 mesh_fault store_validate_content_chat_create(const Mesh__Msg *msg)
 {
     const Mesh__ChatCreate *m = msg->chat_create;
-    bool valid = mesh_content_metadata(m->metadata) && name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX);
+    bool valid = mesh_content_metadata(m->metadata) && name_or_none(m->name, MESH_CHAT_NAME_MAX) &&
+                 name_or_none(m->user_name, MESH_USER_NAME_MAX);
     return valid ? FAULT_NONE : FAULT_INVALID;
 }
 
 mesh_fault store_validate_content_chat_edit_more(const Mesh__Msg *msg)
 {
     const Mesh__ChatEdit *m = msg->chat_edit;
-    bool valid = mesh_content_metadata(m->metadata) && name_or_none(m->name, MESH_CHAT_NAME_MAX) && name_or_none(m->user_name, MESH_USER_NAME_MAX) &&
-                 is_valid_avatar(m);
+    bool valid = mesh_content_metadata(m->metadata) && name_or_none(m->name, MESH_CHAT_NAME_MAX) &&
+                 name_or_none(m->user_name, MESH_USER_NAME_MAX) && is_valid_avatar(m);
     return valid ? FAULT_NONE : FAULT_INVALID;
 }
 
@@ -177,7 +178,8 @@ mesh_fault store_validate_content_chat_join(const Mesh__Msg *msg)
 mesh_fault store_validate_content_user_add(const Mesh__Msg *msg)
 {
     /* Without a profile, the name comes from a token and is accepted as it is. */
-    bool valid = msg->user_add->card == NULL || (name_or_none(msg->user_add->name, MESH_USER_NAME_MAX) && mesh_content_metadata(msg->user_add->card->metadata));
+    bool valid = msg->user_add->card == NULL || (name_or_none(msg->user_add->name, MESH_USER_NAME_MAX) &&
+                                                 mesh_content_metadata(msg->user_add->card->metadata));
     return valid ? FAULT_NONE : FAULT_INVALID;
 }
 

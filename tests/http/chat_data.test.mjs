@@ -14,12 +14,18 @@ let requests = 0;
 before(async () => {
   server = await Cluster.make({ edges: 1, routers: 1, shards: 2 });
   const makeKey = (name, rights) =>
-    execFileSync(server.binary, ['key', 'make', name, '--rights', rights, '--data', server.data], { encoding: 'utf8', stdio: 'pipe' }).trim();
+    execFileSync(server.binary, ['key', 'make', name, '--rights', rights, '--data', server.data], {
+      encoding: 'utf8',
+      stdio: 'pipe',
+    }).trim();
   key = makeKey('shop', 'read,send,manage,import,as,users,export');
   adminKey = makeKey('support', 'read,send,manage,admin');
   for (const name of server.names()) server.start(name);
   await server.wait();
-  await until('the cluster level allows chat.get', async () => (await post(null, 'chat.get', { chat: 'a' })).status === 404);
+  await until(
+    'the cluster level allows chat.get',
+    async () => (await post(null, 'chat.get', { chat: 'a' })).status === 404,
+  );
 });
 
 after(() => server.stop());

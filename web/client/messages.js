@@ -154,7 +154,9 @@ export class Messages {
       changes.gaps.add(chat.id);
     }
     if (entry.chatDeleted) {
-      for (const row of await changes.range(rowOf(chat.id, 0), rowOf(chat.id, entry.seq), ({ seq }) => rowOf(chat.id, seq)))
+      for (const row of await changes.range(rowOf(chat.id, 0), rowOf(chat.id, entry.seq), ({ seq }) =>
+        rowOf(chat.id, seq),
+      ))
         changes.replace(row, asDeleted(row));
       await this.#drop(chat.id, entry.seq, changes);
     }

@@ -19,7 +19,16 @@ function after(message, { type, fields, atMs }) {
   if (KINDS[type] === 'reacted' && isMine === !off) return message;
   const kept = fields.keepMentions && { mentions: message.mentions, mentionAll: message.mentionAll };
   const metadata = metadataAfter(message.metadata, fields.metadata);
-  const entry = { ...fields, ...kept, metadata, chat: message.chat, seq: 1, kind: KINDS[type], sender: 'me', editedMs: atMs };
+  const entry = {
+    ...fields,
+    ...kept,
+    metadata,
+    chat: message.chat,
+    seq: 1,
+    kind: KINDS[type],
+    sender: 'me',
+    editedMs: atMs,
+  };
   const { asOf, ...now } = changeMessage({ ...message }, entry, 'me');
   return now;
 }

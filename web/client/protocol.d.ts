@@ -19,6 +19,7 @@ export interface Attachment {
   preview?: boolean;
 }
 /** A JSON object of at most 2,048 bytes that your application defines. Its keys are never renamed. */
+// biome-ignore lint/suspicious/noExplicitAny: only the application knows the shape
 export type Metadata = Record<string, any>;
 export interface MessageAt {
   chat: string;

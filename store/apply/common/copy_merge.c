@@ -47,7 +47,8 @@ static bool is_partial(const Mesh__Entry *copy)
  * copy made from a quote lacks the mentions and the time of the edit. */
 static size_t completeness(const Mesh__Entry *copy)
 {
-    return copy->body.len + strlen(copy->metadata) + copy->n_mentions + (copy->mention_all ? 1 : 0) + (copy->edited_ms != 0 ? 1 : 0);
+    return copy->body.len + strlen(copy->metadata) + copy->n_mentions + (copy->mention_all ? 1 : 0) +
+           (copy->edited_ms != 0 ? 1 : 0);
 }
 
 static bool has_better_text(const Mesh__Entry *a, const Mesh__Entry *b)

@@ -409,8 +409,9 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     const Mesh__History *history = msg->history;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, history->chat, &chat);
-    const store_member *member =
-        err != MESH_OK ? NULL : chat->deleted ? store_subscriber_lookup_last(chat, history->user) : store_subscriber_lookup_reader(fsm, arena, chat, history->user);
+    const store_member *member = err != MESH_OK  ? NULL
+                                 : chat->deleted ? store_subscriber_lookup_last(chat, history->user)
+                                                 : store_subscriber_lookup_reader(fsm, arena, chat, history->user);
     if ((err != MESH_OK && err != MESH_NOT_FOUND) || fsm->error != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;

@@ -39,7 +39,9 @@ static bool fits(const builder *m, size_t bytes, size_t elements)
 static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
-    mesh_err err = m->chat != NULL && m->chat->deleted ? MESH_NOT_FOUND : store_entry_read_row(m->fsm, m->arena, m->job->chat, seq, of_p);
+    mesh_err err = m->chat != NULL && m->chat->deleted
+                       ? MESH_NOT_FOUND
+                       : store_entry_read_row(m->fsm, m->arena, m->job->chat, seq, of_p);
     if (err != MESH_OK) {
         *of_p = NULL;
         return err == MESH_NOT_FOUND ? MESH_OK : err;
