@@ -9,7 +9,7 @@
 /* The fields of one member or chat that a profile fills in. */
 typedef struct item {
     char *user;
-    int *missing; /* the field profile_elsewhere */
+    int *missing;              /* the field profile_elsewhere */
     char **avatar, **metadata; /* metadata is NULL in a chat list */
 } item;
 

@@ -26,6 +26,26 @@ static mesh_err get_entry(repairer *m, const restore_shard *shard, const store_k
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
+/* Like get_entry, for the chat's own row. The entries of a deleted chat count as absent even before they are removed.
+ */
+static mesh_err get_original(repairer *m, const char *chat, uint64_t seq, ProtobufCMessage **entry_p)
+{
+    store_key key;
+    ProtobufCMessage *message = NULL;
+    mesh_slot slot = mesh_ring_slot(m->ring, chat);
+    const restore_shard *shard = &m->shards[mesh_ring_shard(m->ring, slot)];
+    *entry_p = NULL;
+    store_key_chat(&key, slot, chat);
+    mesh_err err = store_kv_get(shard->kv, store_key_slice(&key), &m->value);
+    err = err == MESH_OK ? unpack(m, &store__chat_row__descriptor, mesh_buf_slice(&m->value), &message) : err;
+    const Store__ChatRow *row = (const Store__ChatRow *)message;
+    if (err == MESH_OK ? row->deleted && seq <= row->expired_seq : err != MESH_NOT_FOUND) {
+        return err;
+    }
+    store_key_entry(&key, slot, chat, seq);
+    return get_entry(m, shard, &key, entry_p);
+}
+
 static bool is_same_version(const Mesh__Entry *copy, const Mesh__Entry *original)
 {
     return copy != NULL && original != NULL && copy->id == original->id && copy->deleted == original->deleted &&
@@ -35,15 +55,14 @@ static bool is_same_version(const Mesh__Entry *copy, const Mesh__Entry *original
 static mesh_err repair_copy(repairer *m, const store_key *key, const char *chat, Store__CopyRow *row)
 {
     ProtobufCMessage *copy, *original;
-    store_key long_key, original_key;
+    store_key long_key;
     mesh_slot slot = mesh_ring_slot(m->ring, chat);
     uint64_t seq = store_key_number(store_key_slice(key));
     store_key_copy_long(&long_key, slot, chat, seq);
-    store_key_entry(&original_key, slot, chat, seq);
     mesh_slice packed = { row->entry.data, row->entry.len };
     mesh_err err =
         row->is_long ? get_entry(m, m->shard, &long_key, &copy) : unpack(m, &mesh__entry__descriptor, packed, &copy);
-    err = err == MESH_OK ? get_entry(m, &m->shards[mesh_ring_shard(m->ring, slot)], &original_key, &original) : err;
+    err = err == MESH_OK ? get_original(m, chat, seq, &original) : err;
     if (err != MESH_OK || is_same_version((const Mesh__Entry *)copy, (const Mesh__Entry *)original)) {
         return err;
     }

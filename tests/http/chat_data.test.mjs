@@ -19,7 +19,7 @@ before(async () => {
       stdio: 'pipe',
     }).trim();
   key = makeKey('shop', 'read,send,manage,import,as,users,export');
-  adminKey = makeKey('support', 'read,send,manage,admin');
+  adminKey = makeKey('support', 'read,send,manage,admin,users');
   for (const name of server.names()) server.start(name);
   await server.wait();
   await until(
@@ -152,6 +152,8 @@ test('only an admin key deletes a direct chat, and neither writing nor unblockin
   await call('fay', 'send', { to: 'gus', body: 'again' }, 404);
   await call(ADMIN, 'send', { chat, body: 'again' }, 404);
   await call(ADMIN, 'history', { chat }, 404);
+  const { chats = [] } = await call(ADMIN, 'chat.list', {});
+  assert.ok(chats.length > 0 && !chats.some((one) => one.chat === chat));
   await call('gus', 'history', { chat }, 404);
 });
 
