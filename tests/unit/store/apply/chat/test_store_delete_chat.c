@@ -1,6 +1,7 @@
 /* Tests chat_delete, and the removal of message metadata, on the chat's shard and in the copies of another shard. */
 #include "store/apply/chat/delete_chat.h"
 #include "store/core_state.h"
+#include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/subscribers.h"
 
@@ -103,6 +104,20 @@ TEST(deletion_continues_after_a_restart_and_a_slot_move)
     pair_settle(c.p);
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
     assert_true(delete_chat(c.p->shards[1], c.ann, c.group)->sent->dup);
+    pair_destroy(c.p);
+}
+
+TEST(restore_leaves_no_text_of_a_half_deleted_chat_in_the_copies)
+{
+    cast c = cast_new(1, 1);
+    cast_post(&c, CANARY);
+    ASSERT_KIND(delete_chat(c.home, c.ann, c.group), SENT);
+    store_kv_batch *repairs = store_kv_batch_new();
+    restore_shard shards[2] = { { .kv = c.home->kv }, { .kv = c.there->kv, .extra = repairs } };
+    assert_int_equal(restore_copies_repair(c.home->core->fsm->ring, shards, 1), MESH_OK);
+    store_kv_write(c.there->kv, repairs, false);
+    store_kv_batch_destroy(&repairs);
+    assert_int_equal(change_count_rows_with(c.there, CANARY), 0);
     pair_destroy(c.p);
 }
 
