@@ -31,34 +31,65 @@ static void put_message(edge_json_schemas *to, mesh_buf *out)
 /* Ends a webhook definition that begin_call started, by closing the JSON objects up to and including requestBody. */
 #define END_CALL "}}}}}"
 
-/* Begins the definition of the webhook `name`. about is its description, and fields are its specific properties.
- * has_chat is true if every call belongs to a chat. */
-static void begin_call(const char *name, bool has_chat, const char *about, const char *fields, mesh_buf *out)
+/* A property whose schema has the given keywords, and one that has only a type. */
+#define PROPERTY(name, about, keywords) "\"" name "\":{\"description\":\"" about "\"," keywords "}"
+#define FIELD(name, type, about) PROPERTY(name, about, "\"type\":\"" type "\"")
+
+/* clang-format off */
+static const char CALL_FIELDS[] =
+    FIELD("hook", "string", "Name of the webhook in the configuration.") ","
+    FIELD("tenant", "string", "Name of the tenant.") ","
+    FIELD("chat", "string", "ID of the chat.") ","
+    PROPERTY("kind", "Whether the chat is a direct chat or a group.", "\"enum\":[\"direct\",\"group\"]");
+static const char CHAT_FIELDS[] =
+    FIELD("name", "string", "Name of the group or channel.") ","
+    FIELD("member_count", "integer", "Number of members, including subscribers.") ","
+    FIELD("era", "string", "Changes after a restore from backup. Discard stored seq values when it does.") ","
+    FIELD("channel", "boolean", "The chat is a channel.");
+static const char EVENT_FIELDS[] =
+    PROPERTY("type", "The type of the event.",
+             "\"enum\":[\"message\",\"read\",\"reported\",\"undelivered\",\"joined\",\"left\"]") ","
+    FIELD("kind", "string", "For the type `message`: the kind of the entry, such as text or edited.") ","
+    FIELD("user", "string", "For the other types: ID of the user that the event is about.") ","
+    FIELD("reason", "string", "For the type `reported`: the reason that the user gave.") ","
+    FIELD("reply_to", "integer", "seq of the message that this one replies to.") ","
+    FIELD("imported", "boolean", "The message is imported history and has its original timestamp.");
+static const char BEFORE_FIELDS[] =
+    PROPERTY("kind", "The kind of content.",
+             "\"enum\":[\"text\",\"edited\",\"renamed\",\"created\",\"profile\",\"status\"]") ","
+    FIELD("text", "string", "For the kind `status`: the status text.") ","
+    FIELD("to", "string", "ID of the recipient of a direct message.") ","
+    FIELD("reply_to", "integer", "seq of the message that this one replies to.") ","
+    FIELD("forward", "object", "The chat and seq of the message to forward.");
+static const char VERDICT_FIELDS[] =
+    FIELD("body", "string", "Replaces the text.") ","
+    FIELD("refuse", "string", "Rejects the content with this reason, which has at most 200 characters.");
+/* clang-format on */
+
+/* Begins the definition of the webhook `name`, up to the comma before its specific properties. about is its
+ * description. has_chat is true if every call belongs to a chat. */
+static void begin_call(const char *name, bool has_chat, const char *about, mesh_buf *out)
 {
     mesh_buf_printf(out,
-                    "\"%s\":{\"post\":{\"operationId\":\"hook_%s\",\"description\":\"%s\",\"requestBody\":{\"content\":"
+                    "\"%s\":{\"post\":{\"operationId\":\"hook_%s\",\"tags\":[\"Webhooks\"],\"description\":\"%s\","
+                    "\"requestBody\":{\"required\":true,\"content\":"
                     "{\"application/json\":{\"schema\":{\"type\":\"object\",\"required\":[\"hook\",\"tenant\","
-                    "%s\"%s\"],\"properties\":{\"hook\":{\"type\":\"string\"},\"tenant\":{\"type\":\"string\"},"
-                    "\"chat\":{\"type\":\"string\"},\"kind\":{\"enum\":[\"direct\",\"group\"]},%s",
-                    name, name, about, has_chat ? "\"chat\",\"kind\"," : "", name, fields);
+                    "%s\"%s\"],\"properties\":{%s,",
+                    name, name, about, has_chat ? "\"chat\",\"kind\"," : "", name, CALL_FIELDS);
 }
 
 static void put_events(edge_json_schemas *to, mesh_buf *out)
 {
-    begin_call("events", true, "Delivers the events of a chat. Respond with 2xx to acknowledge them.",
-               "\"name\":{\"type\":\"string\"},\"member_count\":{\"type\":\"integer\"},\"era\":{\"type\":\"string\"},"
-               "\"channel\":{\"type\":\"boolean\"},"
-               "\"members\":{\"type\":\"array\",\"items\":",
-               out);
+    begin_call("events", true, "Delivers the events of a chat. Respond with 2xx to acknowledge them.", out);
+    mesh_buf_printf(out,
+                    "%s,\"members\":{\"description\":\"The members, if there are at most 50.\",\"type\":\"array\","
+                    "\"items\":",
+                    CHAT_FIELDS);
     edge_json_schema_refer(to, &client__member__descriptor, out);
-    mesh_buf_puts(out,
-                  "},\"events\":{\"type\":\"array\",\"items\":{\"type\":\"object\",\"required\":[\"type\",\"seq\"],"
-                  "\"properties\":{\"type\":{\"enum\":[\"message\",\"read\",\"reported\",\"undelivered\","
-                  "\"joined\",\"left\"]},"
-                  "\"kind\":{\"type\":\"string\"},\"user\":{\"type\":\"string\"},\"reason\":{\"type\":\"string\"},"
-                  "\"system\":{\"type\":\"boolean\"},"
-                  "\"reply_to\":{\"type\":\"integer\"},\"imported\":{\"type\":\"boolean\",\"description\":"
-                  "\"The message is imported history and has its original timestamp.\"}");
+    mesh_buf_printf(out,
+                    "},\"events\":{\"description\":\"Up to 100 events of the chat.\",\"type\":\"array\",\"items\":{"
+                    "\"type\":\"object\",\"required\":[\"type\",\"seq\"],\"properties\":{%s",
+                    EVENT_FIELDS);
     put_message(to, out);
     mesh_buf_puts(out, "}}}" END_CALL ",\"responses\":{\"2XX\":{\"description\":\"The events were received.\"}}}}");
 }
@@ -68,17 +99,18 @@ static void put_before(edge_json_schemas *to, mesh_buf *out)
     begin_call("before", false,
                "Moderation webhook: called before a message, an edit, a group's name or avatar, a display name or a "
                "status text is stored. The last two have no chat.",
-               "\"before\":{\"type\":\"object\",\"required\":[\"kind\",\"sender\"],\"properties\":{"
-               "\"kind\":{\"enum\":[\"text\",\"edited\",\"renamed\",\"created\",\"profile\",\"status\"]},"
-               "\"text\":{\"type\":\"string\"},\"to\":{\"type\":\"string\"},"
-               "\"reply_to\":{\"type\":\"integer\"},\"forward\":{\"type\":\"object\"}",
                out);
+    mesh_buf_printf(out,
+                    "\"before\":{\"description\":\"The content to check.\",\"type\":\"object\","
+                    "\"required\":[\"kind\",\"sender\"],\"properties\":{%s",
+                    BEFORE_FIELDS);
     put_message(to, out);
-    mesh_buf_puts(out, "}}" END_CALL ",\"responses\":{\"204\":{\"description\":\"Allows the content unchanged.\"},"
-                       "\"200\":{\"description\":\"`body` replaces the text and `refuse` rejects the content. With "
-                       "neither, it is allowed.\",\"content\":{"
-                       "\"application/json\":{\"schema\":{\"type\":\"object\",\"properties\":{"
-                       "\"body\":{\"type\":\"string\"},\"refuse\":{\"type\":\"string\"}}}}}}}}}");
+    mesh_buf_printf(out,
+                    "}}" END_CALL ",\"responses\":{\"204\":{\"description\":\"Allows the content unchanged.\"},"
+                    "\"200\":{\"description\":\"`body` replaces the text and `refuse` rejects the content. With "
+                    "neither, it is allowed.\",\"content\":{"
+                    "\"application/json\":{\"schema\":{\"type\":\"object\",\"properties\":{%s}}}}}}}}",
+                    VERDICT_FIELDS);
 }
 
 void edge_openapi_webhooks(edge_json_schemas *to, mesh_buf *out)
