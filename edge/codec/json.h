@@ -81,6 +81,8 @@ void edge_asyncapi(mesh_buf *out);
 void edge_json_print(const ProtobufCMessage *message, mesh_buf *out);
 /* Appends `,"name":value` for each field that does not have its default value. */
 void edge_json_print_fields(const ProtobufCMessage *message, mesh_buf *out);
+/* Appends `,"ignored_fields":[...]`, and `,"ignored_more":N` if the list is incomplete. count must not be 0. */
+void edge_json_print_ignored(const edge_json_ignored *ignored, mesh_buf *out);
 void edge_json_print_uint(uint64_t v, mesh_buf *out);
 void edge_json_print_string(const char *s, mesh_buf *out); /* appends s, quoted and escaped */
 

@@ -195,6 +195,18 @@ mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_
     return err;
 }
 
+void edge_json_print_ignored(const edge_json_ignored *ignored, mesh_buf *out)
+{
+    for (size_t i = 0; i < ignored->count && i < EDGE_JSON_IGNORED_MAX; i++) {
+        mesh_buf_puts(out, i == 0 ? ",\"ignored_fields\":[" : ",");
+        edge_json_print_string(ignored->names[i], out);
+    }
+    mesh_buf_puts(out, "]");
+    if (ignored->count > EDGE_JSON_IGNORED_MAX) {
+        mesh_buf_printf(out, ",\"ignored_more\":%zu", ignored->count - EDGE_JSON_IGNORED_MAX);
+    }
+}
+
 const char *edge_json_target_id(const Client__Request *request)
 {
     static const char *const names[] = { "chat", "to", "user" };

@@ -4,7 +4,6 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "edge/codec/json.h"
 #include "mesh/utf8.h"
 
 void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const char *name)
@@ -68,16 +67,4 @@ bool edge_json_ignored_find(edge_json_ignored *ignored, json_t *request, const P
     }
     find_in(ignored, request, desc, "");
     return true;
-}
-
-void edge_json_ignored_print(const edge_json_ignored *ignored, mesh_buf *out)
-{
-    for (size_t i = 0; i < ignored->count && i < EDGE_JSON_IGNORED_MAX; i++) {
-        mesh_buf_puts(out, i == 0 ? ",\"ignored_fields\":[" : ",");
-        edge_json_print_string(ignored->names[i], out);
-    }
-    mesh_buf_puts(out, "]");
-    if (ignored->count > EDGE_JSON_IGNORED_MAX) {
-        mesh_buf_printf(out, ",\"ignored_more\":%zu", ignored->count - EDGE_JSON_IGNORED_MAX);
-    }
 }

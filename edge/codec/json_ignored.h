@@ -4,8 +4,7 @@
 
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
-
-#include "mesh/buf.h"
+#include <stddef.h>
 
 #define EDGE_JSON_IGNORED_MAX 16  /* names that are listed; further ones are only counted */
 #define EDGE_JSON_IGNORED_NAME 96 /* bytes of a listed name; a longer one is truncated */
@@ -23,7 +22,5 @@ void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const
 /* Reads `strict` from a request's JSON object, and records each field at any depth that `desc` does not define. Returns
  * false if `strict` is not a boolean. */
 bool edge_json_ignored_find(edge_json_ignored *ignored, struct json_t *request, const ProtobufCMessageDescriptor *desc);
-/* Appends `,"ignored_fields":[...]`, and `,"ignored_more":N` if the list is incomplete. count must not be 0. */
-void edge_json_ignored_print(const edge_json_ignored *ignored, mesh_buf *out);
 
 #endif

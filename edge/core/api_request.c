@@ -107,7 +107,7 @@ static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session 
         return true;
     }
     mesh_buf_clear(&s->web->ignored); /* a request that waited for its token check is parsed twice */
-    edge_json_ignored_print(ignored, &s->web->ignored);
+    edge_json_print_ignored(ignored, &s->web->ignored);
     if (ignored->strict) {
         char why[EDGE_JSON_IGNORED_NAME + 96];
         mesh_utf8_format(why, sizeof why, "%s: this request has no such field; remove it, or set strict to false",

@@ -73,7 +73,7 @@ typedef struct edge_http_session {
     bool as_other;                       /* an API key acts for a user other than its own */
     char *erase;                         /* user to erase at erase_at, or NULL: edge/api/api_users.h */
     mesh_ms erase_at;
-    mesh_buf ignored; /* single request: the output of edge_json_ignored_print, for the response */
+    mesh_buf ignored; /* single request: the output of edge_json_print_ignored, for the response */
 } edge_http_session;
 
 #endif
