@@ -71,29 +71,16 @@ typedef struct listing { /* saved with each store read, followed by the packed T
     uint32_t reports; /* 0 for bans */
 } listing;
 
-/* Finds an ID of the session's tenant in the slot, because routers forward by key. It takes MESH_SLOTS attempts on
- * average. */
-static void key_in_slot(const edge_ctx *ctx, uint32_t slot, mesh_qid *key)
-{
-    int tenant = (int)(mesh_qid_bare(ctx->session->user) - ctx->session->user);
-    unsigned n = 0;
-    do {
-        (void)snprintf(key->s, sizeof key->s, "%.*s%u", tenant, ctx->session->user, n++);
-    } while (mesh_ring_slot(ctx->core->ring, key->s) != slot);
-}
-
 static edge_on_response on_page;
 
 static void ask(const edge_ctx *ctx, listing list, const Mesh__TenantPage *page)
 {
-    mesh_qid key = { "" };
     Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
     scan.reports = list.reports != 0;
     scan.after = page->after;
     scan.limit = list.limit - (uint32_t)(page->n_bans + page->n_reports);
     MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
-    key_in_slot(ctx, page->slot, &key);
-    edge_request *r = edge_upstream(ctx, &msg, key.s, MESH__MSG__BODY_TENANT_PAGE);
+    edge_request *r = edge_upstream(ctx, &msg, edge_upstream_key_in_slot(ctx, page->slot), MESH__MSG__BODY_TENANT_PAGE);
     if (r != NULL) {
         r->on_response = on_page;
         mesh_buf_put(&r->saved, &list, sizeof list);

@@ -13,24 +13,8 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 
-#define STEPS_MAX 32        /* store requests per page */
-#define PREFIX_MAX 64       /* code points */
-#define KEY_TRIES (1 << 20) /* finding a key takes MESH_SLOTS tries on average */
-
-/* Returns an ID in the scan's slot, because messages are routed by ID. */
-static const char *routing_key(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
-{
-    char *key = mesh_arena_alloc(ctx->turn->arena, MESH_QID_MAX + 1);
-    (void)snprintf(key, MESH_QID_MAX + 1, "%s%s", scan->tenant, scan->after[0] != '\0' ? scan->after : "aaaaa");
-    char *id = key + strlen(scan->tenant);
-    for (unsigned n = 0; n < KEY_TRIES && mesh_ring_slot(ctx->core->ring, key) != scan->slot; n++) {
-        for (unsigned i = 0; i < 5; i++) {
-            id[i] = (char)('a' + (n >> 4 * i & 15));
-        }
-        id[5] = '\0';
-    }
-    return key;
-}
+#define STEPS_MAX 32  /* store requests per page */
+#define PREFIX_MAX 64 /* code points */
 
 static Client__ListedChat *listed_chat(mesh_arena *arena, const Mesh__ListedChat *from)
 {
@@ -87,8 +71,8 @@ static void send_step(const edge_ctx *ctx, Mesh__DirectoryScan scan)
     (void)snprintf(tenant, sizeof tenant, "%.*s", (int)(mesh_qid_bare(user) - user), user);
     scan.tenant = tenant;
     MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
-    edge_request *r = (scan.steps == 0 ? edge_upstream : edge_upstream_send)(ctx, &msg, routing_key(ctx, &scan),
-                                                                             MESH__MSG__BODY_DIRECTORY_SCAN);
+    edge_request *r = (scan.steps == 0 ? edge_upstream : edge_upstream_send)(
+        ctx, &msg, edge_upstream_key_in_slot(ctx, scan.slot), MESH__MSG__BODY_DIRECTORY_SCAN);
     if (r != NULL) {
         r->on_response = on_step;
     }

@@ -27,6 +27,18 @@ char *edge_upstream_qualify_user(const edge_ctx *ctx, const char *id)
     return qid;
 }
 
+char *edge_upstream_key_in_slot(const edge_ctx *ctx, uint32_t slot)
+{
+    char *key = edge_upstream_qualify_user(ctx, "aaaaa");
+    char *id = key + (mesh_qid_bare(key) - key);
+    for (unsigned n = 0; n < 1u << 20 && mesh_ring_slot(ctx->core->ring, key) != slot; n++) {
+        for (unsigned i = 0; i < 5; i++) {
+            id[i] = (char)('a' + (n >> 4 * i & 15));
+        }
+    }
+    return key;
+}
+
 void edge_upstream_invalid(const edge_ctx *ctx, const char *detail)
 {
     edge_ctx_error(ctx, FAULT_INVALID, detail);

@@ -13,7 +13,7 @@ import { Poller } from '../lib/poller.mjs';
 import { slotOf } from '../lib/slots.mjs';
 
 const PHONE = '0171 2345678';
-const HAS_ID = /^(send|chat\.(create|add|remove|leave|convert)|message\.react|account\.code)$/;
+const HAS_ID = /^(send|chat\.(create|add|remove|leave|delete)|message\.react|account\.code)$/;
 const keys = {};
 const moderated = [];
 const sockets = [];
@@ -188,17 +188,19 @@ test('with group_presence, the members of a small group see each other while the
   await plainBuyer.sees('seller', 'offline');
 });
 
-test('a group that is a message request does not reveal the invited user', async () => {
+test('a group reveals an invited user from the acceptance of the request until its deletion', async () => {
   const [wary, asker] = await Promise.all([token('wary'), token('asker')].map(connect));
   await ok(token('wary'), 'settings', { requests: true });
   wary.send({ type: 'watch', id: 2, users: ['asker'] });
-  await ok(keys.shop, 'chat.create', { as: 'asker', members: ['wary'] });
+  const { chat } = await ok(keys.shop, 'chat.create', { as: 'asker', members: ['wary'] });
   await wary.sees('asker', 'online');
   await until('the request arrives', async () => (await ok(token('wary'), 'chats')).chats?.[0].request);
   asker.send({ type: 'watch', id: 2, users: ['wary'] });
   await asker.sees('wary', 'offline');
-  await ok(token('wary'), 'chat.answer', { chat: (await ok(token('wary'), 'chats')).chats[0].chat, verdict: 'accept' });
+  await ok(token('wary'), 'chat.answer', { chat, verdict: 'accept' });
   await asker.sees('wary', 'online');
+  await ok(token('asker'), 'chat.delete', { chat });
+  await asker.sees('wary', 'offline');
 });
 
 test('a ban holds on every transport for every token, until it is lifted', async () => {

@@ -275,7 +275,7 @@ TEST(every_error_has_a_name)
 
 TEST(error_codes_are_distinct_and_complete)
 {
-    static const unsigned sections[] = { 0, 108, 207, 304, 405, 503 }; /* one past the last code of each hundred */
+    static const unsigned sections[] = { 0, 108, 208, 304, 405, 503 }; /* one past the last code of each hundred */
     unsigned rows = 0;
     const mesh_fault_info *row;
     for (; (row = mesh_fault_at(rows)) != NULL; rows++) {
@@ -287,7 +287,7 @@ TEST(error_codes_are_distinct_and_complete)
             assert_string_not_equal(mesh_fault_at(i)->name, row->name);
         }
     }
-    assert_int_equal(rows, 8 + 7 + 4 + 5 + 3);
+    assert_int_equal(rows, 8 + 8 + 4 + 5 + 3);
     assert_int_equal(mesh_fault_get(12345)->code, FAULT_UNAVAILABLE);
 }
 
