@@ -1,10 +1,21 @@
-/* Folds case and accents for searches, by utf8proc. The result depends on the library's version, so it must never be
- * stored or affect how a log entry is applied. */
+/* Folds case, accents and character width for searches, exactly as web/client/search.js does. It uses utf8proc. The
+ * results depend on the library's version, so they must never be stored or affect how a log entry is applied. */
 #ifndef MESH_TEXT_FOLD_H
 #define MESH_TEXT_FOLD_H
 
-/* Returns the text in lower case and without accents, or an unchanged copy if it is not valid UTF-8. The caller frees
- * the result. */
+#include <stdbool.h>
+
+#include "mesh/buf.h"
+
+/* Returns the text in lower case and without accents. An invalid byte becomes U+FFFD. The caller frees the result. */
 char *mesh_text_fold(const char *text);
+/* Appends the folded text to `to`. `points` is scratch space, which the caller can reuse and must free. */
+void mesh_text_fold_put(mesh_slice text, mesh_buf *points, mesh_buf *to);
+
+/* Decodes the code point at the offset *at and moves past it. An invalid byte counts as U+FFFD. */
+int32_t mesh_text_fold_next(mesh_slice text, size_t *at);
+bool mesh_text_fold_is_separator(int32_t point); /* a space, punctuation, or a control or unassigned code point */
+bool mesh_text_fold_is_alphanumeric(int32_t point);
+bool mesh_text_fold_has_no_spaces(int32_t point); /* its script is written without spaces between words */
 
 #endif

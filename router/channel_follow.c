@@ -132,6 +132,17 @@ void router_channel_follow_handle(router_core *core, mesh_peer from, const Mesh_
     TAILQ_INSERT_TAIL(&all->by_expiry, f, by_expiry);
 }
 
+size_t router_channel_follow_edges(const router_core *core, const char *chat, mesh_peer *edges)
+{
+    const followed *channel = mesh_table_get(core->follows->channels, mesh_table_str(chat));
+    size_t n = 0;
+    for (follower *f = channel != NULL ? TAILQ_FIRST(&channel->followers) : NULL; f != NULL;
+         f = TAILQ_NEXT(f, of_channel)) {
+        edges[n++] = f->edge;
+    }
+    return n;
+}
+
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent)
 {
     /* Sent.channel is not tested, because followers also need the entry that converts a channel to a group. */

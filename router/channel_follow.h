@@ -22,6 +22,8 @@ void router_channel_follow_free(router_follows **all_p);
 
 void router_channel_follow_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg);
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent); /* call for each Sent that is passed on */
+/* Stores the edges that follow the channel in `edges`, which needs space for every node. Returns their number. */
+size_t router_channel_follow_edges(const router_core *core, const char *chat, mesh_peer *edges);
 
 /* Adds a head to the edge's next hint frame. `head` is valid until the end of the turn. */
 typedef void router_follow_announce(const mesh_turn *turn, router_core *core, mesh_peer edge, Mesh__ChannelHead *head);

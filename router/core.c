@@ -15,6 +15,7 @@
 #include "router/ack.h"
 #include "router/attach.h"
 #include "router/channel_follow.h"
+#include "router/chat_event.h"
 #include "router/chat_quota.h"
 #include "router/chats.h"
 #include "router/confirm.h"
@@ -140,6 +141,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->next_heads = now.mono;
     core->focuses = router_focus_new(conf->conf);
     core->follows = router_channel_follow_new(conf->conf);
+    core->events = router_chat_event_new();
     core->hints = router_hints_new(conf->conf, now);
     core->edges = mesh_alloc(mesh_conf_nodes(conf->conf) * sizeof *core->edges);
     core->now = now;
@@ -161,6 +163,7 @@ void router_core_destroy(router_core **core_p)
         }
         router_focus_free(&core->focuses);
         router_channel_follow_free(&core->follows);
+    router_chat_event_free(&core->events);
         router_hints_free(&core->hints);
         router_leaders_destroy(&core->leaders);
         router_requests_destroy(&core->requests);
@@ -433,7 +436,8 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out)
 mesh_ms router_core_hints(router_core *core, mesh_time now, mesh_out *out)
 {
     mesh_turn turn = begin_turn(core, now, out);
-    return router_hints_turn(&turn, core);
+    mesh_ms next = router_hints_turn(&turn, core);
+    return mesh_earlier(next, router_chat_event_turn(&turn, core));
 }
 
 void router_core_leave(router_core *core, mesh_time now, mesh_out *out)

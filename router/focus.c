@@ -109,10 +109,39 @@ static router_focus *add_focus(router_core *core, router_open_chat *open_chat, m
     f->key.chat = open_chat->number;
     f->open_chat = open_chat;
     f->edge = edge;
-    core->focuses->of_edge[edge]++;
+    f->sessionless = edge == MESH_NO_PEER;
+    if (!f->sessionless) {
+        core->focuses->of_edge[edge]++;
+    }
     TAILQ_INSERT_TAIL(&open_chat->focuses, f, of_chat);
     open_chat->n_focuses++;
     mesh_table_put(core->focuses->focuses, key_of(f), f);
+    return f;
+}
+
+router_focus *router_focus_sessionless(const mesh_turn *turn, router_core *core, char *chat, char *user)
+{
+    router_open_chat *open_chat = router_focus_find_chat(core, chat);
+    router_focus *f = open_chat != NULL ? TAILQ_FIRST(&open_chat->focuses) : NULL;
+    while (f != NULL && !(f->sessionless && strcmp(f->user, user) == 0)) {
+        f = TAILQ_NEXT(f, of_chat);
+    }
+    if (f == NULL) {
+        if (mesh_table_size(core->focuses->focuses) >= ROUTER_FOCUS_MAX) {
+            return NULL;
+        }
+        open_chat = open_chat != NULL ? open_chat : add_open_chat(core, chat);
+        Mesh__Focus focus = MESH__FOCUS__INIT;
+        focus.user = user;
+        do { /* any unused session ID */
+            focus.session = UINT64_MAX - ++core->focuses->last_number;
+        } while (router_focus_find(core, open_chat, focus.session) != NULL);
+        f = add_focus(core, open_chat, MESH_NO_PEER, &focus);
+    }
+    router_focus_suspend(core, f);
+    f->member = true;
+    f->until = turn->now.mono + ROUTER_FOCUS_VALID_MS;
+    TAILQ_INSERT_TAIL(&core->focuses->confirmed, f, due);
     return f;
 }
 
@@ -121,7 +150,9 @@ void router_focus_drop(router_core *core, router_focus *f)
     router_open_chat *open_chat = f->open_chat;
     router_focus_stop_typing(core, f);
     router_focus_suspend(core, f);
-    core->focuses->of_edge[f->edge]--;
+    if (!f->sessionless) {
+        core->focuses->of_edge[f->edge]--;
+    }
     TAILQ_REMOVE(&open_chat->focuses, f, of_chat);
     open_chat->n_focuses--;
     mesh_table_remove(core->focuses->focuses, key_of(f));

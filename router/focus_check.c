@@ -72,7 +72,7 @@ mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core)
     }
     while (all->n_checks < ROUTER_FOCUS_CHECKS_MAX && turn->now.mono >= all->pause_until &&
            (f = TAILQ_FIRST(&all->queue)) != NULL) {
-        send_check(turn, core, f);
+        f->sessionless ? router_focus_drop(core, f) : send_check(turn, core, f);
     }
     bool paused = !TAILQ_EMPTY(&all->queue) && turn->now.mono < all->pause_until;
     mesh_ms next = paused ? all->pause_until : MESH_NEVER;

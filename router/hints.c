@@ -76,6 +76,11 @@ void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__M
         }
         return;
     }
+    router_hints_start_typing(turn, core, f);
+}
+
+void router_hints_start_typing(const mesh_turn *turn, router_core *core, router_focus *f)
+{
     if (f->typing_until != 0) {
         TAILQ_REMOVE(&core->focuses->typing, f, typing);
     } else {
@@ -173,12 +178,25 @@ static size_t pick(const mesh_turn *turn, const router_open_chat *open_chat, boo
     router_focus **list = mesh_arena_alloc_uninit(turn->arena, open_chat->n_focuses * sizeof(router_focus *));
     for (router_focus *f = TAILQ_FIRST(&open_chat->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         bool told = typing ? f->typing_sent == open_chat->typing_version : f->read_sent == open_chat->read_version;
-        if (f->member && !told && !(typing && f->silent)) {
+        if (f->member && !f->sessionless && !told && !(typing && f->silent)) {
             list[n++] = f;
         }
     }
     qsort(list, n, sizeof(router_focus *), by_edge);
     *list_p = list;
+    return n;
+}
+
+size_t router_hints_viewers(const mesh_turn *turn, const router_open_chat *open_chat, router_focus ***list_p)
+{
+    size_t n = 0;
+    router_focus **list = *list_p = mesh_arena_alloc_uninit(turn->arena, open_chat->n_focuses * sizeof(router_focus *));
+    for (router_focus *f = TAILQ_FIRST(&open_chat->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
+        if (f->member && !f->sessionless && !f->silent) {
+            list[n++] = f;
+        }
+    }
+    qsort(list, n, sizeof(router_focus *), by_edge);
     return n;
 }
 
@@ -344,15 +362,21 @@ static void add_head(const mesh_turn *turn, router_core *core, mesh_peer edge, M
     hints->channel_heads[hints->n_channel_heads++] = head;
 }
 
+void router_hints_flush(const mesh_turn *turn, router_core *core)
+{
+    for (mesh_peer i = 0; i < core->hints->n_edges; i++) {
+        if (core->hints->edges[i].frame != NULL) {
+            send_frame(turn, core, i);
+            core->hints->edges[i].frames = 0;
+        }
+    }
+}
+
 /* Channel heads delay posts, so they get their own frames and do not wait for a tick. */
 static mesh_ms send_heads(const mesh_turn *turn, router_core *core)
 {
     mesh_ms next = router_channel_follow_turn(turn, core, add_head);
-    for (mesh_peer i = 0; i < core->hints->n_edges; i++) {
-        if (core->hints->edges[i].frame != NULL) {
-            send_frame(turn, core, i);
-        }
-    }
+    router_hints_flush(turn, core);
     return next;
 }
 

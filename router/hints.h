@@ -11,6 +11,7 @@
 #ifndef ROUTER_HINTS_H
 #define ROUTER_HINTS_H
 
+#include "router/focus.h"
 #include "router/state.h"
 
 #define ROUTER_HINTS_MS 250       /* normal interval between hint frames (one tick) */
@@ -37,10 +38,15 @@ void router_hints_edge_up(router_core *core, mesh_peer edge);
  * Returns NULL if the edge has already been given ROUTER_HINTS_FRAMES full batches in this interval. */
 Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t elements);
 
+void router_hints_flush(const mesh_turn *turn, router_core *core); /* sends the batches now, not at the next tick */
+
 /* Skips a frame number. The edge then assumes that a frame was lost and resubscribes. */
 void router_hints_skip(router_core *core, mesh_peer edge);
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);
+void router_hints_start_typing(const mesh_turn *turn, router_core *core, router_focus *f); /* also renews it */
+/* Lists the sessions that get the chat's custom events in *list_p, sorted by edge. Returns their number. */
+size_t router_hints_viewers(const mesh_turn *turn, const router_open_chat *open_chat, router_focus ***list_p);
 /* Clears the typing indicator of the message's author. */
 void router_hints_sent(router_core *core, const Mesh__Send *send);
 /* Appends the update batches that are due to turn->out. Returns when to call it again. */

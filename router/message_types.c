@@ -26,6 +26,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_CHANGE_JUDGED] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_READ] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_HISTORY] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_CHAT_EVENT] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_MEMBERS] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_PROFILE] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_USER_ADD] = { ROW(EDGE, FORWARD) },

@@ -5,6 +5,7 @@
 #include "router/ack.h"
 #include "router/attach.h"
 #include "router/channel_follow.h"
+#include "router/chat_event.h"
 #include "router/chat_quota.h"
 #include "router/chats.h"
 #include "router/fanout.h"
@@ -33,11 +34,28 @@ static void continue_quota_check(const mesh_turn *turn, router_core *core, const
     }
 }
 
+/* Publishes the event that the store has authorized, and responds without it. */
+static void publish_event(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
+{
+    if (!router_chat_event_take(turn, core, response->done->chat_event)) {
+        router_upstream_fault(turn, core, req->from, req->from_corr, response->trace, FAULT_BUSY);
+        return;
+    }
+    Mesh__Done done = MESH__DONE__INIT;
+    Mesh__Msg bare = *response;
+    bare.done = &done;
+    router_upstream_respond(turn, core, req, &bare);
+}
+
 /* Handles the response, or a local error, for a request that was forwarded for an edge. */
 static void forwarded(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     if (router_chat_quota_is_required(response)) {
         continue_quota_check(turn, core, req, response);
+        return;
+    }
+    if (response->body_case == MESH__MSG__BODY_DONE && response->done->chat_event != NULL) {
+        publish_event(turn, core, req, response);
         return;
     }
     router_upstream_respond(turn, core, req, response);

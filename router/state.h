@@ -94,6 +94,7 @@ struct router_core {
     size_t targets_cap;
     struct router_focuses *focuses; /* open chats per session */
     struct router_follows *follows; /* channels per edge */
+    struct router_events *events;
     struct router_hints *hints;
     struct router_edge *edges;        /* indexed by peer: each edge's last reported load */
     struct router_presence *presence; /* NULL if presence is disabled */

@@ -227,6 +227,16 @@ void edge_channel_heads(edge_core *core, const Mesh__Hints *hints)
     }
 }
 
+edge_channel *edge_channel_find_current(edge_core *core, const char *chat, uint64_t removals)
+{
+    edge_channel *channel = mesh_table_get(core->channels->by_chat, mesh_table_str(chat));
+    if (channel != NULL && channel->removals < removals) {
+        wake(core->channels, channel);
+        return NULL;
+    }
+    return channel;
+}
+
 static bool has_work(const edge_channel *channel)
 {
     return channel->n_viewers == 0 || channel->head > channel->seq || channel->followed != channel->router ||

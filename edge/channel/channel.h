@@ -28,6 +28,9 @@ void edge_channel_leave(edge_core *core, edge_viewer *viewer); /* has no effect 
 uint64_t edge_channel_position(const edge_viewer *viewer);
 
 void edge_channel_heads(edge_core *core, const Mesh__Hints *hints); /* handles a router's head announcements */
+/* Returns the watched channel, or NULL. Also returns NULL, and reads the channel soon, if the edge has applied fewer
+ * than `removals` removals. A removed user may then still be among the viewers. */
+edge_channel *edge_channel_find_current(edge_core *core, const char *chat, uint64_t removals);
 /* Handles msg and returns true if it is the response to a channel read. */
 bool edge_channel_response(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Follows channels at the routers that now own them. Call this after a ring or link change. */

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-static char *const words[] = { "state", "edits", "requests", "channels" }; /* name i corresponds to bit i */
+static char *const words[] = { "state", "edits", "requests", "channels", "events" }; /* name i corresponds to bit i */
 #define WORDS (sizeof words / sizeof *words)
 
 unsigned edge_features_read(const Client__Hello *hello)

@@ -69,6 +69,12 @@ bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, mesh_ms now)
     return true;
 }
 
+bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t number, mesh_ms now)
+{
+    const shard *s = find(shed, number);
+    return s->open > 0 && (s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW);
+}
+
 void edge_load_shed_add(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
     shard *s = get(shed, number, now);

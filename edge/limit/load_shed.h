@@ -27,6 +27,8 @@ edge_load_shed *edge_load_shed_new(size_t shards);
 void edge_load_shed_destroy(edge_load_shed **shed_p);
 /* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. */
 bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+/* Returns true if requests to the shard are queueing. This happens before edge_load_shed_open rejects any. */
+bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* counts a request regardless of the limit */
 void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Records that the shard has processed a request sent at `asked`, successfully or not. */

@@ -15,7 +15,7 @@ struct edge_rate_user {
     unsigned sessions;
     edge_token_bucket limit;
     edge_token_bucket logins;
-    edge_token_bucket searches;
+    edge_token_bucket searches, events;
     TAILQ_ENTRY(edge_rate_user) idle; /* link in core->idle_user_rates while the user has no session */
 };
 
@@ -40,7 +40,7 @@ static void evict_refilled(const mesh_turn *turn, edge_core *core)
 {
     edge_rate_user *a;
     while ((a = TAILQ_FIRST(&core->idle_user_rates)) != NULL && is_full(turn, core, &a->limit) &&
-           is_full(turn, core, &a->logins) && is_full(turn, core, &a->searches)) {
+           is_full(turn, core, &a->logins) && is_full(turn, core, &a->searches) && is_full(turn, core, &a->events)) {
         evict(core, a);
     }
 }
@@ -64,6 +64,7 @@ static edge_rate_user *find_or_add(const mesh_turn *turn, edge_core *core, const
         edge_token_bucket_init(&a->limit, core->burst, turn->now.mono);
         edge_token_bucket_init(&a->logins, core->burst, turn->now.mono);
         edge_token_bucket_init(&a->searches, core->burst, turn->now.mono);
+        edge_token_bucket_init(&a->events, core->burst, turn->now.mono);
         mesh_table_put(core->user_rates, mesh_table_str(a->user), a);
         TAILQ_INSERT_TAIL(&core->idle_user_rates, a, idle);
     }
@@ -238,6 +239,12 @@ bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session 
     }
     edge_rate_tenant_charge(s, cost);
     return true;
+}
+
+bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms)
+{
+    int64_t cost = is_app(s) ? EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_APP_EVENTS : EDGE_COST_EVENT * EDGE_TOKEN_BUCKET_REQUEST;
+    return edge_token_bucket_take(&rate_of(turn, core, s)->events, core->rate, core->burst, cost, turn->now.mono, after_ms);
 }
 
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)

@@ -36,12 +36,16 @@
 #define EDGE_COST_GUESS 20
 /* The cost, in messages, of a search request's first store read. Each further read costs one message. */
 #define EDGE_COST_SEARCH 5
+#define EDGE_COST_EVENT 2 /* cost of a user's custom event; events thus leave half of the rate for messages */
+#define EDGE_COST_APP_EVENTS 10 /* this many custom events of an API key's own user cost as much as one message */
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
 /* Charges one store read of a search to the user's search bucket, which never blocks messages. An API key has one too.
  * `first` is true for the first read of a request. Over the limit, sets *after_ms and returns false. */
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms);
+/* Charges a custom event to the user's event bucket. Over the limit, sets *after_ms and returns false. */
+bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms);
 /* Charges the user's login rate limit for the `rows` rows that the session must catch up on after login. */
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
 /* Charges for msg before it is sent to the mesh. Over the limit, charges nothing, sets *after_ms and returns false. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "edge/common/metrics.h"
+#include "edge/presence/chat_event.h"
 #include "edge/presence/focus.h"
 #include "edge/presence/presence.h"
 #include "edge/session/client_event.h"
@@ -177,6 +178,7 @@ void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, con
     source->checked_at = source->frame_at = turn->now.mono;
     source->silent_ms = EDGE_HINTS_SILENT_MS;
     forward(turn, core, hints);
+    edge_chat_event_deliver(turn, core, hints);
     edge_presence_take(turn, core, from, hints);
 }
 

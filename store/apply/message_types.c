@@ -287,6 +287,8 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_FILE_ASK_SENT] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask_sent },
     [MESH__MSG__BODY_HEADS] = { .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads },
+    [MESH__MSG__BODY_CHAT_EVENT] = {
+        .kind = STORE_KIND_READ, .read = store_read_chat_event, .validate = store_validate_chat_event },
     [MESH__MSG__BODY_HISTORY] = {
         .kind = STORE_KIND_READ, .read = store_read_history, .validate = store_validate_history,
         .from_operator = true },

@@ -339,6 +339,11 @@ bool store_validate_channel_pass(const Mesh__Msg *msg)
            m->limit <= STORE_NOTICES_STEP_MAX;
 }
 
+bool store_validate_chat_event(const Mesh__Msg *msg)
+{
+    return user_and_chat(msg->key, msg->chat_event->user, msg->chat_event->chat);
+}
+
 bool store_validate_history(const Mesh__Msg *msg)
 {
     return user_and_chat(msg->key, msg->history->user, msg->history->chat);

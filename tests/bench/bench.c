@@ -38,6 +38,7 @@ static const struct {
     { "slots_move", figure_slots_move },
     { "overload", figure_overload },
     { "typing", figure_typing },
+    { "search", figure_search },
     { "presence", figure_presence },
     { "push_p99", figure_push_p99 },
     { "push_asleep", figure_push_asleep },

@@ -146,6 +146,7 @@ void figure_leader_kill(const bench_options *options); /* run_kills.c */
 void figure_router_kill(const bench_options *options);
 void figure_overload(const bench_options *options); /* run_overload.c */
 void figure_typing(const bench_options *options);   /* run_typing.c */
+void figure_search(const bench_options *options);   /* run_search.c */
 void figure_presence(const bench_options *options); /* run_presence.c */
 void figure_push_p99(const bench_options *options); /* run_push.c */
 void figure_push_asleep(const bench_options *options);

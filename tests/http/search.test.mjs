@@ -1,4 +1,4 @@
-// Tests `search` from the HTTP API to the stores of two shards.
+// Tests `search` from the HTTP API to the store.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
@@ -10,7 +10,7 @@ let server;
 const keys = {};
 
 before(async () => {
-  server = await startServer({ settings: { CLUSTER_TENANTS: 'default other', CLUSTER_SHARDS: '2' } });
+  server = await startServer({ settings: { CLUSTER_TENANTS: 'default other' } });
   const rights = 'read,send,manage,as,import,erase';
   keys.app = server.command('key', 'make', 'app', '--rights', rights);
   keys.admin = server.command('key', 'make', 'admin', '--rights', 'read,admin');

@@ -146,6 +146,7 @@ const login = object({ user, password: text, name: text, tenant: text });
 export const SYNCHRONOUS = {
   open: { chat: id, on: flag },
   typing: { chat: id, on: flag },
+  sendEvent: { chat: id, name: id, data: optional(text) },
   watch: { users: (value, name) => list(user)([value].flat(), name) },
   setActivity: { activity: oneOf('active', 'away', 'inactive') },
 };

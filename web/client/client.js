@@ -12,6 +12,8 @@ import { MemoryRows } from './storage/memory.js';
 import { LocalEngine, SharedEngine } from './tabs.js';
 import { withEdges } from './transport/edges.js';
 
+const EVENT_TIMEOUT_MS = 3000; // a custom event that could not be sent by then is outdated
+
 /** @typedef {import('./internal.js').Callback} Callback */
 
 /**
@@ -355,6 +357,10 @@ export class BaseClient extends ChannelMethods {
     if (on && !this.#screen.open.includes(chat))
       throw invalid(`typing: the chat ${chat} is not open; call open() first`);
     this.#call('typing', chat, on).catch(() => {});
+  }
+  /** @param {string} chat @param {string} name @param {string} [data] */
+  async sendEvent(chat, name, data) {
+    await this.#call('ask', 'chat.event', { chat, name, data }, EVENT_TIMEOUT_MS);
   }
   /** @param {string[]} users */
   watch(users) {

@@ -111,6 +111,8 @@ export class Hints {
       if (frame.users) this.#typing.add(frame.chat);
       else this.#typing.delete(frame.chat);
       emit('typing', { chat: frame.chat, users: frame.users ?? [] });
+    } else if (frame.type === 'chat.event') {
+      emit('chatEvent', { chat: frame.chat, user: frame.user, name: frame.name, data: frame.data ?? '' });
     } else {
       emit('readBy', { chat: frame.chat, seq: frame.seq, count: frame.count ?? 0 });
     }

@@ -359,6 +359,8 @@ export interface Events {
   refused: Pending;
   /** Typing indicator: all users who are currently typing in an open chat. */
   typing: TypingNow;
+  /** A custom event in an open chat. */
+  chatEvent: { chat: string; user: string; name: string; data: string };
   /** The number of members who have read the last message of an open chat. */
   readBy: ReadBy;
   presence: PersonNow[];
@@ -586,6 +588,8 @@ export declare class Client {
   open(chat: string, on?: boolean): void;
   /** Sends a typing indicator. Call it on every keystroke. Throws if this client has not opened the chat. */
   typing(chat: string, on?: boolean): void;
+  /** Sends a custom event to the other connections that have the chat open. It is not stored and may be lost. */
+  sendEvent(chat: string, name: string, data?: string): Promise<void>;
   /** Subscribes to the presence of these users, replacing this tab's previous list. At most 200 in all tabs. */
   watch(users: string[]): void;
   /** Reports whether the user is active. Browsers do this automatically. In Node, the default is `inactive`. */

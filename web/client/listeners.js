@@ -20,6 +20,7 @@ const EVENTS = new Set([
   'pending',
   'refused',
   'typing',
+  'chatEvent',
   'readBy',
   'presence',
   'me',

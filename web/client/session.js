@@ -102,7 +102,7 @@ export class Session {
     wall,
     attempt = 0,
     cursor = null,
-    features = ['state', 'edits', 'requests', 'channels'],
+    features = ['state', 'edits', 'requests', 'channels', 'events'],
   }) {
     this.#features = features;
     this.#user = user;
@@ -291,6 +291,7 @@ export class Session {
         return this.#checkHead(frame.inboxHead ?? 0, now);
       case 'posts':
       case 'typing':
+      case 'chat.event':
       case 'read.by':
         return void this.#actions.push({ do: 'hint', frame });
       case 'presence':

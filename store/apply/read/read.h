@@ -6,6 +6,7 @@
 #include "store/apply/model/fsm_state.h"
 
 store_fsm_reader store_read_history;
+store_fsm_reader store_read_chat_event;
 store_fsm_reader store_read_user_chats;
 store_fsm_reader store_read_unread;
 store_fsm_reader store_read_directory;

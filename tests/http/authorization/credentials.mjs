@@ -75,7 +75,7 @@ export function expectedErrors(row, credential, transport) {
   if (row.via === (transport.session ? 'http' : 'session')) errors.push('unknown_type');
   else if (wrongMethod) errors.push('invalid');
   if (!isPermitted(row, credential)) errors.push('denied');
-  if (errors.length > 0) return errors;
+  if (errors.length > 0 || (row.quietOnSession && transport.session)) return errors;
 
   const error = row[credential.foreign ? 'outsider' : credential.relation] ?? row.error;
   return error ? [error] : [];

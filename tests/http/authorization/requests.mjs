@@ -16,6 +16,7 @@
 //   stores     a success changes the snapshot of the fixture
 //   outsider   the error for a user who never was a member of the chat; absent: it succeeds
 //   removed    the error for a removed member; absent: it succeeds
+//   quietOnSession  on a session, it succeeds without effect for those two
 //   reveals    a member's response contains the secret text
 //   error      the error that an authorized caller receives
 //   slow       it is public and hashes a password, so only some credentials send it
@@ -55,7 +56,8 @@ export const rows = [
   row('ack', 'done', () => ({ inbox_seq: 0 }), SESSION),
   row('state', 'done', () => ({ state: 'active' }), SESSION),
   row('focus', 'done', inChat(), SESSION),
-  row('typing', 'done', inChat(), SESSION, { readOnly: false }),
+  row('typing', 'done', inChat(), { key: ['send'], quietOnSession: true }, MEMBERS),
+  row('chat.event', 'done', inChat({ name: 'x' }), { key: ['send'] }, MEMBERS),
   row('watch', 'presence', (f) => ({ users: [f.peer] }), SESSION),
   row('device.push', 'done', (f) => ({ platform: 'apns', token: f.pushToken }), SESSION, { stores: true }),
 

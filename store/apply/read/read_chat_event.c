@@ -1,0 +1,49 @@
+/* Serves chat_event: decides whether a user may send a custom event or a typing indicator to a chat. The rule is that of
+ * a message, without slow mode. Nothing is stored. The router publishes the event that the response contains. */
+#include "store/apply/channel/subscriber.h"
+#include "store/apply/common/bans.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/model/permissions.h"
+#include "store/apply/read/read.h"
+
+static bool may_send(store_fsm *fsm, const store_chat *chat, const store_member *by)
+{
+    if (by->admin) {
+        return true;
+    }
+    if (!store_member_present(by)) {
+        return false;
+    }
+    return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ||
+           (store_permissions_may(chat, by, STORE_POST) &&
+            store_bans_get(fsm, chat, by->user, fsm->read_ms) == STORE_BAN_NONE);
+}
+
+void store_read_chat_event(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__ChatEvent *event = msg->chat_event;
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, event->chat, &chat);
+    const store_member *by = err == MESH_OK ? store_subscriber_lookup_requester(fsm, arena, chat, event->user) : NULL;
+    bool allowed = by != NULL && may_send(fsm, chat, by);
+    if ((err != MESH_OK && err != MESH_NOT_FOUND) || fsm->error != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    if (!allowed) {
+        store_entry_respond_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_DONE;
+    answer->done = mesh_arena_alloc(arena, sizeof *answer->done);
+    mesh__done__init(answer->done);
+    /* A user who has not accepted a message request stays unnoticed. A channel has no typing indicators. */
+    if (by->request % 2 == 1 || (chat->channel && event->name[0] == '\0')) {
+        return;
+    }
+    Mesh__ChatEvent *approved = answer->done->chat_event = mesh_arena_alloc(arena, sizeof *approved);
+    *approved = *event;
+    approved->channel = chat->channel;
+    approved->removals = chat->removals;
+    approved->members = store_chat_size(chat);
+}
