@@ -107,6 +107,11 @@ export interface Requests {
     request: { chat: string; clientMsgId?: string; as?: string; asName?: string; strict?: boolean };
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
+  /** Send a custom event to the viewers of a chat. It is not stored and may be lost. */
+  'chat.event': {
+    request: { chat: string; name: string; data?: string; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
   /** Get the summary of one chat, including its metadata. */
   'chat.get': {
     request: { chat: string; as?: string; asName?: string; strict?: boolean };
@@ -325,6 +330,11 @@ export interface Requests {
   /** Set the user's status message. */
   'status': {
     request: { show?: "auto" | "away" | "busy" | "invisible"; text?: string; untilMs?: number; as?: string; asName?: string; strict?: boolean };
+    response: DoneData & IgnoredData & { type: "done" };
+  };
+  /** Start or stop the user's typing indicator in a chat. */
+  'typing': {
+    request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { type: "done" };
   };
   /** Get the total numbers of unread messages and mentions in all of the user's chats. */
