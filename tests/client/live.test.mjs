@@ -40,6 +40,20 @@ test('metadata keeps its keys on messages and chats, and a deleted chat leaves t
   assert.deepEqual(await buyer.search('offer'), []);
 });
 
+test('searchServer finds a message, and sendEvent reaches the viewers of its chat', async () => {
+  const sender = await enter('streamer');
+  const viewer = await enter('viewer');
+  const { chat } = await sender.createGroup('Stream', ['viewer']);
+  await sender.send({ chat, body: 'Crème' });
+  const page = await viewer.searchServer('creme', { chat });
+  assert.deepEqual([page.messages.map(({ body }) => body), page.next], [['Crème'], undefined]);
+  const events = [];
+  viewer.on('chatEvent', (event) => events.push(event));
+  viewer.open(chat);
+  await until('the event arrives', () => sender.sendEvent(chat, 'reply', 'so far').then(() => events.length > 0));
+  assert.deepEqual(events[0], { chat, user: 'streamer', name: 'reply', data: 'so far' });
+});
+
 test('a direct chat has unread counts, receipts, edits, typing indicators and presence', async () => {
   const ann = await enter('ann');
   const bob = await enter('bob');

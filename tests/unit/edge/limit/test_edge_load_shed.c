@@ -77,3 +77,16 @@ TEST(unresponsive_shard_is_limited_to_its_earlier_throughput)
     assert_int_equal(fill(w, 0, now), 1);
     edge_load_shed_destroy(&w);
 }
+
+TEST(shard_counts_as_slow_before_requests_are_rejected)
+{
+    edge_load_shed *w = edge_load_shed_new(1);
+    mesh_ms now = 100000, later = now + EDGE_LOAD_SHED_SLOW + 1;
+    assert_true(edge_load_shed_open(w, 0, now));
+    assert_false(edge_load_shed_is_slow(w, 0, now));
+    assert_true(edge_load_shed_is_slow(w, 0, later));
+    assert_true(edge_load_shed_open(w, 0, later));
+    serve(w, 0, 2, now, later);
+    assert_false(edge_load_shed_is_slow(w, 0, later)); /* an idle shard has no queue */
+    edge_load_shed_destroy(&w);
+}
