@@ -44,6 +44,7 @@ static const char CALL_FIELDS[] =
 static const char CHAT_FIELDS[] =
     FIELD("name", "string", "Name of the group or channel.") ","
     FIELD("member_count", "integer", "Number of members, including subscribers.") ","
+    "\"metadata\":{\"description\":\"The chat's metadata.\",\"type\":\"object\",\"additionalProperties\":true},"
     FIELD("era", "string", "Changes after a restore from backup. Discard stored seq values when it does.") ","
     FIELD("channel", "boolean", "The chat is a channel.");
 static const char EVENT_FIELDS[] =

@@ -84,6 +84,34 @@ TEST(body_reports_subscribers_who_joined_and_left)
     mesh_buf_fini(&out);
 }
 
+TEST(metadata_is_an_object_in_events_and_moderation_calls)
+{
+    char hook[] = "app", chat[] = "default/g:1", of_chat[] = "{\"order\":17}", of_message[] = "{\"price\":5}";
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    Mesh__Entry *entries[] = { &entry };
+    Mesh__HookJob job = MESH__HOOK_JOB__INIT;
+    Mesh__Send send = MESH__SEND__INIT;
+    mesh_buf events = { 0 }, moderation = { 0 };
+    entry.metadata = send.metadata = of_message;
+    job.hook = hook;
+    job.chat = send.chat = chat;
+    job.metadata = of_chat;
+    job.entries = entries;
+    job.n_entries = 1;
+    Mesh__Msg msg = MESH__MSG__INIT;
+    msg.body_case = MESH__MSG__BODY_SEND_MORE;
+    msg.send_more = &send;
+    push_webhook_json(&job, &events);
+    push_webhook_json_moderation(hook, &msg, &moderation);
+    mesh_buf_put(&events, "", 1);
+    mesh_buf_put(&moderation, "", 1);
+    assert_non_null(strstr((const char *)events.data, "\"metadata\":{\"order\":17}"));
+    assert_non_null(strstr((const char *)events.data, "\"metadata\":{\"price\":5}"));
+    assert_non_null(strstr((const char *)moderation.data, "\"metadata\":{\"price\":5}"));
+    mesh_buf_fini(&events);
+    mesh_buf_fini(&moderation);
+}
+
 TEST(body_contains_all_events_of_the_chat)
 {
     char hook[] = "app", chat[] = "default/g:1", ann[] = "default/ann", words[] = "a \"b\"", reason[] = "rude";
