@@ -186,3 +186,17 @@ test('read.all does not cover a message that arrives before its response', () =>
   applyState(chat, { chat: 'g', readSeq: 1, readCount: 1 });
   assert.equal(toPublicChat(chat, [], {}).unread, 1);
 });
+
+test('the member count ignores the users of API keys', () => {
+  const created = { kind: 'created', sender: 'app', users: ['app', 'ann', 'bob'], apps: ['app'], chatKind: 'group' };
+  const added = { kind: 'added', users: ['bot', 'cat'], apps: ['bot'] };
+  const left = { kind: 'left', sender: 'app', users: ['app'], apps: ['app'] };
+  assert.equal(chatAfter(created).memberCount, 2);
+  assert.equal(chatAfter(created, added, left).memberCount, 3);
+});
+
+test('the backend does not become the peer of a direct chat, and can replace the owner of a group', () => {
+  assert.equal(chatAfter({ chatKind: 'direct', sender: 'app', byAdmin: true }, { sender: 'bob' }).peer, 'bob');
+  const created = { kind: 'created', sender: 'ann', users: ['ann', 'bob'], chatKind: 'group' };
+  assert.equal(chatAfter(created, { kind: 'role', sender: 'app', users: ['bob'], role: 'owner' }).role, 'admin');
+});
