@@ -25,7 +25,7 @@ let port, server, url, key;
 
 before(async () => {
   server = await startServer({
-    settings: (data) => ({ EDGE_ORIGINS: 'https://app.example', MEDIA_DIR: join(data, 'media') }),
+    settings: (data) => ({ EDGE_ORIGINS: 'https://app.example', EDGE_USER_SEARCH: 1, MEDIA_DIR: join(data, 'media') }),
   });
   ({ port, url } = server);
   key = server.command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase');
@@ -335,6 +335,17 @@ test('requests and responses match /v1/openapi.json', async () => {
   const [reported] = (await call('reports', {}, 200, moderator)).reports;
   await call('report.resolve', { chat: reported.chat, seq: reported.seq }, 200, moderator);
   for (const type of ['user.export', 'user.erase', 'user.erased']) await call(type, { user: 'dov' }, 200, backend);
+  const listed = await call('chat.create', { client_msg_id: 'o-listed', name: 'listed', members: ['ann'] });
+  await call('chat.tag', { chat: listed.chat, tags: ['work'] });
+  await call('unread', {});
+  await call('search', { query: 'hi' });
+  await call('user.search', { prefix: 'Do' });
+  await call('user.list', {}, 200, moderator);
+  await call('chat.list', {}, 200, moderator);
+  await call('user.presence', { users: ['ann'] }, 200, moderator);
+  await call('typing', { chat: listed.chat });
+  await call('chat.event', { chat: listed.chat, name: 'progress', data: '1' });
+  await call('chat.delete', { chat: listed.chat, client_msg_id: 'o-delete' });
   await call('about', {});
   await call('account.code', { code: 'none', client_msg_id: 'o-14' }, 401);
   const all = Object.keys(document.paths)
