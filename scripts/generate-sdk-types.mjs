@@ -34,6 +34,7 @@ class Types {
     return {
       properties: Object.assign({}, ...all.map(({ properties }) => properties)),
       required: all.flatMap(({ required = [] }) => required),
+      anyOf: all.find(({ anyOf }) => anyOf)?.anyOf, // alternatives of required fields, such as `chat` or `to`
     };
   }
 
@@ -80,12 +81,14 @@ export function generate(document) {
     const { post } = document.paths[path];
     if (!jsonOf(post?.requestBody)) continue; // long polling and server-sent events
     const type = path.slice('/v1/'.length);
-    const { properties, required } = types.flatten(jsonOf(post.requestBody));
+    const { properties, required, anyOf } = types.flatten(jsonOf(post.requestBody));
     if (properties.client_msg_id) idempotent.push(`  '${type}',`);
+    const fields = types.object({ properties, required: required.filter((name) => name !== 'client_msg_id') }, false);
+    const choice = anyOf ? ` & (${anyOf.map((one) => types.object(one, false)).join(' | ')})` : '';
     requests.push(
       `  /** ${post.summary} */`,
       `  '${type}': {`,
-      `    request: ${types.object({ properties, required: required.filter((name) => name !== 'client_msg_id') }, false)};`,
+      `    request: ${fields}${choice};`,
       `    response: ${types.of(jsonOf(post.responses[200]), true)};`,
       '  };',
     );

@@ -60,7 +60,7 @@ export async function startMarketplace({ port, chatUrl, key, tokenSecret, hookSe
     const { title, status } = orders.get(chat);
     const words = `Your order of one ${title} is ${status}.`.split(' ');
     for (let count = 1; count <= words.length; count++) {
-      await parley.call('chat.event', { chat, name: 'draft', metadata: { text: words.slice(0, count).join(' ') } });
+      await parley.call('chat.event', { chat, name: 'draft', data: words.slice(0, count).join(' ') });
       await sleep(WORD_MS);
     }
     // A webhook can be delivered twice. The idempotency key prevents a second reply.

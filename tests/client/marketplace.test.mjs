@@ -41,7 +41,7 @@ async function open(context, user) {
 }
 async function shows(page, text) {
   let shown = '';
-  const check = async () => (shown = await page.evaluate(() => document.body.innerText)).includes(text);
+  const check = async () => (shown = await page.evaluate(() => document.body.textContent)).includes(text);
   await until(`the page shows "${text}"`, check, 30000, () => [shown, ...problems, output].join('\n'));
   return shown;
 }
