@@ -112,7 +112,7 @@ function useAssistantDraft(chat) {
   const client = useClient();
   const [text, setText] = useState('');
   useEffect(
-    () => client.on('event', (event) => event.chat === chat && event.user === 'app' && setText(event.data)),
+    () => client.on('chatEvent', (event) => event.chat === chat && event.user === 'app' && setText(event.data)),
     [client, chat],
   );
   useEffect(

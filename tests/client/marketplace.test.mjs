@@ -61,6 +61,7 @@ before(async () => {
   await until('the example is running', () => output.includes('?user=bob') || example.exitCode !== null);
   assert.equal(example.exitCode, null, output);
   const context = await browser.newContext();
+  context.setDefaultTimeout(20000);
   [ann, bob] = await Promise.all([open(context, 'ann'), open(context, 'bob')]);
 });
 after(async () => {

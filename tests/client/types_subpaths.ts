@@ -17,6 +17,8 @@ export async function useBackend(backend: Backend) {
   await backend.call('chat.create', { users: ['ann'] });
   // @ts-expect-error `chat` is required
   await backend.call('history');
+  // @ts-expect-error a message needs `chat` or `to`
+  await backend.call('send', { body: 'hi' });
   // @ts-expect-error the request has no pages
   backend.list('send', { chat });
   const payload = verifyWebhook('secret', 'body', new Headers());
