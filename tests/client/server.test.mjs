@@ -117,6 +117,9 @@ test('list() follows every kind of cursor', async () => {
   assert.deepEqual(await list('members', { chat }, 'user'), ['app', ...members]);
   await until('all chats are listed', async () => (await list('chats', { as: 'm2' }, 'chat')).length === 5);
   assert.deepEqual((await list('chats', { as: 'm2' }, 'chat')).sort(), chats.sort());
+  assert.equal((await list('chats', { as: 'm2', kind: 'group' }, 'chat')).length, 5);
+  assert.equal((await list('chat.list', { kind: 'group' }, 'chat')).length, 5);
+  assert.deepEqual(await list('search', { chat, query: 'm' }, 'seq'), [6, 5, 4, 3, 2]);
   assert.deepEqual(await list('blocks', {}, 'user'), []);
   const exported = await all(backend.list('user.export', { user: 'm1' }));
   assert.deepEqual(exported.map(({ body }) => body).filter(Boolean), members);

@@ -134,7 +134,7 @@ export interface Requests {
   };
   /** Join a group or channel with an `invite` link, or an open `chat` by its ID. */
   'chat.join': {
-    request: { chat?: string; invite?: string; clientMsgId?: string; as?: string; asName?: string; strict?: boolean };
+    request: { chat?: string; invite?: string; clientMsgId?: string; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { invite: string });
     response: protocol.Summary & IgnoredData & { type: "chat" };
   };
   /** Leave a chat. */
@@ -159,7 +159,7 @@ export interface Requests {
   };
   /** Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs. */
   'chat.peek': {
-    request: { chat?: string; invite?: string; as?: string; asName?: string; strict?: boolean };
+    request: { chat?: string; invite?: string; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { invite: string });
     response: protocol.Summary & IgnoredData & { type: "chat" };
   };
   /** Pin a chat to the top of the chat list, or unpin it. */
@@ -319,7 +319,7 @@ export interface Requests {
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */
   'send': {
-    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean };
+    request: { chat?: string; to?: string; clientMsgId?: string; contentType?: string; body?: string; attachments?: Array<AttachmentFields>; replyTo?: number; mentions?: Array<string>; mentionAll?: boolean; forward?: MessageAtFields; tsMs?: number; system?: boolean; metadata?: Record<string, any>; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Sent & IgnoredData & { type: "ack" };
   };
   /** Replace the user's settings. */
@@ -344,7 +344,7 @@ export interface Requests {
   };
   /** Get a signed URL for uploading a file, which a message can then attach. */
   'upload': {
-    request: { chat?: string; to?: string; contentType: string; size: number; as?: string; asName?: string; strict?: boolean };
+    request: { chat?: string; to?: string; contentType: string; size: number; as?: string; asName?: string; strict?: boolean } & ({ chat: string } | { to: string });
     response: protocol.Link & IgnoredData & { type: "link" };
   };
   /** Ban a user from the tenant, permanently or until a time, or lift the ban. */
