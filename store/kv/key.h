@@ -1,4 +1,4 @@
-/* Builds the keys of the store's rows. docs/internals/storage-format.md lists all keys, and proto/store.proto defines
+/* Builds the keys of the store's rows. docs/internals/storage-keys.md lists all keys, and proto/store.proto defines
  * the values.
  *
  * A key starts with one byte that identifies its table. In chat and user rows, the slot of the ID follows (2 bytes,

@@ -22,7 +22,7 @@
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 
-/* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-format.md). */
+/* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-keys.md). */
 #define TEXT_TABLES "HSXYchikmopqxz"
 /* The tables with copies of other shards' entries. They are compacted for all slots, because it is unknown which
  * slots hold deleted copies. A copy is stored in its chat's slot, and trimming an inbox deletes it without
