@@ -30,13 +30,13 @@ async function openFile(file, user) {
 
 // Node 18 and 20 have no WebSocket. That of Node 22 does not say why a connection failed, and after close() it keeps
 // the process alive while the server does not respond.
-const Socket = 'Bun' in globalThis || 'Deno' in globalThis ? WebSocket : NodeWebSocket;
+const socketClass = () => ('Bun' in globalThis || 'Deno' in globalThis ? WebSocket : NodeWebSocket);
 
 /** @type {import('./client.js').Platform} */
 const node = {
   newId: () => randomBytes(12).toString('hex'),
   put,
-  open: withFallback((url, events) => openSocket(url, events, Socket), openPoll),
+  open: withFallback((url, events) => openSocket(url, events, socketClass()), openPoll),
   rows: async (_, { file, storage, user }) =>
     storage ? OwnRows.open(storage, user) : file ? openFile(file, user) : new MemoryRows(),
 };
