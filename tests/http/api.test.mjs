@@ -270,6 +270,9 @@ test('requests and responses match /v1/openapi.json', async () => {
     await call(type, { chat });
   for (const type of ['chats', 'blocks', 'contacts', 'pushes', 'ping', 'read.all']) await call(type, {});
   await call('who', { chat, seq });
+  await call('search', { chat, query: 'hi', limit: 5 });
+  await call('typing', { chat });
+  await call('chat.event', { chat, name: 'progress', data: '50' });
   await call('read', { chat, seq });
   await call('chat.mute', { chat, until_ms: 4102444800000 });
   await call('draft', { chat, body: 'and' });

@@ -82,7 +82,11 @@ TEST(expired_messages_are_deleted_from_all_rows)
     fixture_pass_days(r, 1);
     assert_int_equal(fixture_rows(r, "m"), 6);
     (void)fixture_send_direct(r, "ann", "bob", "young");
+    Mesh__History search = MESH__HISTORY__INIT;
+    search.query = (char *)"canary";
+    assert_int_equal(page_of(r, "bob", chat, search)->n_entries, 3);
     fixture_pass_days(r, 1);
+    assert_int_equal(page_of(r, "bob", chat, search)->n_entries, 0);
     assert_int_equal(stat(r, STORE_M_EXPIRED), 6);
     assert_int_equal(change_count_rows_with(r, CANARY), 1); /* kept in the report until it is resolved */
     resolve_report(r, chat, 1);
