@@ -9,7 +9,14 @@
 
 /* Han, Hiragana, Katakana, Hangul, Thai, Lao, Khmer, Myanmar and Tibetan. The ranges are exact only for code points
  * that can begin a folded word. */
-static const int32_t NO_SPACES[][2] = { { 0xe01, 0xe3a }, { 0xe40, 0xfcf }, { 0x1000, 0x109f }, { 0x1100, 0x11ff }, { 0x1780, 0x17f9 }, { 0x19e0, 0x19ff }, { 0x2e80, 0x2ef2 }, { 0x3005, 0x3005 }, { 0x3007, 0x3007 }, { 0x3021, 0x3029 }, { 0x302e, 0x302f }, { 0x303b, 0x303b }, { 0x3041, 0x3096 }, { 0x309d, 0x30f6 }, { 0x30fd, 0x30fd }, { 0x31f0, 0x31ff }, { 0x3400, 0x4dbf }, { 0x4e00, 0x9fff }, { 0xa960, 0xa97c }, { 0xa9e0, 0xa9fe }, { 0xaa60, 0xaa7f }, { 0xd7b0, 0xfa29 }, { 0x116d0, 0x116e3 }, { 0x16fe3, 0x16fe3 }, { 0x16ff0, 0x16ff6 }, { 0x1aff0, 0x1b167 }, { 0x20000, 0x33479 } };
+static const int32_t NO_SPACES[][2] = {
+    { 0xe01, 0xe3a },     { 0xe40, 0xfcf },    { 0x1000, 0x109f },   { 0x1100, 0x11ff },   { 0x1780, 0x17f9 },
+    { 0x19e0, 0x19ff },   { 0x2e80, 0x2ef2 },  { 0x3005, 0x3005 },   { 0x3007, 0x3007 },   { 0x3021, 0x3029 },
+    { 0x302e, 0x302f },   { 0x303b, 0x303b },  { 0x3041, 0x3096 },   { 0x309d, 0x30f6 },   { 0x30fd, 0x30fd },
+    { 0x31f0, 0x31ff },   { 0x3400, 0x4dbf },  { 0x4e00, 0x9fff },   { 0xa960, 0xa97c },   { 0xa9e0, 0xa9fe },
+    { 0xaa60, 0xaa7f },   { 0xd7b0, 0xfa29 },  { 0x116d0, 0x116e3 }, { 0x16fe3, 0x16fe3 }, { 0x16ff0, 0x16ff6 },
+    { 0x1aff0, 0x1b167 }, { 0x20000, 0x33479 }
+};
 
 int32_t mesh_text_fold_next(mesh_slice text, size_t *at)
 {
@@ -50,8 +57,8 @@ static void fold_unicode(mesh_slice text, mesh_buf *points, mesh_buf *to)
     for (size_t at = 0; at < text.size;) {
         int32_t parts[DECOMPOSED_MAX];
         int unused = 0;
-        utf8proc_ssize_t n = utf8proc_decompose_char(utf8proc_tolower(mesh_text_fold_next(text, &at)), parts, DECOMPOSED_MAX,
-                                                     UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT, &unused);
+        utf8proc_ssize_t n = utf8proc_decompose_char(utf8proc_tolower(mesh_text_fold_next(text, &at)), parts,
+                                                     DECOMPOSED_MAX, UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT, &unused);
         for (utf8proc_ssize_t i = 0; i < n && i < DECOMPOSED_MAX; i++) {
             put_ordered(points, parts[i]);
         }

@@ -107,7 +107,8 @@ mesh_ms router_chat_event_turn(const mesh_turn *turn, router_core *core)
     }
     for (size_t i = 0; i < events->n; i++) {
         ProtobufCMessage *message;
-        if (mesh_wire_unpack(&mesh__chat_event__descriptor, mesh_buf_slice(&events->queue[i]), turn->arena, &message) == MESH_OK) {
+        if (mesh_wire_unpack(&mesh__chat_event__descriptor, mesh_buf_slice(&events->queue[i]), turn->arena, &message) ==
+            MESH_OK) {
             const Mesh__ChatEvent *event = (const Mesh__ChatEvent *)message;
             event->channel ? publish_to_channel(turn, core, event) : publish_to_members(turn, core, event);
         }

@@ -163,7 +163,7 @@ void router_core_destroy(router_core **core_p)
         }
         router_focus_free(&core->focuses);
         router_channel_follow_free(&core->follows);
-    router_chat_event_free(&core->events);
+        router_chat_event_free(&core->events);
         router_hints_free(&core->hints);
         router_leaders_destroy(&core->leaders);
         router_requests_destroy(&core->requests);

@@ -33,8 +33,8 @@ struct router_focus { /* one chat that is open in one session */
     } key;
     router_open_chat *open_chat;
     mesh_peer edge;
-    bool member; /* result of the last membership check */
-    bool silent; /* the chat is an unaccepted message request, so typing is not shared */
+    bool member;      /* result of the last membership check */
+    bool silent;      /* the chat is an unaccepted message request, so typing is not shared */
     bool sessionless; /* holds the typing indicator of an HTTP request; has no edge and receives nothing */
     router_focus_check_state check_state;
     unsigned check_index; /* while ROUTER_FOCUS_ASKED: index into router_focuses.checks */
@@ -104,8 +104,9 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 router_open_chat *router_focus_find_chat(const router_core *core, const char *chat); /* NULL if not open anywhere */
 /* Returns NULL if the session does not have the chat open. */
 router_focus *router_focus_find(const router_core *core, const router_open_chat *open_chat, uint64_t session);
-/* Returns the focus that holds the typing indicator of a user without a session, creating it if necessary. The store must
- * just have authorized the user. The focus is dropped instead of being checked again. Returns NULL at ROUTER_FOCUS_MAX. */
+/* Returns the focus that holds the typing indicator of a user without a session, creating it if necessary. The store
+ * must just have authorized the user. The focus is dropped instead of being checked again. Returns NULL at
+ * ROUTER_FOCUS_MAX. */
 router_focus *router_focus_sessionless(const mesh_turn *turn, router_core *core, char *chat, char *user);
 /* Frees the focus. Also frees its chat if no other session has the chat open. */
 void router_focus_drop(router_core *core, router_focus *f);

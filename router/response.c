@@ -35,7 +35,8 @@ static void continue_quota_check(const mesh_turn *turn, router_core *core, const
 }
 
 /* Publishes the event that the store has authorized, and responds without it. */
-static void publish_event(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
+static void publish_event(const mesh_turn *turn, router_core *core, const router_request *req,
+                          const Mesh__Msg *response)
 {
     if (!router_chat_event_take(turn, core, response->done->chat_event)) {
         router_upstream_fault(turn, core, req->from, req->from_corr, response->trace, FAULT_BUSY);

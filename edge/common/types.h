@@ -22,13 +22,13 @@
 /* Maximum inbox subscriptions (attaches) sent per event loop iteration. This spreads the load when the hash ring
  * changes and many sessions move to another router. */
 #define EDGE_ATTACH_PER_TURN 256
-#define EDGE_DRAIN_EACH_MS 250 /* longest interval between two `reconnect` events while draining */
-#define EDGE_PAGE_MAX 200      /* maximum items in one page of a list */
+#define EDGE_DRAIN_EACH_MS 250   /* longest interval between two `reconnect` events while draining */
+#define EDGE_PAGE_MAX 200        /* maximum items in one page of a list */
 #define EDGE_SEARCH_LIMIT_MAX 50 /* results per page of a search */
-#define EDGE_CHATS_MAX 100     /* maximum chats in one page of `chats` */
-#define EDGE_IMPORT_MAX 200    /* maximum messages in one `chat.import` request */
-#define EDGE_SLOW_S_MAX 86400  /* longest interval of slow mode */
-#define EDGE_REASON_MAX 500    /* maximum code points in the reason of a `report` request */
+#define EDGE_CHATS_MAX 100       /* maximum chats in one page of `chats` */
+#define EDGE_IMPORT_MAX 200      /* maximum messages in one `chat.import` request */
+#define EDGE_SLOW_S_MAX 86400    /* longest interval of slow mode */
+#define EDGE_REASON_MAX 500      /* maximum code points in the reason of a `report` request */
 /* Maximum total size of the requests that wait for a token revocation check. Further requests get FAULT_BUSY. */
 #define EDGE_REVOCATION_CHECK_HELD_MAX (64u * 1024 * 1024)
 

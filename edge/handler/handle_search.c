@@ -20,7 +20,7 @@
 #include "mesh/id.h"
 
 #define EDGE_SEARCH_QUERY_MAX 256 /* bytes */
-#define EDGE_SEARCH_READS_MAX 40 /* store reads per request */
+#define EDGE_SEARCH_READS_MAX 40  /* store reads per request */
 #define LIMIT_DEFAULT 20
 #define STATE_BYTES 32768 /* a page ends early when its messages exceed about this size */
 #define CURSOR_MAX (2 * 21 + MESH_QID_MAX + 1)
@@ -163,7 +163,8 @@ static const char *parse_number(const char *text, uint64_t *number_p)
     return digits > 0 && text[digits] == '.' ? text + digits + 1 : NULL;
 }
 
-/* Reads the cursor into `state`. Returns the chat to continue in, "" if there is none, or NULL for an invalid cursor. */
+/* Reads the cursor into `state`. Returns the chat to continue in, "" if there is none, or NULL for an invalid cursor.
+ */
 static const char *parse_cursor(const Client__Search *search, Mesh__SearchState *state)
 {
     if (search->after[0] == '\0') {

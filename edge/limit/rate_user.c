@@ -243,8 +243,10 @@ bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session 
 
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms)
 {
-    int64_t cost = is_app(s) ? EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_APP_EVENTS : EDGE_COST_EVENT * EDGE_TOKEN_BUCKET_REQUEST;
-    return edge_token_bucket_take(&rate_of(turn, core, s)->events, core->rate, core->burst, cost, turn->now.mono, after_ms);
+    int64_t cost =
+        is_app(s) ? EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_APP_EVENTS : EDGE_COST_EVENT * EDGE_TOKEN_BUCKET_REQUEST;
+    return edge_token_bucket_take(&rate_of(turn, core, s)->events, core->rate, core->burst, cost, turn->now.mono,
+                                  after_ms);
 }
 
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)

@@ -36,7 +36,7 @@
 #define EDGE_COST_GUESS 20
 /* The cost, in messages, of a search request's first store read. Each further read costs one message. */
 #define EDGE_COST_SEARCH 5
-#define EDGE_COST_EVENT 2 /* cost of a user's custom event; events thus leave half of the rate for messages */
+#define EDGE_COST_EVENT 2       /* cost of a user's custom event; events thus leave half of the rate for messages */
 #define EDGE_COST_APP_EVENTS 10 /* this many custom events of an API key's own user cost as much as one message */
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */

@@ -70,7 +70,7 @@ void edge_chat_event_typing(const edge_ctx *ctx, const Client__Typing *typing)
 typedef struct delivery {
     Client__Event event;
     edge_session_id sender;
-    int64_t cost; /* per viewer */
+    int64_t cost;        /* per viewer */
     mesh_buf encoded[2]; /* indexed by codec; filled on first use */
 } delivery;
 

@@ -50,15 +50,15 @@ typedef struct edge_focuses { /* all focus subscriptions; one instance per edge 
     struct edge_focus_list all, queue;
     struct edge_focus_list notify_queue; /* subscriptions with undelivered events: edge/presence/hints.c */
     size_t n_notify;
-    edge_pacer pacer; /* paces notify_queue */
+    edge_pacer pacer;               /* paces notify_queue */
     edge_token_bucket event_budget; /* deliveries of custom events: edge/presence/chat_event.c */
-    mesh_ms next;     /* when the next batch may be sent to routers */
+    mesh_ms next;                   /* when the next batch may be sent to routers */
 } edge_focuses;
 
 void edge_focus_init(edge_core *core);
 void edge_focus_fini(edge_core *core); /* all sessions must have been freed */
 
-void edge_focus_forget(edge_core *core, edge_session *s); /* ends all focuses of s */
+void edge_focus_forget(edge_core *core, edge_session *s);                  /* ends all focuses of s */
 void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing); /* handles `typing` on a connection */
 
 void edge_focus_sent(const edge_session *s, const char *chat); /* sending a message ends the user's typing */

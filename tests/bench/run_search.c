@@ -1,4 +1,5 @@
-/* Searches that find nothing in a long chat, and their effect on the message latency of other users of the same shard. */
+/* Searches that find nothing in a long chat, and their effect on the message latency of other users of the same shard.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -7,11 +8,11 @@
 
 #define PAIRS 100
 #define SEARCHERS 20
-#define MESSAGES 5200     /* in the searched chat; more than one request scans */
-#define SEARCHES_PER_S 5  /* by all searchers together */
-#define PER_S 300         /* messages per second while latency is measured */
-#define WINDOW 50         /* messages in flight while the chat is filled */
-#define ROUNDS 5          /* runs with and without searches alternate, so that background noise affects both */
+#define MESSAGES 5200    /* in the searched chat; more than one request scans */
+#define SEARCHES_PER_S 5 /* by all searchers together */
+#define PER_S 300        /* messages per second while latency is measured */
+#define WINDOW 50        /* messages in flight while the chat is filled */
+#define ROUNDS 5         /* runs with and without searches alternate, so that background noise affects both */
 
 typedef struct searchers {
     driver *d;

@@ -56,7 +56,7 @@ for (const [i, kind] of [{ kind: 'direct' }, { name: 'Group' }, { name: 'Channel
     const sender = 'app';
     const expected = pieces.map((data) => ({ type: 'chat.event', chat, user: sender, name: 'reply', data }));
     assert.deepEqual(received(viewer, 'reply'), expected);
-    
+
     for (const other of others) assert.deepEqual(other.ofType('chat.event'), []);
     if (kind.channel) return;
     await ok('bot', 'typing', { chat });
@@ -94,7 +94,8 @@ test('events are bounded, and their rate limit leaves room for messages', async 
   assert.match((await call('gus', 'chat.event', { chat })).message, /^name/);
   assert.match((await call('gus', 'chat.event', { chat, name: 'x', data: 'x'.repeat(4097) })).message, /^data/);
   const session = await open('gus', chat);
-  for (let id = 100; id < 170; id++) session.connection.send(JSON.stringify({ type: 'chat.event', id, chat, name: 'x' }));
+  for (let id = 100; id < 170; id++)
+    session.connection.send(JSON.stringify({ type: 'chat.event', id, chat, name: 'x' }));
   await session.frame('the rate limit', (frame) => frame.chat_limit === 'events');
   await ok('gus', 'send', { chat, body: 'still allowed' });
   assert.deepEqual(session.ofType('chat.event'), []);

@@ -136,7 +136,8 @@ test('one request scans a bounded amount, and the rate limit of searches does no
   const query = { chat, query: 'needle' };
   const [first, second] = await pages('joe', query);
   assert.deepEqual([first.messages, second.messages[0].body], [undefined, 'needle']);
-  const flood = () => Promise.all(Array.from({ length: 60 }, () => call('joe', 'search', { chat, query: 'hay', limit: 1 })));
+  const flood = () =>
+    Promise.all(Array.from({ length: 60 }, () => call('joe', 'search', { chat, query: 'hay', limit: 1 })));
   await until('a search is rate limited', async () => (await flood()).some((frame) => frame.chat_limit === 'search'));
   await ok('joe', 'send', { chat, body: 'still allowed' });
 });

@@ -1,5 +1,5 @@
-/* Serves chat_event: decides whether a user may send a custom event or a typing indicator to a chat. The rule is that of
- * a message, without slow mode. Nothing is stored. The router publishes the event that the response contains. */
+/* Serves chat_event: decides whether a user may send a custom event or a typing indicator to a chat. The rule is that
+ * of a message, without slow mode. Nothing is stored. The router publishes the event that the response contains. */
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
