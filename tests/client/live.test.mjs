@@ -38,6 +38,7 @@ test('metadata keeps its keys on messages and chats, and a deleted chat leaves t
   assert.deepEqual([buyer.chat(chat).role, buyer.chat(chat).metadata, buyer.unread], ['none', undefined, 0]);
   assert.equal(await offer(), undefined);
   assert.deepEqual(await buyer.search('offer'), []);
+  await Promise.all([owner.close(), buyer.close()]);
 });
 
 test('searchServer finds a message, and sendEvent reaches the viewers of its chat', async () => {
@@ -52,6 +53,7 @@ test('searchServer finds a message, and sendEvent reaches the viewers of its cha
   viewer.open(chat);
   await until('the event arrives', () => sender.sendEvent(chat, 'reply', 'so far').then(() => events.length > 0));
   assert.deepEqual(events[0], { chat, user: 'streamer', name: 'reply', data: 'so far' });
+  await Promise.all([sender.close(), viewer.close()]);
 });
 
 test('a direct chat has unread counts, receipts, edits, typing indicators and presence', async () => {
