@@ -23,6 +23,10 @@ typedef enum edge_right {
     EDGE_RIGHT_ACCOUNT = 1 << 9 /* change the password, log out, delete the account; API keys get it with `users` */
 } edge_right;
 
+/* For request types that need both permissions. `admin` alone neither reveals messages nor changes anything. */
+#define EDGE_RIGHT_ADMIN_READ ((edge_right)(EDGE_RIGHT_ADMIN | EDGE_RIGHT_READ))
+#define EDGE_RIGHT_ADMIN_MANAGE ((edge_right)(EDGE_RIGHT_ADMIN | EDGE_RIGHT_MANAGE))
+
 #define EDGE_PERMISSIONS_ALL "read,send,manage,import,as,users,export,erase,admin"
 #define EDGE_RIGHTS_USER (EDGE_RIGHT_READ | EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE | EDGE_RIGHT_OWN | EDGE_RIGHT_ACCOUNT)
 #define EDGE_RIGHTS_READ_ONLY (EDGE_RIGHT_READ | EDGE_RIGHT_OWN)

@@ -217,9 +217,9 @@ typedef enum edge_request_flag {
       "Ban a user from the tenant, permanently or until a time, or lift the ban.")                                     \
     X(USER_BANS, user_bans, edge_api_moderation_bans, USERS, READ, 0, "user_bans", "",                                 \
       "List the users who are banned from the tenant, paginated: pass `next` of a page as `after`.")                   \
-    X(REPORTS, reports, edge_api_moderation_reports, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "reports", "",            \
+    X(REPORTS, reports, edge_api_moderation_reports, ADMIN_READ, READ, EDGE_REQUEST_AUDIT_ALWAYS, "reports", "",       \
       "List the open reports of the tenant, paginated: pass `next` of a page as `after`.")                             \
-    X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN, WRITE, 0, "done", "chat seq",                \
+    X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN_MANAGE, WRITE, 0, "done", "chat seq",         \
       "Close the report of a message.")                                                                                \
     X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE, 0, "user_erased", "user",                            \
       "Erase everything that a user has written. Repeating the request returns the progress.")                         \

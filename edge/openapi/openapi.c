@@ -103,8 +103,9 @@ static void put_about(uint32_t request, mesh_buf *out)
     mesh_buf_printf(out, "\"tags\":[\"%s\"],", edge_json_schema_tag(request));
     mesh_buf_printf(out, "\"summary\":\"%s\",", type->summary);
     if (type->permission != EDGE_RIGHT_NONE) {
-        mesh_buf_printf(out, "\"description\":\"An API key needs the `%s` permission.\",",
-                        edge_permissions_name(type->permission));
+        bool also_admin = type->permission != EDGE_RIGHT_ADMIN && (type->permission & EDGE_RIGHT_ADMIN) != 0;
+        mesh_buf_printf(out, "\"description\":\"An API key needs the `%s` %s.\",",
+                        edge_permissions_name(type->permission), also_admin ? "and `admin` permissions" : "permission");
     }
 }
 

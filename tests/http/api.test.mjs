@@ -333,7 +333,9 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('user.revoke', { user: 'dov', device: 'phone' }, 200, backend);
   await call('user.ban', { user: 'spammer', reason: 'spam' }, 200, backend);
   await call('user.bans', {}, 200, backend);
-  const moderator = { Authorization: `Bearer ${server.command('key', 'make', 'moderator', '--rights', 'admin')}` };
+  const moderator = {
+    Authorization: `Bearer ${server.command('key', 'make', 'moderator', '--rights', 'read,manage,admin')}`,
+  };
   await server.reload('event=api_keys_read');
   const [reported] = (await call('reports', {}, 200, moderator)).reports;
   await call('report.resolve', { chat: reported.chat, seq: reported.seq }, 200, moderator);

@@ -66,6 +66,8 @@ hook
   const rights = 'read,send,manage,as,users,export,erase,admin';
   for (const tenant of ['default', 'shop'])
     keys[tenant] = command('key', 'make', tenant, '--rights', rights, '--tenant', tenant);
+  for (const other of ['read', 'manage'])
+    keys[other] = command('key', 'make', other, '--rights', `${other},admin`, '--tenant', 'shop');
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
   url = `http://127.0.0.1:${cluster.port}`;
@@ -296,6 +298,13 @@ test('the lists of bans and reports cover all shards and only the own tenant', a
   await ok(keys.shop, 'report.resolve', { chat, seq });
   await fails('not_found', /Not found/, keys.shop, 'report.resolve', { chat, seq });
   assert.equal((await ok(keys.shop, 'reports')).reports.length, 11);
+});
+
+test('besides admin, listing reports needs the read permission and resolving one needs manage', async () => {
+  await fails('denied', /lacks the `read` permission/, keys.manage, 'reports');
+  const [{ chat, seq }] = (await ok(keys.read, 'reports')).reports;
+  await fails('denied', /lacks the `manage` permission/, keys.read, 'report.resolve', { chat, seq });
+  await ok(keys.manage, 'report.resolve', { chat, seq });
 });
 
 test('with before_profiles, the moderation webhook checks names and status texts', async () => {

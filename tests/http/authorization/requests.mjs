@@ -199,8 +199,11 @@ export const rows = [
   row('user.revoke', 'done', (f) => ({ user: f.peer }), backend('users'), { stores: true }),
   row('user.ban', 'done', (f) => ({ user: f.guest, off: true }), backend('users')),
   row('user.bans', 'user.bans', none, backend('users'), { get: true }),
-  row('reports', 'reports', none, backend('admin'), { get: true }),
-  row('report.resolve', 'done', inChat({ seq: 1000 }), backend('admin'), { error: 'not_found' }),
+  row('reports', 'reports', none, backend('admin'), { key: ['read', 'admin'], get: true }),
+  row('report.resolve', 'done', inChat({ seq: 1000 }), backend('admin'), {
+    key: ['manage', 'admin'],
+    error: 'not_found',
+  }),
   row('user.erase', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { stores: true }),
 
   // The account. An API key needs no password.
