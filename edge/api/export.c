@@ -101,6 +101,7 @@ static bool add(struct edge_export_page *to, const Client__Exported *part)
     }
     to->page.state = from->state != NULL ? from->state : to->page.state;
     to->page.ban = from->ban != NULL ? from->ban : to->page.ban;
+    to->page.profile = from->profile != NULL ? from->profile : to->page.profile;
     return true;
 }
 
@@ -133,7 +134,7 @@ static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at
         state.user = user;
         state.era = at->era;
         state.after = at->seq;
-        state.with_ban = true;
+        state.for_export = true;
         msg.body_case = MESH__MSG__BODY_STATE_READ;
         msg.state_read = &state;
         answer = MESH__MSG__BODY_STATE_PAGE;
@@ -186,6 +187,10 @@ static void take_state(const mesh_turn *turn, const Mesh__StatePage *from, Clien
     state->state_seq = from->n_items > 0 ? from->items[from->n_items - 1]->state_seq : from->head;
     page->state = state;
     page->ban = edge_user_ban_event(turn->arena, from->ban);
+    if (from->profile != NULL) {
+        page->profile = mesh_arena_alloc(turn->arena, sizeof *page->profile);
+        *page->profile = edge_client_event_card(from->profile);
+    }
     *next = from->has_more ? (place){ 's', state->era, state->state_seq, "" } : (place){ .kind = 'c' };
 }
 

@@ -4,6 +4,7 @@
 
 #include "edge/handler/handle_channel.h"
 #include "edge/handler/handle_state.h"
+#include "edge/handler/profiles.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -46,6 +47,20 @@ static bool matches(const Client__Chats *filter, const Mesh__Summary *chat)
     return chat->unavailable || (kind && (!filter->unread || chat->unread > 0));
 }
 
+static void reply_chats(const edge_ctx *ctx, const Mesh__Msg *response)
+{
+    const Mesh__ChatList *from = response->chat_list;
+    Client__ChatList list = CLIENT__CHAT_LIST__INIT;
+    list.n_chats = from->n_chats;
+    list.chats = edge_client_event_summaries(ctx->turn->arena, ctx->session, from->chats, from->n_chats);
+    list.has_more = from->has_more;
+    list.next = from->next;
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_CHATS;
+    event.chats = &list;
+    edge_ctx_reply(ctx, &event);
+}
+
 static bool on_candidates(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     if (response->body_case == MESH__MSG__BODY_FAULT) {
@@ -53,20 +68,16 @@ static bool on_candidates(const edge_ctx *ctx, const Mesh__Msg *response, mesh_s
     }
     const Client__Chats *filter = edge_multi_step_request(ctx, saved)->chats;
     const Mesh__ChatList *from = response->chat_list;
-    Mesh__Summary **kept = mesh_arena_alloc(ctx->turn->arena, (from->n_chats + 1) * sizeof *kept);
-    Client__ChatList list = CLIENT__CHAT_LIST__INIT;
+    Mesh__ChatList kept = *from;
+    kept.chats = mesh_arena_alloc(ctx->turn->arena, (from->n_chats + 1) * sizeof *kept.chats);
+    kept.n_chats = 0;
     for (size_t i = 0; i < from->n_chats; i++) {
         if (matches(filter, from->chats[i]) && edge_client_event_is_listed(ctx->session, from->chats[i])) {
-            kept[list.n_chats++] = from->chats[i];
+            kept.chats[kept.n_chats++] = from->chats[i];
         }
     }
-    list.chats = edge_client_event_summaries(ctx->turn->arena, ctx->session, kept, list.n_chats);
-    list.has_more = from->has_more;
-    list.next = from->next;
-    Client__Event event = CLIENT__EVENT__INIT;
-    event.body_case = CLIENT__EVENT__BODY_CHATS;
-    event.chats = &list;
-    edge_ctx_reply(ctx, &event);
+    MESH_MSG(msg, CHAT_LIST, chat_list, &kept);
+    edge_profiles_complete(ctx, &msg, reply_chats);
     return true;
 }
 

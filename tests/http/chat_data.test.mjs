@@ -18,7 +18,7 @@ before(async () => {
       encoding: 'utf8',
       stdio: 'pipe',
     }).trim();
-  key = makeKey('shop', 'read,send,manage,import,as,users,export');
+  key = makeKey('shop', 'read,send,manage,import,as,users,export,erase');
   adminKey = makeKey('support', 'read,send,manage,admin,users');
   for (const name of server.names()) server.start(name);
   await server.wait();
@@ -126,6 +126,15 @@ test('user metadata stays until the backend replaces or removes it', async () =>
   assert.equal((await call('bob', 'card', { user: 'ann' })).metadata, undefined);
 });
 
+test('an export has the profile and its metadata until the user is erased', async () => {
+  const profile = { user: 'hal', name: 'Hal', avatar: 'a/hal', locale: 'de', metadata: { tier: 'gold' } };
+  await call(null, 'user.set', profile);
+  assert.deepEqual((await call(null, 'user.export', { user: 'hal' })).profile, profile);
+  await call(null, 'user.erase', { user: 'hal' });
+  await until('the erasure is done', async () => (await call(null, 'user.erased', { user: 'hal' })).done);
+  assert.deepEqual((await call(null, 'user.export', { user: 'hal' })).profile, { user: 'hal' });
+});
+
 test('a deleted chat removes its members, loses its messages and cannot be created again', async () => {
   const { chat } = await create('order-19', { name: 'Secret', metadata: { secret: 1 } });
   await call('ann', 'send', { chat, body: 'secret' });
@@ -173,6 +182,11 @@ test('member lists and chat lists carry the avatars of users on all shards', asy
     const list = (await call('buyer', 'chats', {})).chats;
     return list?.length === users.length && list;
   });
+  const filtered = (await call('buyer', 'chats', { kind: 'direct' })).chats;
+  assert.deepEqual(
+    filtered.map((one) => one.peer_avatar),
+    chats.map((one) => `a/${one.peer}`),
+  );
   for (const one of chats) {
     assert.equal(one.peer_avatar, `a/${one.peer}`);
     assert.equal((await call('buyer', 'chat.get', { chat: one.chat })).peer_avatar, one.peer_avatar);

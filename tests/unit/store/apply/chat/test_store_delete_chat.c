@@ -3,6 +3,7 @@
 #include "store/core_state.h"
 #include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/copies.h"
+#include "tests/fixtures/store/retention.h"
 #include "tests/fixtures/store/subscribers.h"
 
 static char metadata[] = "{\"a\":\"" CANARY "\"}";
@@ -53,6 +54,54 @@ TEST(metadata_leaves_all_copies_with_an_edit_or_a_deletion)
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
     post_metadata(&c);
     cast_done(&c, change_do(c.home, c.ann, c.group, DELETE, 5));
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    pair_destroy(c.p);
+}
+
+TEST(metadata_leaves_all_copies_when_its_author_is_erased)
+{
+    cast c = cast_new(1, 1);
+    post_metadata(&c);
+    assert_int_equal(cast_rows_with(&c, CANARY), 2);
+    Mesh__Erase erase = MESH__ERASE__INIT;
+    MESH_MSG(msg, ERASE, erase, &erase);
+    erase.user = msg.key = fixture_qualify(c.home, c.ann);
+    ASSERT_KIND(fixture_call(c.home, &msg), ERASE_TOLD);
+    pair_settle(c.p);
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    pair_destroy(c.p);
+}
+
+TEST(metadata_leaves_all_copies_when_its_message_expires)
+{
+    cast c = cast_new(1, 1);
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.keep_days = 1;
+    cast_done(&c, change_rules(c.home, c.ann, c.group, rules));
+    post_metadata(&c);
+    assert_int_equal(cast_rows_with(&c, CANARY), 2);
+    fixture_pass_days(c.home, 10);
+    fixture_pass_days(c.there, 10);
+    pair_settle(c.p);
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    pair_destroy(c.p);
+}
+
+TEST(name_and_metadata_of_a_deleted_chat_leave_every_shard)
+{
+    cast c = cast_new(1, 1);
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    edit.op = MESH__EDIT_OP__EDIT_RENAME;
+    edit.user = fixture_qualify(c.home, c.ann);
+    edit.chat = c.chat;
+    edit.client_msg_id = fixture_id(c.home);
+    edit.name = mesh_arena_strdup(c.home->arena, CANARY);
+    edit.metadata = metadata;
+    MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
+    msg.key = c.chat;
+    cast_done(&c, fixture_call(c.home, &msg));
+    assert_true(change_count_rows_with(c.there, CANARY) > 0);
+    cast_done(&c, delete_chat(c.home, c.ann, c.group));
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
     pair_destroy(c.p);
 }
