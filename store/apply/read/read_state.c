@@ -20,7 +20,7 @@ void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     if (store_users_get(fsm->users, ask->user, &user) != MESH_OK ||
         store_state_feed_head(fsm, user, &page->head) != MESH_OK ||
         (ask->for_export && (store_user_ban_get(fsm, arena, user, fsm->read_ms, &page->ban) != MESH_OK ||
- store_account_read_card(fsm, arena, ask->user, false, &page->profile) != MESH_OK))) {
+                             store_account_read_card(fsm, arena, ask->user, false, &page->profile) != MESH_OK))) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

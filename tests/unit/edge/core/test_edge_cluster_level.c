@@ -41,7 +41,8 @@ static const struct {
     { "send", CHANGE ",\"body\":\"a\"" METADATA, false },
     { "message.edit", CHANGE ",\"seq\":2,\"body\":\"a\"" METADATA, false },
     { "chat.import",
-      CHAT ",\"messages\":[{\"as\":\"bob\",\"client_msg_id\":\"a\",\"ts_ms\":1546300800000,\"body\":\"a\"" METADATA "}]",
+      CHAT ",\"messages\":[{\"as\":\"bob\",\"client_msg_id\":\"a\",\"ts_ms\":1546300800000,\"body\":\"a\"" METADATA
+           "}]",
       false },
     { "search", "\"query\":\"lamp\"", false },
     { "unread", "", false },
@@ -98,7 +99,8 @@ EDGE_TEST(requests_and_fields_of_level_7_are_unavailable_below_it)
         char key[EDGE_API_KEY_MAX + 1], body[300];
         make_key(w, requests[i].admin, key);
         /* With as_name, the edge does not first ask a store for the sender's name. */
-        snprintf(body, sizeof body, "{\"as_name\":\"App\"%s%s}", requests[i].fields[0] != '\0' ? "," : "", requests[i].fields);
+        snprintf(body, sizeof body, "{\"as_name\":\"App\"%s%s}", requests[i].fields[0] != '\0' ? "," : "",
+                 requests[i].fields);
         edge_api_request call = { .caller = 1, .name = text(requests[i].type), .token = text(key), .body = text(body) };
         assert_int_equal(edge_api_request_take(w->core, &call, w->now, w->out), MESH_OK);
         edge_reply reply = { 0 };
