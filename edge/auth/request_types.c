@@ -47,11 +47,16 @@ static bool has_wire_name(const edge_request_type *type, mesh_slice name)
     return i == name.size;
 }
 
+bool edge_request_types_accepts_get(const edge_request_type *type)
+{
+    return type->request_class == EDGE_REQUEST_READ && (type->flags & EDGE_REQUEST_POST_ONLY) == 0;
+}
+
 bool edge_request_types_is_public(mesh_slice name, bool get)
 {
     for (size_t i = 0; i < N_TYPES; i++) {
         if ((types[i].flags & EDGE_REQUEST_PUBLIC) != 0 && has_wire_name(&types[i], name)) {
-            return !get || types[i].request_class == EDGE_REQUEST_READ;
+            return !get || edge_request_types_accepts_get(&types[i]);
         }
     }
     return false;

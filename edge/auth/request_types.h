@@ -9,7 +9,7 @@
 #include "edge/auth/permissions.h"
 
 typedef enum edge_request_class {
-    EDGE_REQUEST_READ,      /* changes nothing; over HTTP, both GET and POST are accepted */
+    EDGE_REQUEST_READ,      /* changes nothing; over HTTP, GET is accepted too, unless a flag forbids it */
     EDGE_REQUEST_WRITE,     /* over HTTP, only POST is accepted */
     EDGE_REQUEST_CONNECTION /* needs a WebSocket or long polling; has no HTTP endpoint */
 } edge_request_class;
@@ -22,8 +22,10 @@ typedef enum edge_request_flag {
     EDGE_REQUEST_PUBLIC = 1 << 1,
     /* When an API key acts as its own user, the audit log records successful writes but not successful reads. The next
      * two flags override that rule. Every request of a key with the `admin` permission is logged. */
-    EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2, /* this read is logged even if it succeeds */
-    EDGE_REQUEST_AUDIT_AS_READ = 1 << 3 /* this write is not logged if it succeeds */
+    EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2,  /* this read is logged even if it succeeds */
+    EDGE_REQUEST_AUDIT_AS_READ = 1 << 3, /* this write is not logged if it succeeds */
+    /* This read carries a secret that must stay out of URLs, so GET is rejected. */
+    EDGE_REQUEST_POST_ONLY = 1 << 4
 } edge_request_flag;
 
 /* X(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)
@@ -116,7 +118,7 @@ typedef enum edge_request_flag {
     /* ---- Invite links and bans ---- */                                                                              \
     X(CHAT_JOIN, chat_join, edge_handle_chat_join, MANAGE, WRITE, 0, "chat", "client_msg_id chat|invite",              \
       "Join a group or channel with an `invite` link, or an open `chat` by its ID.")                                   \
-    X(CHAT_PEEK, chat_peek, edge_handle_chat_peek, READ, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "chat", "chat|invite",     \
+    X(CHAT_PEEK, chat_peek, edge_handle_chat_peek, READ, READ, EDGE_REQUEST_POST_ONLY, "chat", "chat|invite",          \
       "Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs.")   \
     X(CHAT_INVITE, chat_invite, edge_handle_chat_invite, MANAGE, WRITE, 0, "invite", "chat",                           \
       "Create an invite link, optionally with an expiry time and a use limit.")                                        \
@@ -246,6 +248,8 @@ const edge_request_type *edge_request_types_get(uint32_t body);
 /* Returns the edge_right bits that this request needs. They come from the table of request types, except that some
  * fields of `send`, such as `forward`, change the permissions needed. */
 edge_right edge_request_types_permissions(const Client__Request *request);
+/* Returns true if the request may be sent with GET. */
+bool edge_request_types_accepts_get(const edge_request_type *type);
 /* Returns true if an HTTP request to /v1/<name> needs no token. `get` is true if the method is GET. */
 bool edge_request_types_is_public(mesh_slice name, bool get);
 

@@ -88,12 +88,15 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
 static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                          const Client__Request *request)
 {
-    edge_request_class kind = edge_request_types_get(request->body_case)->request_class;
+    const edge_request_type *type = edge_request_types_get(request->body_case);
+    edge_request_class kind = type->request_class;
     if (kind == EDGE_REQUEST_CONNECTION) {
         edge_session_error(turn, core, s, 0, FAULT_UNKNOWN_TYPE,
                            "This request needs a WebSocket or long polling (/v1/poll).");
-    } else if (kind == EDGE_REQUEST_WRITE && call->get) {
-        edge_session_error(turn, core, s, 0, FAULT_INVALID, "This request changes data and must be sent with POST.");
+    } else if (call->get && !edge_request_types_accepts_get(type)) {
+        edge_session_error(turn, core, s, 0, FAULT_INVALID,
+                           kind == EDGE_REQUEST_WRITE ? "This request changes data and must be sent with POST."
+                                                      : "This request can carry a secret and must be sent with POST.");
         s->web->status = 405;
     } else {
         edge_dispatch(turn, core, s, request);

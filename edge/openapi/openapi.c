@@ -134,7 +134,7 @@ static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *requ
     put_security(type, out);
     put_about(request->id, out);
     put_answers(to, type->response, out);
-    if (type->request_class == EDGE_REQUEST_READ) {
+    if (edge_request_types_accepts_get(type)) {
         mesh_buf_printf(out, ",\"get\":{\"operationId\":\"get_%s\",", request->name);
         put_security(type, out);
         put_about(request->id, out);

@@ -150,12 +150,21 @@ TEST(request_class_matches_its_permission)
         bool of_anybody = body == CLIENT__REQUEST__BODY_PING || body == CLIENT__REQUEST__BODY_ABOUT ||
                           body == CLIENT__REQUEST__BODY_CONNECT;
         /* EDGE_RIGHT_ERASE counts as a read permission here, because it also allows querying the status of an
-         * erasure. */
-        unsigned reads = EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE;
+         * erasure. EDGE_RIGHT_ADMIN allows reading every chat. A key that may ban users may also list the bans. */
+        unsigned reads = body == CLIENT__REQUEST__BODY_USER_BANS
+                             ? EDGE_RIGHT_USERS
+                             : EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE | EDGE_RIGHT_ADMIN;
         assert_true(kind != EDGE_REQUEST_READ || (right & reads) != 0 || of_anybody);
         assert_true(kind != EDGE_REQUEST_WRITE || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);
         assert_true(kind != EDGE_REQUEST_WRITE || right != EDGE_RIGHT_NONE);
         n++;
     }
     assert_true(n > 40);
+}
+
+TEST(get_is_accepted_only_for_reads_without_a_secret)
+{
+    assert_true(edge_request_types_accepts_get(edge_request_types_get(CLIENT__REQUEST__BODY_HISTORY)));
+    assert_false(edge_request_types_accepts_get(edge_request_types_get(CLIENT__REQUEST__BODY_CHAT_PEEK)));
+    assert_false(edge_request_types_accepts_get(edge_request_types_get(CLIENT__REQUEST__BODY_SEND)));
 }
