@@ -213,8 +213,9 @@ EDGE_TEST(member_lists_are_limited)
     edge_session_id id = login(w);
     static const struct {
         const char *type;
+        const char *chat; /* only an API key may choose the ID of a new chat */
         int limit;
-    } kinds[] = { { "chat.create", 999 }, { "chat.add", 1000 }, { "chat.remove", 1000 } };
+    } kinds[] = { { "chat.create", "", 999 }, { "chat.add", "c", 1000 }, { "chat.remove", "c", 1000 } };
     for (size_t i = 0; i < 3; i++) {
         for (int n = kinds[i].limit; n <= kinds[i].limit + 1; n++) {
             mesh_buf list = { 0 };
@@ -222,8 +223,8 @@ EDGE_TEST(member_lists_are_limited)
                 mesh_buf_printf(&list, "%s\"u%d\"", user == 0 ? "" : ",", user);
             }
             mesh_buf_put(&list, "", 1);
-            send_json(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"members\":[%s]}",
-                      kinds[i].type, (char *)list.data);
+            send_json(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"%s\",\"client_msg_id\":\"m\",\"members\":[%s]}",
+                      kinds[i].type, kinds[i].chat, (char *)list.data);
             mesh_buf_fini(&list);
             if (n == kinds[i].limit) {
                 assert_int_equal(edge_collect(w), 1);
