@@ -48,7 +48,7 @@ function slowStorage(rows, log = []) {
 
 // Checks a storage: offline messages are sent after a restart, history is readable offline, and erase() deletes
 // everything.
-async function useIt(user, storage) {
+async function exercise(user, storage) {
   let client = real.client(user, { storage });
   await client.connect();
   await client.live();
@@ -77,7 +77,7 @@ async function useIt(user, storage) {
 
 test('the client works with a custom storage', async () => {
   const rows = new Map();
-  await useIt('ann', () => slowStorage(rows));
+  await exercise('ann', () => slowStorage(rows));
 });
 
 test('the SQLite storage in the README works', async (t) => {
@@ -88,7 +88,7 @@ test('the SQLite storage in the README works', async (t) => {
   );
   writeFileSync(join(folder, 'storage.mjs'), program);
   const { openStorage } = await import(join(folder, 'storage.mjs'));
-  await useIt('cat', () => openStorage(join(folder, 'cat.db')));
+  await exercise('cat', () => openStorage(join(folder, 'cat.db')));
 });
 
 test('a custom storage is rejected for another user, a replaced tab or a missing method', async () => {
