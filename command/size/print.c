@@ -73,8 +73,15 @@ static void put_tier(const char *name, const size_tier *t, mesh_buf *out)
                     AMOUNT(t->network_bytes_s * 8, "bit/s"));
 }
 
-static void put_warnings(const size_plan *p, mesh_buf *out)
+static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out)
 {
+    const double replica_bytes = p->copy_bytes / p->tiers[SIZE_LEADER].nodes;
+    const double usable_bytes = in->machine_disk_gb * 1e9 * in->utilization / 100;
+    if (replica_bytes > usable_bytes) {
+        mesh_buf_printf(out, "warning    A replica needs %s of disk, but may use %s of a machine; %s.\n",
+                        BYTES(replica_bytes), BYTES(usable_bytes),
+                        in->shards > 0 ? "raise --shards" : "lower --shard-gb");
+    }
     if (p->total.nodes > MESH_NODES_MAX) {
         mesh_buf_printf(out, "warning    The plan has %.0f nodes, but a cluster can have at most %d.\n", p->total.nodes,
                         MESH_NODES_MAX);
@@ -104,7 +111,7 @@ void size_print_text(const size_input *in, const size_costs *costs, const size_p
     }
     put_tier("total", &p->total, out);
     mesh_buf_printf(out, "\ncosts      %s\n", costs->source);
-    put_warnings(p, out);
+    put_warnings(in, p, out);
 }
 
 static void put_json_tier(const char *name, const size_tier *t, mesh_buf *out)

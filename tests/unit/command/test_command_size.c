@@ -122,6 +122,13 @@ TEST(output_shows_the_arithmetic_and_warns_of_limits)
     assert_false(prints("--users 1e6", "warning"));
 }
 
+TEST(output_warns_if_a_replica_does_not_fit_on_a_machine)
+{
+    assert_true(prints("--users 1e6 --machine-disk 1000", "A replica needs 974 GB of disk, but may use 600 GB"));
+    assert_true(prints("--users 1e7 --shards 1", "A replica needs 29.2 TB"));
+    assert_false(prints("--users 1e6 --machine-disk 1000 --shard-gb 600", "warning"));
+}
+
 TEST(invalid_options_are_rejected)
 {
     static const char *const lines[] = { "",           "--users 0",   "--users nan",           "--users 1e99",
