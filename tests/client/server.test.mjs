@@ -103,6 +103,12 @@ test('a call without a response times out, and a signal aborts it', async (t) =>
   await assert.rejects(backend.call('chats', {}, { signal: controller.signal }), /stop/);
 });
 
+test('a time limit that would overflow a timer is rejected', () => {
+  const options = { url: 'http://127.0.0.1', key: 'key' };
+  assert.throws(() => new Backend({ ...options, timeoutMs: 2 ** 31 }), /timeoutMs: must be/);
+  assert.ok(new Backend({ ...options, timeoutMs: 2 ** 31 - 1 }));
+});
+
 test('list() follows every kind of cursor', async () => {
   const members = ['m1', 'm2', 'm3', 'm4', 'm5'];
   const chats = [];

@@ -16,6 +16,7 @@ import { cursorOf, itemsOf } from './pagination.js';
 
 const RETRY_FOR_MS = 30000;
 const TIMEOUT_MS = 15000;
+const TIMER_MAX_MS = 2 ** 31 - 1; // a longer timer fires at once
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 5000;
 const RETRYABLE = new Set([408, 429, 502, 503, 504]); // HTTP statuses of a proxy
@@ -54,8 +55,8 @@ export class Backend {
       throw new TypeError('key: must be an API key from `parley key make`');
     if (!(Number.isFinite(retryForMs) && retryForMs >= 0))
       throw new TypeError(`retryForMs: must be 0 or a positive number, got ${retryForMs}`);
-    if (!(Number.isFinite(timeoutMs) && timeoutMs > 0))
-      throw new TypeError(`timeoutMs: must be a positive number, got ${timeoutMs}`);
+    if (!(Number.isFinite(timeoutMs) && timeoutMs > 0 && timeoutMs <= TIMER_MAX_MS))
+      throw new TypeError(`timeoutMs: must be a positive number up to ${TIMER_MAX_MS}, got ${timeoutMs}`);
     this.#address = addressOf(url);
     this.#headers = { Authorization: `Bearer ${key.trim()}`, 'Content-Type': 'application/json' };
     this.#retryForMs = retryForMs;
