@@ -39,8 +39,7 @@ static void save_cooldown(store_fsm *fsm, store_chat *chat, const char *user)
     }
 }
 
-/* Returns the time that save_cooldown has kept, or 0, and deletes its row. */
-static uint64_t take_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
+uint64_t store_roster_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
 {
     store_key key;
     mesh_slice value;
@@ -54,8 +53,19 @@ static uint64_t take_cooldown(store_fsm *fsm, const store_chat *chat, const char
         fsm->error = MESH_CORRUPT;
         return 0;
     }
-    store_rows_remove(fsm->rows, &key);
     return ((const Store__CooldownRow *)row)->posted_ms;
+}
+
+/* Returns the time that save_cooldown has kept, or 0, and deletes its row. */
+static uint64_t take_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
+{
+    uint64_t posted_ms = store_roster_cooldown(fsm, chat, user);
+    if (posted_ms != 0) {
+        store_key key;
+        store_key_cooldown(&key, chat->slot, chat->id, user);
+        store_rows_remove(fsm->rows, &key);
+    }
+    return posted_ms;
 }
 
 void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, const char *by)

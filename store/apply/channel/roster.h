@@ -17,6 +17,9 @@
  * user's display name, and may be empty. `by` is the user who made the request. */
 void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, const char *by);
 
+/* Returns the time of a former subscriber's last post if it was kept for slow mode. Otherwise returns 0. */
+uint64_t store_roster_cooldown(store_fsm *fsm, const store_chat *chat, const char *user);
+
 /* Unsubscribes a subscriber, and records that in the removal log. */
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user);
 

@@ -46,6 +46,11 @@ static store_member *temporary_member(mesh_arena *arena, const char *user, Mesh_
     return member;
 }
 
+store_member *store_subscriber_newcomer(mesh_arena *arena, const char *user)
+{
+    return temporary_member(arena, user, MESH__ROLE__ROLE_MEMBER);
+}
+
 store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
     store_member *member = chat->deleted ? NULL : store_chat_member(chat, user);

@@ -20,6 +20,9 @@ void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *u
  * been in the chat since its first entry. It must not be saved with store_chat_save_member. */
 store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 
+/* Returns the temporary record that the user would have as a new subscriber. */
+store_member *store_subscriber_newcomer(mesh_arena *arena, const char *user);
+
 /* Returns the record whose rights the sender of the current request has. With admin access, it is the temporary owner
  * of store_admin_member. Otherwise it is the result of store_subscriber_lookup. */
 store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,

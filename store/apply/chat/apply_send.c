@@ -69,27 +69,28 @@ static bool is_open_room(const store_chat *chat)
            store_permissions_role(chat, STORE_POST) == MESH__ROLE__ROLE_MEMBER;
 }
 
-/* Subscribes the sender of a post to an open room. A banned or muted user is left out, and the caller rejects the
- * post. */
-static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__Send *send)
+/* Subscribes the sender of a post to an open room. Call it after all other checks, because a rejected post must have no
+ * effect. */
+static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__Send *send, Mesh__Entry *entry)
 {
-    if (store_bans_get(fsm, chat, send->user, fsm->stamp) != STORE_BAN_NONE) {
-        return FAULT_NONE;
-    }
     /* A router cannot tell that this post adds a user, so it has not asked for the check of the user's chat limit. */
     if (fsm->quota_check == MESH__ROOM_CHECK__ROOM_NONE) {
         fsm->quota_check = MESH__ROOM_CHECK__ROOM_ASK;
     }
     const char *user = send->user;
-    mesh_fault fault = store_notice_budget_spent(fsm) ? FAULT_BUSY : store_chat_quota_check(fsm, user, &user, 1, true);
+    mesh_fault fault = store_chat_quota_check(fsm, user, &user, 1, true);
     if (fault == FAULT_NONE) {
         store_roster_add(fsm, chat, user, send->user_name, user);
         store_chat_save(chat, fsm->rows);
+        if (entry->mentions != NULL) { /* the post may mention its sender, who is a subscriber only now */
+            store_reply_mention(fsm, chat, send->mentions, send->n_mentions, entry);
+        }
     }
     return fault;
 }
 
-static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
+/* Sets *enters if the sender may post only by entering an open room. */
+static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p, bool *enters)
 {
     mesh_err err = store_chats_get(fsm->chats, send->chat, chat_p);
     if (err == MESH_NOT_FOUND) {
@@ -110,7 +111,8 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
     }
     const store_member *member = store_subscriber_lookup(fsm, fsm->arena, *chat_p, send->user);
     if ((member == NULL || !store_member_present(member)) && is_open_room(*chat_p)) {
-        return enter_open_room(fsm, *chat_p, send);
+        *enters = true;
+        return FAULT_NONE;
     }
     if (member == NULL) {
         return FAULT_NOT_FOUND;
@@ -147,12 +149,13 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     store_chat *chat;
+    bool enters = false;
     /* A forward without a sender means that router/forward.c did not find the original message. */
     bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
     bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
     mesh_fault fault = lost                                 ? FAULT_NOT_FOUND
                        : past && send->past_ms > fsm->stamp ? FAULT_INVALID
-                                                            : find_chat(fsm, send, &chat);
+                                                            : find_chat(fsm, send, &chat, &enters);
     if (fault != FAULT_NONE) {
         reject(fsm, send, fault, answer);
         return;
@@ -181,12 +184,16 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     entry->system = send->system && admin != NULL;
     if (msg->body_case != MESH__MSG__BODY_SEND) {
         const store_member *by = admin != NULL   ? admin
+                                 : enters        ? store_subscriber_newcomer(fsm->arena, send->user)
                                  : chat->channel ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
                                                  : store_chat_ensure_member(chat, send->user);
         fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
     }
     if (fault == FAULT_NONE && chat->channel && store_notice_budget_spent(fsm)) {
         fault = FAULT_BUSY;
+    }
+    if (fault == FAULT_NONE && enters) {
+        fault = enter_open_room(fsm, chat, send, entry);
     }
     if (fault != FAULT_NONE) {
         store_entry_respond_fault(fsm->arena, answer, fault);

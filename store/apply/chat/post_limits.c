@@ -2,6 +2,7 @@
 #include "store/apply/chat/post_limits.h"
 
 #include "mesh/num.h"
+#include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/permissions.h"
@@ -19,6 +20,9 @@ static uint64_t posted_ms(store_fsm *fsm, const store_chat *chat, const char *us
 {
     const Store__SubscriberRow *subscriber = chat->channel ? store_subscriber_get(fsm, fsm->arena, chat, user) : NULL;
     const store_member *member = store_chat_member(chat, user);
+    if (chat->channel && subscriber == NULL && (member == NULL || !store_member_present(member))) {
+        return store_roster_cooldown(fsm, chat, user); /* the post enters an open room */
+    }
     return subscriber != NULL ? subscriber->posted_ms : member != NULL ? member->posted_ms : 0;
 }
 

@@ -4,7 +4,9 @@
 #include "store/apply/common/bans.h"
 #include "store/apply/user/erase.h"
 #include "store/core_state.h"
+#include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/store.h"
+#include "tests/fixtures/store/subscribers.h"
 
 /* Creates the chat "g", which ann owns and of which bob and cat are members. */
 static harness *with_chat(bool channel)
@@ -389,6 +391,21 @@ TEST(open_room_is_watched_without_a_row_and_joined_by_posting)
     ASSERT_FAULT(history(r, "eve"), FAULT_NOT_FOUND);
     ASSERT_FAULT(post(r, "eve"), FAULT_DENIED);
     assert_int_equal(fixture_rows(r, "S"), 3);
+    fixture_destroy(r);
+}
+
+TEST(rejected_first_post_to_an_open_room_does_not_subscribe)
+{
+    harness *r = with_chat(true);
+    set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 60);
+    ASSERT_FAULT(change_reply(r, "dan", "g", 99, "no such message"), FAULT_NOT_FOUND);
+    assert_int_equal(fixture_rows(r, "S"), 2);
+    uint64_t seq = post(r, "bob")->sent->seq;
+    ASSERT_KIND(subscribers_leave(r, "bob", "g"), SENT);
+    ASSERT_FAULT(post(r, "bob"), FAULT_RATE_LIMITED);
+    assert_int_equal(fixture_rows(r, "S"), 1);
+    ASSERT_KIND(change_reply(r, "dan", "g", seq, "valid"), SENT);
+    assert_int_equal(fixture_rows(r, "S"), 2);
     fixture_destroy(r);
 }
 
