@@ -181,8 +181,22 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
     return to;
 }
 
+/* In a channel, a new admin was a subscriber, and a demoted admin becomes one. A new owner may have been on the staff.
+ * The user of an API key is on the staff with any role. */
+static bool is_own_staff_change(const edge_session *s, const Mesh__Entry *entry)
+{
+    if (s->key_user != NULL && strcmp(s->key_user, s->user) == 0) {
+        return false;
+    }
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE && entry->channel && entry->role != MESH__ROLE__ROLE_OWNER &&
+           entry->n_users == 1 && strcmp(entry->users[0], s->user) == 0;
+}
+
 bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry)
 {
+    if (is_own_staff_change(s, entry)) {
+        return (s->features & EDGE_FEATURE_CHANNELS) == 0;
+    }
     bool converts = entry->kind == MESH__ENTRY_KIND__ENTRY_RULES && entry->n_users > 0;
     if (!converts || (s->features & EDGE_FEATURE_CHANNELS) != 0) {
         return false;
@@ -204,7 +218,9 @@ void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, con
     }
     Mesh__Entry change = *entry;
     char *user = s->user;
-    change.kind = entry->channel ? MESH__ENTRY_KIND__ENTRY_REMOVED : MESH__ENTRY_KIND__ENTRY_ADDED;
+    bool removed =
+        entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE ? entry->role == MESH__ROLE__ROLE_MEMBER : entry->channel;
+    change.kind = removed ? MESH__ENTRY_KIND__ENTRY_REMOVED : MESH__ENTRY_KIND__ENTRY_ADDED;
     change.n_users = 1;
     change.users = &user;
     edge_client_event_message(arena, &change, EDGE_FORM_PLAIN, out);

@@ -311,6 +311,33 @@ static void deliver(world *w, edge_session_id id, uint64_t inbox_seq, Mesh__Entr
     feed_mesh(w, ROUTER1, &msg);
 }
 
+EDGE_TEST(an_old_client_sees_its_demotion_as_removal_and_its_promotion_as_addition)
+{
+    world *w = *state;
+    edge_session_id id = login_with(w, "phone", "edits");
+    char *bob[] = { (char *)"default/bob" };
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.chat = (char *)CHAT;
+    entry.seq = 4;
+    entry.kind = MESH__ENTRY_KIND__ENTRY_ROLE;
+    entry.role = MESH__ROLE__ROLE_MEMBER;
+    entry.channel = true;
+    entry.users = alice;
+    entry.n_users = 1;
+    deliver(w, id, 11, &entry);
+    assert_non_null(strstr(read_output(w, id), "\"kind\":\"removed\""));
+    entry.role = MESH__ROLE__ROLE_ADMIN;
+    deliver(w, id, 12, &entry);
+    assert_non_null(strstr(read_output(w, id), "\"kind\":\"added\""));
+    entry.users = bob;
+    deliver(w, id, 13, &entry);
+    assert_non_null(strstr(read_output(w, id), "\"kind\":\"role\""));
+    entry.users = alice;
+    entry.channel = false;
+    deliver(w, id, 14, &entry);
+    assert_non_null(strstr(read_output(w, id), "\"kind\":\"role\""));
+}
+
 EDGE_TEST(an_old_client_sees_no_notice_and_a_conversion_as_its_removal)
 {
     world *w = *state;
