@@ -152,7 +152,8 @@ static load_result *run_test(const load_options *o, mesh_slice key)
     return result;
 }
 
-static load_result *read_result(const char *path)
+/* Sets *digest to a hash of the file's content. */
+static load_result *read_result(const char *path, uint64_t *digest)
 {
     mesh_buf text = { 0 };
     mesh_err err = mesh_file_read(path, RESULT_BYTES_MAX, &text);
@@ -161,16 +162,34 @@ static load_result *read_result(const char *path)
         cmd_args_fail("%s: %s", path,
                       err == MESH_OK || err == MESH_TOO_BIG ? "not a result of `parley load --json`" : strerror(errno));
     }
+    *digest = 0xcbf29ce484222325u; /* FNV-1a */
+    for (size_t i = 0; i < text.size; i++) {
+        *digest = (*digest ^ text.data[i]) * 0x100000001b3u;
+    }
     mesh_buf_fini(&text);
     return r;
 }
 
+/* Returns false after printing an error if file i has the same content as an earlier file. */
+static bool check_distinct(const load_options *o, const uint64_t *digests, int i)
+{
+    for (int earlier = 1; earlier < i; earlier++) {
+        if (digests[earlier] == digests[i]) {
+            cmd_args_fail("%s and %s contain the same result; list each part of the test once", o->words[earlier],
+                          o->words[i]);
+            return false;
+        }
+    }
+    return true;
+}
+
 static load_result *merge_files(const load_options *o)
 {
-    load_result *sum = read_result(o->words[1]);
+    uint64_t *digests = mesh_alloc((size_t)o->n_words * sizeof *digests);
+    load_result *sum = read_result(o->words[1], &digests[1]);
     for (int i = 2; i < o->n_words && sum != NULL; i++) {
-        load_result *r = read_result(o->words[i]);
-        if (r == NULL) {
+        load_result *r = read_result(o->words[i], &digests[i]);
+        if (r == NULL || !check_distinct(o, digests, i)) {
             load_result_destroy(&sum);
         } else if (!load_result_merge(sum, r)) {
             cmd_args_fail(
@@ -180,6 +199,7 @@ static load_result *merge_files(const load_options *o)
         }
         load_result_destroy(&r);
     }
+    free(digests);
     return sum;
 }
 

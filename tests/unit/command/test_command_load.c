@@ -1,14 +1,18 @@
-/* Tests the parts of `parley load` that do no I/O: schedule, search, histograms, verification and results. */
+/* Tests the parts of `parley load` that need no server: schedule, search, histograms, verification and results. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "command/load/result.h"
 #include "command/load/text.h"
 #include "command/load/verify.h"
 #include "tests/fixtures/test.h"
+
+int cmd_load_run(int argc, char **argv);
 
 TEST(messages_that_were_due_during_a_stall_keep_their_scheduled_times)
 {
@@ -193,6 +197,36 @@ TEST(merged_results_have_the_percentiles_of_all_samples)
     }
     mesh_buf_fini(&json);
     mesh_buf_fini(&failures);
+}
+
+static void write_result(char *path_template, int64_t started_ms)
+{
+    load_result *r = result_with(started_ms, 100, 10);
+    mesh_buf json = { 0 };
+    load_json_write(r, (mesh_slice){ 0 }, &json);
+    int fd = mkstemp(path_template);
+    assert_true(fd >= 0 && write(fd, json.data, json.size) == (ssize_t)json.size);
+    close(fd);
+    mesh_buf_fini(&json);
+    load_result_destroy(&r);
+}
+
+TEST(merge_rejects_a_result_that_is_given_twice)
+{
+    char a[] = "/tmp/parley-load-XXXXXX", b[] = "/tmp/parley-load-XXXXXX", copy[] = "/tmp/parley-load-XXXXXX";
+    char load[] = "load", merge[] = "merge";
+    write_result(a, 10000);
+    write_result(b, 10001);
+    write_result(copy, 10001);
+    int distinct = cmd_load_run(4, (char *[]){ load, merge, a, b, NULL });
+    int repeated = cmd_load_run(4, (char *[]){ load, merge, a, a, NULL });
+    int copied = cmd_load_run(5, (char *[]){ load, merge, a, b, copy, NULL });
+    unlink(a);
+    unlink(b);
+    unlink(copy);
+    assert_int_equal(distinct, 0);
+    assert_int_equal(repeated, 2);
+    assert_int_equal(copied, 2);
 }
 
 TEST(generator_is_the_bottleneck_if_it_is_busy_or_its_lag_dominates)
