@@ -19,8 +19,8 @@ edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
-/* Returns true if the entry is a conversion by which the user starts or stops being a subscriber, and the client lacks
- * the feature "channels". That client receives the entry as the user's removal or addition. */
+/* Returns true if the entry is a conversion or role change by which the user starts or stops being a subscriber, and
+ * the client lacks the feature "channels". That client receives the entry as the user's removal or addition. */
 bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry);
 /* Converts the entry to the form that this session receives. */
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,

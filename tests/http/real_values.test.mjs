@@ -113,7 +113,7 @@ test('a channel with the longest name takes 1,000 subscribers with the longest I
   await as(admin, 'chat.add', { chat, members });
   await must(key, 'chat.remove', { chat, members: [admin] });
   const summary = async () => (await as(members[999], 'chats', {})).chats?.[0];
-  await server.until('the last subscriber has the channel', async () => (await summary())?.member_count === 1001);
+  await server.until('the last subscriber has the channel', async () => (await summary())?.member_count === 1000);
   await must(key, 'chat.remove', { chat, members: members.slice(0, 1) });
   await must(key, 'chat.convert', { chat, channel: false });
   await must(key, 'chat.convert', { chat, channel: true });

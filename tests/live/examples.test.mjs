@@ -39,8 +39,9 @@ test('the docs show each JavaScript example verbatim and link to the other langu
   const pages = ['quick-start.md', 'guides/custom-clients.md', 'guides/example-backend.md'].map(doc).join('\n');
   for (const file of readdirSync('examples').filter((name) => !/^websocket|\.c$/.test(name))) {
     assert.ok(pages.includes(`/examples/${file})`), `no page links to examples/${file}`);
+    if (kind(file) !== 'mjs') continue;
     const listing = `\`\`\`js\n${readFileSync(`examples/${file}`, 'utf8')}\`\`\``;
-    if (kind(file) === 'mjs') assert.ok(pages.includes(listing), `no page shows the current examples/${file}`);
+    assert.ok(pages.includes(listing), `no page shows the current examples/${file}`);
   }
 });
 
