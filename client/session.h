@@ -181,7 +181,7 @@ void client_session_msg_id(client_session *s, char out[33]);
  * is any string that identifies the current task, such as the message being replied to. A program that repeats the
  * task after a crash then generates the same IDs, so the server executes each request once. Pass "" to return to
  * random IDs. */
-void client_session_derive_ids(client_session *s, const char *about);
+void client_session_about(client_session *s, const char *about);
 /* Replaces the token. If the session is connected, it sends the new token without reconnecting. If it is stopped, it
  * reconnects. */
 void client_session_set_token(client_session *s, const char *token);

@@ -121,7 +121,7 @@ void client_session_ack_up_to(client_session *s, uint64_t inbox_seq)
     s->ack_max = inbox_seq;
 }
 
-void client_session_derive_ids(client_session *s, const char *about)
+void client_session_about(client_session *s, const char *about)
 {
     free(s->about);
     s->about = about[0] != '\0' ? mesh_strdup(about) : NULL;

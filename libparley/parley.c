@@ -353,7 +353,7 @@ static void settle(parley *p)
 {
     if (p->session) {
         p->place = p->head ? p->place : place_of(p->session);
-        client_session_derive_ids(p->session, "");
+        client_session_about(p->session, "");
     }
     commit_position(p);
     drop_current(p);

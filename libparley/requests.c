@@ -75,7 +75,7 @@ void libparley_requests_derive_ids(parley *p, const Client__Message *m)
         snprintf(about, sizeof about, "%s 0 %llx %llu %llu", m->chat, (unsigned long long)m->era,
                  (unsigned long long)m->inbox_seq, (unsigned long long)m->ref_seq);
     }
-    client_session_derive_ids(p->session, about);
+    client_session_about(p->session, about);
 }
 
 /* ---- messages ---- */
