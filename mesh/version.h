@@ -18,13 +18,14 @@
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A shard's leader
  * writes a kind of entry only if every voting replica supports it, as reported by store_group_level. */
-#define STORE_GROUP_LEVEL 7
+#define STORE_GROUP_LEVEL 8
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2  /* adds attach_once entries */
 #define STORE_GROUP_LEVEL_SPARSE 3       /* writes fewer rows: placeholder users, shared long entries */
 #define STORE_GROUP_LEVEL_CONVERSATION 4 /* adds state feeds, receipts and message changes */
 #define STORE_GROUP_LEVEL_APPS 5         /* no chat limit for API key users; message request state in receipts */
 #define STORE_GROUP_LEVEL_REFERENCES 6   /* inbox rows reference messages; longer IDs and content limits */
 #define STORE_GROUP_LEVEL_CHANNELS 7     /* adds channels; makes more derived state exact */
+#define STORE_GROUP_LEVEL_OPERATIONS 8   /* adds online slot moves, stored unread totals and inbox caps */
 #define STORE_CONF_FORMAT 1              /* encoding of the Raft configuration in the log */
 #define STORE_FETCH_VERSION 1            /* progress record of a replica that is receiving a snapshot */
 #define STORE_BACKUP_FORMAT 1            /* backup manifest */
