@@ -169,6 +169,7 @@ test('a store exits at an unknown log entry type, and resumes after an upgrade',
 
 test('the next release runs alongside this one and raises the level only when all replicas support it', async () => {
   const level = () => metric(cluster.metrics(), leader(), 'store_level');
+  await until('the leader reports its level', () => level() > 0, 60000, details);
   const now = level();
   const [one, other] = followers();
   for (const name of ['router1', one, other]) {
