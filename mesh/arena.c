@@ -75,7 +75,7 @@ void mesh_arena_reset(mesh_arena *arena)
             block_free(b);
             continue;
         }
-        ASAN_POISON_MEMORY_REGION(b->data, b->used); /* the rest of the block is still poisoned */
+        ASAN_POISON_MEMORY_REGION(b->data, b->used); /* the unused rest of the block is already poisoned */
         b->used = 0;
         link = &b->next;
     }

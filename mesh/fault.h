@@ -48,7 +48,8 @@ typedef enum mesh_fault {
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* sent to the wrong node, because the sender's hash ring is outdated */
     FAULT_NOT_LEADER = 501,
-    /* nothing changed; the router must first check that members on other shards are below their chat limit */
+    /* The store changed nothing. The router must first check that the members stored on other shards are below their
+     * chat limit. */
     FAULT_ASK_ROOM = 502
 } mesh_fault;
 
@@ -69,12 +70,14 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_STAFF "staff"     /* too_many_members: the channel has too many admins and bots */
 #define FAULT_DETAIL_OWNER "owner"     /* denied: the owner would leave a channel that has no other staff */
 #define FAULT_DETAIL_RULES "rules"     /* invalid: the rule `read` or `grow` does not apply to this chat */
-/* too_many_chats: the limit that the user in Fault.users has reached (store/apply/model/user.h) */
+/* too_many_chats: the next three values say which chat limit the user in Fault.users has reached. The limits are
+ * described in store/apply/model/user.h. */
 #define FAULT_DETAIL_OWN_CHATS "own_chats"
 #define FAULT_DETAIL_ASKED "asked"
 #define FAULT_DETAIL_INVITED "invited"
 #define FAULT_DETAIL_BLOCKED "blocked" /* denied: the user has blocked the other member of this direct chat */
-/* denied: the requester is banned from the chat, or the user in Fault.users is, who therefore cannot be added */
+/* denied: either the requester is banned from the chat, or the request would add a banned user, who is named in
+ * Fault.users */
 #define FAULT_DETAIL_BANNED "banned"
 #define FAULT_DETAIL_CREATE "create"   /* denied: only the backend may create chats in this tenant */
 #define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */

@@ -92,7 +92,7 @@ static bool write_all(int fd, mesh_slice bytes)
 
 static bool write_temp(const char *temp, unsigned mode, mesh_slice bytes)
 {
-    (void)unlink(temp); /* a crash may have left a temporary file with a different mode */
+    (void)unlink(temp); /* remove any leftover from a crash, which may have a different mode */
     int fd = open(temp, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0) {
         return false;

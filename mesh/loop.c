@@ -40,7 +40,7 @@ struct mesh_loop {
     uv_async_t async;
     uv_poll_t stop_poll;
     watch *watches;
-    mesh_ms turn_at; /* start of the previous turn */
+    mesh_ms turn_at; /* time at which the `turn` callback was last called */
     struct {
         mesh_loop_ready *ready;
         void *arg;
@@ -171,8 +171,9 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     mesh_loop *loop = prepare->data;
     mesh_time start = mesh_clock_now();
-    /* The process may have been suspended since the last poll. The turn must read what arrived in that time, or it
-     * would conclude that its peers are silent. */
+    /* If the last iteration began at least MESH_LOOP_PAUSE_MS ago, mark every watched descriptor as readable. The
+     * process may have been suspended since the last poll. The `turn` callback must read what arrived in that time,
+     * or it would wrongly time out its peers. */
     if (start.mono - loop->turn_at >= MESH_LOOP_PAUSE_MS) {
         for (const watch *w = loop->watches; w != NULL; w = w->next) {
             set_flag(w);

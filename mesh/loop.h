@@ -30,7 +30,8 @@ void mesh_loop_unwatch_fd(mesh_loop *loop, int fd); /* call before closing fd */
 /* Like mesh_loop_watch_fd, and sets *flag before each turn in which fd may be readable. The caller clears it. The flag
  * must stay valid until mesh_loop_unwatch_fd. */
 void mesh_loop_watch_flag(mesh_loop *loop, int fd, bool *flag);
-#define MESH_LOOP_PAUSE_MS 50 /* a turn that starts this long after the previous one sets all flags */
+/* if a turn starts at least this long after the previous one, every such flag is set */
+#define MESH_LOOP_PAUSE_MS 50
 /* Called at the end of each iteration, before the loop blocks. Returns true if there is work that no file descriptor
  * will signal; the next iteration then starts immediately. A loop has at most MESH_LOOP_READY such callbacks,
  * identified by `arg`. */

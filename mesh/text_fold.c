@@ -4,11 +4,13 @@
 #include <string.h>
 #include <utf8proc.h>
 
-#define DECOMPOSED_MAX 32 /* the longest decomposition of one code point has 18 */
-#define REORDER_MAX 30    /* how far a combining mark moves; the limit of stream-safe text in UAX #15 */
+#define DECOMPOSED_MAX 32 /* code points; the longest decomposition in Unicode has 18 */
+/* most positions that a combining mark is moved; the limit for stream-safe text in UAX #15 */
+#define REORDER_MAX 30
 
-/* Han, Hiragana, Katakana, Hangul, Thai, Lao, Khmer, Myanmar and Tibetan. The ranges are exact only for code points
- * that can begin a folded word. */
+/* Code point ranges of the scripts that are written without spaces between words: Han, Hiragana, Katakana, Hangul,
+ * Thai, Lao, Khmer, Myanmar and Tibetan. The ranges are exact only for code points that can begin a word after
+ * folding. */
 static const int32_t NO_SPACES[][2] = {
     { 0xe01, 0xe3a },     { 0xe40, 0xfcf },    { 0x1000, 0x109f },   { 0x1100, 0x11ff },   { 0x1780, 0x17f9 },
     { 0x19e0, 0x19ff },   { 0x2e80, 0x2ef2 },  { 0x3005, 0x3005 },   { 0x3007, 0x3007 },   { 0x3021, 0x3029 },
@@ -50,7 +52,7 @@ static void put_folded(mesh_buf *to, int32_t point)
     }
 }
 
-/* Converts to lower case and then to NFKD. */
+/* Folds non-ASCII text: converts it to lower case, decomposes it (NFKD) and removes the accents. */
 static void fold_unicode(mesh_slice text, mesh_buf *points, mesh_buf *to)
 {
     mesh_buf_clear(points);
@@ -68,7 +70,8 @@ static void fold_unicode(mesh_slice text, mesh_buf *points, mesh_buf *to)
     }
 }
 
-/* ASCII needs no tables, and no mark is reordered across it. */
+/* Runs of ASCII take a fast path that only converts them to lower case. The runs can be folded separately, because
+ * normalization never moves a combining mark across an ASCII character. */
 void mesh_text_fold_put(mesh_slice text, mesh_buf *points, mesh_buf *to)
 {
     for (size_t at = 0, end = 0; at < text.size; at = end) {

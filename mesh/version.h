@@ -19,8 +19,9 @@
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A shard's leader
  * writes a kind of entry only if every voting replica supports it, as reported by store_group_level. */
 #define STORE_GROUP_LEVEL 8
-#define STORE_GROUP_LEVEL_ATTACH_ONCE 2  /* adds attach_once entries */
-#define STORE_GROUP_LEVEL_SPARSE 3       /* writes fewer rows: placeholder users, shared long entries */
+#define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* adds attach_once entries */
+/* writes fewer rows, by using placeholder users and by sharing long entries */
+#define STORE_GROUP_LEVEL_SPARSE 3
 #define STORE_GROUP_LEVEL_CONVERSATION 4 /* adds state feeds, receipts and message changes */
 #define STORE_GROUP_LEVEL_APPS 5         /* no chat limit for API key users; message request state in receipts */
 #define STORE_GROUP_LEVEL_REFERENCES 6   /* inbox rows reference messages; longer IDs and content limits */

@@ -129,7 +129,8 @@ static uint8_t *prepend_bytes(uint8_t *end, const void *data, size_t size)
     return size > 0 ? memcpy(end - size, data, size) : end;
 }
 
-/* Unknown fields follow the known ones, in the order in which they were read. */
+/* Packs a message so that it ends at `end`, and returns its first byte. Packing runs backward, so the unknown fields
+ * are written first and in reverse. In the result they follow the known fields, in their original order. */
 static uint8_t *prepend_message(uint8_t *end, const ProtobufCMessage *message)
 {
     const mesh_wire_packer *packer = mesh_wire_pack_find(message->descriptor);
@@ -181,7 +182,7 @@ uint8_t *mesh_wire_pack_message(uint8_t *end, uint32_t tag, const void *value)
 
 void mesh_wire_pack_to(const void *message, uint8_t *to, size_t size)
 {
-    if (size > 0) { /* otherwise `to` may be NULL */
+    if (size > 0) { /* `to` may be NULL if size is 0 */
         const uint8_t *start = prepend_message(to + size, message);
         assert(start == to);
     }

@@ -42,7 +42,8 @@ static uint8_t *copy_bytes(parser *ps, mesh_slice bytes)
     return bytes.size > 0 ? memcpy(mesh_arena_alloc_uninit(ps->arena, bytes.size), bytes.data, bytes.size) : NULL;
 }
 
-/* Returns an array with the same n items and space for one more. The capacity doubles, so it follows from n. */
+/* Returns an array with the same n items and space for one more. The capacity is not stored: it starts at ARRAY_MIN
+ * and doubles, so the array is full when n is a power of two of at least ARRAY_MIN. */
 static void *grow_array(parser *ps, void *items, size_t n, size_t item_size)
 {
     if (n == 0) {
@@ -130,7 +131,8 @@ static void *member_at(ProtobufCMessage *message, unsigned offset)
 static bool parse_element(parser *ps, mesh_wire_reader *r, ProtobufCMessage *message,
                           const ProtobufCFieldDescriptor *field)
 {
-    if (field->type != PROTOBUF_C_TYPE_MESSAGE && !count_element(ps)) { /* parse_submessage counts messages */
+    /* a submessage is counted in parse_submessage */
+    if (field->type != PROTOBUF_C_TYPE_MESSAGE && !count_element(ps)) {
         return false;
     }
     void **items = member_at(message, field->offset);
@@ -140,7 +142,8 @@ static bool parse_element(parser *ps, mesh_wire_reader *r, ProtobufCMessage *mes
     return parse_value(ps, r, field, (char *)*items + (*n)++ * size);
 }
 
-/* Accepts numbers both packed and one by one, as protobuf requires. */
+/* Parses one occurrence of a repeated field. Protobuf allows repeated numbers to arrive either one by one or packed
+ * into a single length-prefixed value, so both forms are accepted. */
 static bool parse_repeated(parser *ps, mesh_wire_reader *r, ProtobufCMessage *message,
                            const ProtobufCFieldDescriptor *field, unsigned wire_type)
 {
@@ -178,7 +181,8 @@ static bool mark_present(ProtobufCMessage *message, const ProtobufCFieldDescript
     return first;
 }
 
-/* Keeps a field of a later release, so that packing the message writes it again. */
+/* Stores a field that this release does not know, so that packing the message writes it out again. Such fields come
+ * from later releases. */
 static bool parse_unknown(parser *ps, mesh_wire_reader *r, ProtobufCMessage *message, uint32_t number,
                           unsigned wire_type)
 {
@@ -195,7 +199,8 @@ static bool parse_unknown(parser *ps, mesh_wire_reader *r, ProtobufCMessage *mes
 
 static const ProtobufCFieldDescriptor *find_field(const ProtobufCMessageDescriptor *desc, uint32_t number)
 {
-    if (number <= desc->n_fields && desc->fields[number - 1].id == number) { /* most are numbered without gaps */
+    /* fast path: most fields are numbered 1, 2, 3 ... */
+    if (number <= desc->n_fields && desc->fields[number - 1].id == number) {
         return &desc->fields[number - 1];
     }
     return protobuf_c_message_descriptor_get_field(desc, number);

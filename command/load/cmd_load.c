@@ -44,7 +44,8 @@ static bool raise_file_limit(unsigned clients)
     return true;
 }
 
-/* Runs before the test, so that a mistyped path does not cost the report of a long run. path may be NULL. */
+/* Checks that the report's directory is writable. This runs before the test, so that a mistyped path does not lose
+ * the report of a long run. path may be NULL. */
 static bool check_report_path(const char *path)
 {
     if (path == NULL) {
@@ -80,7 +81,8 @@ static void announce(const load_options *o, const char *prefix)
             prefix, o->tenant != NULL ? o->tenant : "default", (unsigned long long)time_bound_s(o));
 }
 
-/* Returns the result of the best step. If no step passed, or one failed verification, returns the last step instead. */
+/* Runs --find-max, which measures one rate per step. Returns the result of the fastest step that passed. If no step
+ * passed, or one failed verification, returns the last step instead. */
 static load_result *find_max(load_run *run, const load_options *o)
 {
     load_search search = { 0 };
@@ -111,7 +113,8 @@ static load_result *find_max(load_run *run, const load_options *o)
         rate = load_schedule_search(&search, rate, passed);
         rate = ends ? 0 : rate;
     } while (rate > 0);
-    /* A limit that a failed step hit may be what bounds the rate, so the result lists the problems of all steps. */
+    /* Report the problems of all steps, not only of the best one. A rate limit or quota that a failed step hit may
+     * explain why the rate could not go higher. */
     memcpy(best->problems, limits->problems, sizeof best->problems);
     best->n_problems = limits->n_problems;
     memcpy(best->steps, steps, search.steps * sizeof *steps);

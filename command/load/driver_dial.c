@@ -99,7 +99,8 @@ void driver_watch(driver *d, driver_conn *c, int op, uint32_t events)
     }
 }
 
-/* One source address has about 28,000 ports, so clients of a loopback server use several addresses. */
+/* Binds a client of a loopback server to one of several source addresses, because each address has only about 28,000
+ * ports. Does nothing for other servers. */
 static bool bind_source(const driver_conn *c, const driver_target *t)
 {
     struct sockaddr_in to, from = { .sin_family = AF_INET };

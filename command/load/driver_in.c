@@ -136,7 +136,8 @@ static void on_events(driver *d, driver_conn *c, mesh_slice rest, uint64_t now)
     }
 }
 
-/* `first` is the frame's first byte. An edge does not fragment messages, but a proxy may. */
+/* Handles one WebSocket frame; `first` is its first byte. Fragments are reassembled because a proxy may split a
+ * message, although an edge never does. */
 static void on_frame(driver *d, driver_conn *c, uint8_t first, mesh_slice payload, uint64_t now)
 {
     unsigned opcode = first & 0x0fu;
@@ -180,7 +181,7 @@ static size_t read_upgrade(driver *d, driver_conn *c)
     return 0;
 }
 
-/* Frames from a server are never masked. */
+/* The parser expects no masking key, because WebSocket servers never mask their frames. */
 void driver_read(driver *d, driver_conn *c, uint64_t now)
 {
     size_t at = c->state == DRIVER_UPGRADING ? read_upgrade(d, c) : 0;

@@ -60,7 +60,7 @@ void driver_read(driver *d, driver_conn *c, uint64_t now);
 /* ---- driver_tls.c ---- */
 
 bool driver_tls_open(driver *d, driver_conn *c);    /* c->fd must be connected */
-const char *driver_tls_error(const driver_conn *c); /* explains the errno EPROTO */
+const char *driver_tls_error(const driver_conn *c); /* describes the TLS failure after a call set errno to EPROTO */
 void driver_tls_close(driver_conn *c);
 void driver_tls_end(driver *d);
 ssize_t driver_tls_send(driver_conn *c); /* TLS equivalents of send(c->out) and recv */

@@ -127,7 +127,8 @@ static bool check_combination(const texts *t, const load_scenario *s)
            refuse("--find-max runs in one process and cannot be combined with --part");
 }
 
-/* There are enough posters that the default rate limit and invitation quota of each suffice. */
+/* Plans the channel scenario. It uses enough posting users that each stays within the default rate limit and
+ * invitation quota. */
 static bool parse_channel(const texts *t, unsigned part, unsigned parts, load_plan *p)
 {
     unsigned viewers;
@@ -177,7 +178,7 @@ static bool parse_plan(const texts *t, load_plan *p)
            refuse("one process has at most 1000000 connections; split the test with --part");
 }
 
-/* Without --url, the only target is the installation in the data directory. */
+/* Parses the comma-separated --url list. If `list` is NULL, the target is the installation in the data directory. */
 static bool parse_urls(const char *list, load_options *o)
 {
     if (list == NULL && !cmd_data_exists(o->data, "cluster.conf")) {

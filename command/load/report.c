@@ -97,7 +97,7 @@ static void put_timeline(const load_result *r, const char *title, unsigned first
     mesh_buf_puts(out, "</svg></section>\n");
 }
 
-/* Each tick of the x axis adds a nine to the percentile. */
+/* Plots latency by percentile. The x axis is logarithmic: its ticks are 0, 90, 99, 99.9 and 99.99. */
 static void put_distribution(const load_result *r, mesh_buf *out)
 {
     static const char *const ticks[] = { "0", "90", "99", "99.9", "99.99" };

@@ -49,7 +49,8 @@ static void copy_printable(char *to, size_t size, const char *from)
     to[n] = '\0';
 }
 
-/* Close codes and HTTP statuses are part of a disconnect's cause, so its numbers count. */
+/* Compares two problems, ignoring the digits in their messages. Disconnects are compared exactly, because their
+ * digits are close codes and HTTP statuses that identify the cause. */
 static bool is_same_problem(const load_problem *a, const load_problem *b)
 {
     if (strcmp(a->name, b->name) != 0) {
@@ -76,7 +77,7 @@ void load_result_problem(load_result *r, const char *name, const char *message, 
             return;
         }
     }
-    /* The last places are reserved, so that other errors cannot hide a limit. */
+    /* The last 6 entries are reserved for rate limit and quota errors, so that other errors cannot crowd them out. */
     if (r->n_problems < LOAD_PROBLEMS_MAX - (load_result_is_limit(&problem) ? 0u : 6u)) {
         r->problems[r->n_problems++] = problem;
     }
@@ -126,7 +127,8 @@ bool load_result_is_intact(const load_result *r)
     return (n[LOAD_LOST] | n[LOAD_DUPLICATED] | n[LOAD_REORDERED] | n[LOAD_CORRUPTED]) == 0;
 }
 
-/* Percentiles of single seconds cannot be combined, so the timeline shows the worst process. */
+/* Adds one process's timeline to the merged result. Counts are summed. Percentiles cannot be summed, so each second
+ * keeps the highest value of any process. */
 static void add_points(load_result *into, const load_point *points, size_t n, int64_t started_ms)
 {
     size_t offset = (size_t)((started_ms - into->started_ms + 500) / 1000);

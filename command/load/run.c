@@ -13,7 +13,7 @@
 #define TICK_US 500             /* the resolution of the schedule */
 #define TEND_US 20000           /* the resolution of retries */
 #define UNREACHABLE_US 3000000  /* a test ends after this long if no connection attempt has succeeded */
-#define INTERRUPTED_US 3000000  /* replaces the timeout after a signal */
+#define INTERRUPTED_US 3000000  /* after a signal, the longest wait for outstanding deliveries */
 #define OUTSTANDING_MAX 1000000 /* messages */
 #define OUTSTANDING_BITS_MAX (1u << 31)
 
@@ -92,7 +92,8 @@ static void on_closed(void *arg, driver_conn *c, const char *why)
     load_result_problem(run->result, "disconnect", why, 1);
 }
 
-/* The server's message names a daily quota, but does not say which rate limit applied. */
+/* Returns the text to report for an error. The server does not say which short-term rate limit applied, so this
+ * lists the candidates. Other errors, including daily quotas, keep the server's message. */
 static const char *name_of_limit(const driver_conn *c, const Client__Error *error)
 {
     if (strcmp(error->name, "rate_limited") != 0 || error->after_ms > 60000) {
@@ -233,7 +234,7 @@ static bool is_complete(const load_run *run)
     case LOAD_FLUSHING:
         return run->verify.awaiting_ack == 0 && run->schedule.issued == run->schedule.total;
     case LOAD_SETTLING:
-        /* A signal skips LOAD_FLUSHING, so messages can still be in flight. */
+        /* After a signal, also wait for outstanding acks, because the LOAD_FLUSHING phase was skipped. */
         return run->verify.awaiting_devices == 0 && offline(run) == 0 &&
                (run->verify.awaiting_ack == 0 || !mesh_loop_stopping());
     default:
@@ -380,8 +381,9 @@ load_result *load_run_measure(load_run *run, double rate)
     }
     run_phase(run, LOAD_SETTLING, p->timeout_us);
     r->seconds = (double)((run->last_ack_us > end ? run->last_ack_us : end) - start) / 1e6;
+    /* Record the last partial second, unless it is so short that it would look like a drop in throughput. */
     if (run->second == 0 || mesh_clock_us() > start + run->second * SECOND_US + SECOND_US / 2) {
-        load_run_record_second(run); /* a shorter remainder would look like a drop in throughput */
+        load_run_record_second(run);
     }
     memset(&run->recent, 0, sizeof run->recent);
     return finish(run);

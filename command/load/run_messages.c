@@ -7,8 +7,9 @@
 #include "command/load/run_state.h"
 #include "command/load/text.h"
 
-#define WINDOW 64           /* messages in flight per client; an edge allows 128 requests */
-#define ISSUE_PER_TURN 1024 /* a generator that is behind schedule must still read its sockets */
+#define WINDOW 64 /* messages in flight per client; an edge allows 128 requests */
+/* limits the messages issued per loop iteration, so that a generator that is behind schedule still reads its sockets */
+#define ISSUE_PER_TURN 1024
 #define RETRY_MIN_US 20000
 
 static uint64_t send_message(load_run *run, driver_conn *c, const load_message *m)
@@ -33,8 +34,8 @@ void load_run_pump(load_run *run, driver_conn *c, uint64_t now)
     if (c->state != DRIVER_LIVE || now < client->paused_us || run->phase == LOAD_SETTLING) {
         return;
     }
-    /* After an error, one message tests whether the limit has passed. A full window of rejections would count as a
-     * flood. */
+    /* After an error, send only one message to find out whether the rate limit still applies. The edge would treat a
+     * full window of rejected requests as a flood. */
     unsigned window = client->paused_us != 0 ? 1 : WINDOW;
     for (load_message *m = client->first; m != NULL && window > 0; m = m->next, window--) {
         m->request = m->request != 0 ? m->request : send_message(run, c, m);
@@ -110,7 +111,7 @@ void load_run_acked(load_run *run, driver_conn *c, const Client__Event *event, u
     run->channel_head = event->ack->seq > run->channel_head ? event->ack->seq : run->channel_head;
     load_run_sample(run, LOAD_ACK, m->due_us, now);
     load_verify_acked(&run->verify, m, event->ack->seq);
-    /* The pause ends when the backlog is gone, or when the last error is a second old. */
+    /* Return to the full send window once the client's queue is empty, or one second after its retry delay ended. */
     client->paused_us = client->first == NULL || now > client->paused_us + 1000000 ? 0 : client->paused_us;
     load_run_pump(run, c, now);
 }

@@ -20,8 +20,9 @@ typedef struct load_client {
     uint64_t paused_us;         /* the client sends nothing before this time; 0 if it is not paused */
     uint64_t last_seq[2];       /* highest seq received in the direct chat [0], and in the group or channel [1] */
     uint64_t history_request, history_us; /* the history request in flight; 0 if there is none */
-    uint64_t have,
-        head; /* viewers: the end of the client's copy of the channel, and the highest seq that it knows of */
+    /* Channel viewers only: `have` is the seq of the last post received, and `head` is the highest seq known to exist.
+     */
+    uint64_t have, head;
     bool viewing, away;
 } load_client;
 

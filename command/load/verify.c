@@ -50,7 +50,7 @@ static void free_if_complete(load_verify *v, load_message *m)
     }
 }
 
-/* Returns false if the message was reported at another position before. */
+/* Records the message's seq. Returns false if an earlier ack or delivery reported a different seq. */
 static bool agree_on_seq(load_message *m, uint64_t seq)
 {
     m->seq = m->seq != 0 ? m->seq : seq;
@@ -66,7 +66,7 @@ void load_verify_acked(load_verify *v, load_message *m, uint64_t seq)
     free_if_complete(v, m);
 }
 
-/* The slot stays in use, because an earlier attempt may have stored the message. */
+/* The slot is not freed: an earlier attempt may have stored the message, so deliveries can still arrive. */
 void load_verify_rejected(load_verify *v, load_message *m)
 {
     m->closed = true;

@@ -43,7 +43,8 @@ void load_verify_fini(load_verify *v);
 
 /* Starts tracking a message. Returns NULL if all slots are in use. */
 load_message *load_verify_open(load_verify *v, uint32_t devices);
-/* Record the response to an open message, at most once. The slot may be reused after load_verify_acked. */
+/* These two functions record the server's response to a tracked message. Call at most one of them, once. The slot
+ * may be reused after load_verify_acked. */
 void load_verify_acked(load_verify *v, load_message *m, uint64_t seq);
 void load_verify_rejected(load_verify *v, load_message *m);
 

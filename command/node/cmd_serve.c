@@ -217,7 +217,7 @@ static mesh_conf *prepare(const char *dir, int64_t port)
     snprintf(number, sizeof number, "%lld", (long long)port);
     bool ok = conf && cmd_roles_set_store_path(conf, dir) && default_media_dir(conf, dir) &&
               mesh_conf_set(conf, "edge.drain_ms", DRAIN_MS) == MESH_OK &&
-              /* Do not share the port with another process. */
+              /* Disable SO_REUSEPORT, so that no other process shares the client port. */
               mesh_conf_set(conf, "edge.reuse_port", "0") == MESH_OK &&
               (port == 0 || mesh_conf_set(conf, "edge.port", number) == MESH_OK);
     if (ok && !mesh_conf_one_process(conf)) {

@@ -18,9 +18,9 @@
 #define LOCK_TRIES 10
 #define LOCK_PAUSE_US 20000
 
-/* Opens the socket directory and returns its descriptor, which stays open until the process exits. A Unix socket
- * path is limited to 107 bytes, and the data directory's path may be longer. Sockets are therefore addressed by a
- * short path that goes through this descriptor. */
+/* Opens the directory that holds the Unix sockets and returns its descriptor. cmd_local_open keeps it open and
+ * addresses the sockets through /proc/self/fd/N. That path is short, whereas the data directory's path may exceed
+ * the 107-byte limit of a Unix socket path. */
 static int open_dir(const char *path, bool serves)
 {
     if (serves && mkdir(path, 0700) != 0 && errno != EEXIST) {

@@ -114,7 +114,8 @@ static mesh_peer leader_of(const cmd_cluster *c, uint32_t shard)
     return cmd_view_shard(c->view, shard)->leader;
 }
 
-/* Sends a command to the leader of a shard. After a failure, the caller uses is_final to decide whether to retry. */
+/* Sends a command to the shard's current leader, once. After a failure, the caller uses is_final to decide whether
+ * to retry. */
 static cmd_operator_response send_to_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
 {
     mesh_peer leader = leader_of(c, shard);
@@ -185,8 +186,9 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
     cmd_operator_response answer = { 0 };
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_CHANGE_MS;
-    /* When the leader first reports the store as removed, `change` is set to the leader's last log index. The
-     * removal is final once that index is committed. */
+    /* The removal is a Raft log entry, so it is final only once it is committed. When the leader first reports the
+     * store as removed, the loop saves the leader's last log index in `change`. It then waits until that index is
+     * committed. */
     uint64_t change = 0;
     for (; !timed_out(end); cmd_operator_sleep(c->op, RETRY_MS)) {
         cmd_cluster_poll(c);

@@ -60,7 +60,7 @@ static int abort_roll(const cmd_cluster *c, const char *when)
 static bool restart_node(const char *command, const char *node)
 {
     char *filled = cmd_cluster_fill(command, node);
-    int rc = system(filled); /* NOLINT(cert-env33-c): it is what the operator asked for */
+    int rc = system(filled); /* NOLINT(cert-env33-c): runs the operator's --exec command */
     if (rc != 0) {
         cmd_args_fail("roll: stopped: '%s' exited with status %d", filled, rc);
     }

@@ -254,7 +254,8 @@ static int check(const char *dir)
     return err == MESH_OK ? 0 : 1;
 }
 
-/* Returns false after printing an error. */
+/* Applies --shard and --from: selects the shards to copy and the store to copy from. Returns false after printing an
+ * error. */
 static bool choose(backup_job *c, const char *shard, const char *from)
 {
     int64_t number = -1;

@@ -77,7 +77,7 @@ static void put_push(console *c, const char *user, mesh_buf *out)
     char *text = NULL;
     size_t size = 0;
     FILE *to = open_memstream(&text, &size);
-    c->texts = NULL; /* cmd_push_why polls the nodes again, which frees the metrics that c->texts points to. */
+    c->texts = NULL; /* Drop the cached metrics: cmd_push_why polls the nodes again, which frees them. */
     const char *problem = to != NULL ? cmd_push_why(c->op, user, to) : "out of memory";
     if (to != NULL) {
         fclose(to);

@@ -25,7 +25,7 @@ typedef struct push_query {
     mesh_peer leader;
     Mesh__PushAsk ask;
     uint64_t corr; /* correlation ID of the pending request; 0 if none */
-    mesh_ms until; /* response deadline, or the time of the next poll */
+    mesh_ms until; /* the response deadline while a request is pending; otherwise, when to send the next request */
     bool over;
     uint32_t fault; /* error code of the response; 0 if none */
     bool tests;     /* true for `push test`, which prints only results newer than since_ms */
@@ -92,7 +92,7 @@ static void print_report(FILE *to, const Mesh__PushTold *report, bool devices)
 
 /* ---- test notification ---- */
 
-/* Prints the test's results and returns true once there is a result for every device. */
+/* If every device has a result for the test notification, prints the results and returns true. */
 static bool print_test_results(const push_query *q, const Mesh__PushTold *report)
 {
     size_t n = 0;

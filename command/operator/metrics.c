@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Avoids strcspn and strchr, because ASan would measure the rest of the text for every line. */
+/* Returns the end of the line. It avoids strcspn and strchr, because under AddressSanitizer each call would scan the
+ * whole remaining text. */
 static const char *line_end(const char *line)
 {
     while (*line != '\0' && *line != '\n') {

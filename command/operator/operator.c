@@ -272,7 +272,8 @@ void cmd_operator_run(cmd_operator *op, const cmd_operator_task *task)
 
 /* ---- lifecycle ---- */
 
-/* `local` selects the Unix sockets of `parley serve`, which need no keys. */
+/* Creates the operator's links to the nodes. If `local` is set, they use the Unix sockets of `parley serve`, which
+ * need no keys. Returns false after printing an error. */
 static bool open_links(cmd_operator *op, const char *dir, bool local)
 {
     static const mesh_link_handler handler = { on_message, on_up, on_down, NULL };

@@ -20,7 +20,7 @@ struct cmd_view {
     bool others; /* at least one node's config differs from the operator's */
     cmd_node_view *nodes;
     cmd_shard_view *shards;
-    uint64_t epoch; /* version (epoch) of the hash ring, as reported by the store that ring_source selects */
+    uint64_t epoch; /* version (epoch) of the router hash ring, read from the store that ring_source() selects */
     uint32_t map[MESH_SLOTS];
     char (*problems)[PROBLEM_SIZE];
 };

@@ -14,8 +14,8 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-/* Each request for the slot map counts as a lost link on the nodes. This interval stays well below the threshold of
- * the alert ParleyLinksFlap. */
+/* The interval between requests for the slot map. Each request opens and closes links, which the nodes count as lost
+ * links. At this interval the count stays well below the threshold of the alert ParleyLinksFlap. */
 #define MAP_INTERVAL_MS (5 * 60 * 1000)
 
 typedef struct prober {
@@ -30,7 +30,7 @@ typedef struct prober {
     probe_slot_map map;
     mesh_ms map_due; /* when to request the slot map; MESH_NEVER if it is never requested */
     uv_work_t fetch; /* requests the slot map on a worker thread, because the request blocks */
-    bool fetching;   /* the worker owns `fetched` and `fetch_ok` */
+    bool fetching;   /* while set, only the worker thread may access `fetched` and `fetch_ok` */
     probe_slot_map fetched;
     bool fetch_ok;
 } prober;
@@ -94,7 +94,8 @@ static void print_metrics(void *arg, mesh_buf *out)
     probe_report_metrics(p->paths, p->n_paths, out);
 }
 
-/* The probe's own health does not depend on the cluster's. */
+/* Readiness check of the probe process. It always passes, because the probe must keep reporting while the cluster is
+ * down. */
 static const char *always_ready(void *arg)
 {
     (void)arg;
@@ -144,7 +145,8 @@ static bool add_paths(prober *p, const char *url)
     return p->n_paths > 0;
 }
 
-/* Assigns the users, and spreads the first echoes evenly over one interval. */
+/* Assigns a probe user to each path (one edge and one shard), and spreads the paths' first echo messages evenly over
+ * one interval. */
 static void start_paths(prober *p)
 {
     bool sharded = mesh_conf_shards(p->conf) > 1;
@@ -247,7 +249,7 @@ int cmd_probe_run(int argc, char **argv)
         !cmd_args_int("timeout", timeout, interval_s < 5 ? interval_s : 5, 1, interval_s, &timeout_s)) {
         return CMD_EXIT_USAGE;
     }
-    if (!mesh_tenant_valid(name)) { /* node names and tenants have the same syntax */
+    if (!mesh_tenant_valid(name)) { /* a probe name has the same syntax as a tenant name */
         return cmd_args_fail("invalid name '%s': use 1 to 32 characters from a-z 0-9 -", name);
     }
     prober *p = mesh_alloc(sizeof *p);

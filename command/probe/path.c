@@ -1,5 +1,6 @@
-/* Sends and times the echoes of one path. The session callbacks record what arrives. Only probe_path_turn opens and
- * closes connections, because a callback must not destroy its session. */
+/* Sends echo messages through one edge and one shard (a "path"), and measures their latency. The session callbacks
+ * only record what arrives. probe_path_turn opens and closes the connections, because a callback must not destroy
+ * its session. */
 #include "command/probe/path.h"
 
 #include <inttypes.h>
@@ -13,7 +14,7 @@
 #include "mesh/rand.h"
 #include "mesh/utf8.h"
 
-#define CHECK_MS 10 /* how often an echo in progress is checked; the callbacks take the timestamps */
+#define CHECK_MS 10 /* polling interval for an echo in progress; it does not affect the measured latency */
 
 const char *const probe_path_stage_names[PROBE_STAGES] = { "connect", "send", "delivery" };
 const unsigned probe_path_bucket_ms[PROBE_BUCKETS] = { 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000 };
@@ -52,13 +53,14 @@ static void request_retention(probe_path *p, char *chat)
 {
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.chat = chat;
-    rules.client_msg_id = (char *)"retention"; /* a fixed ID, so that a restarted probe stores nothing new */
+    /* a fixed ID, so that the server deduplicates the request after a probe restart */
+    rules.client_msg_id = (char *)"retention";
     rules.keep_days = PROBE_KEEP_DAYS;
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_CHAT_RULES;
     request.chat_rules = &rules;
     if (client_session_request(client_conn_session(p->conn), &request, &p->rules_id) != MESH_OK) {
-        p->rules_id = 0; /* the next echo tries again */
+        p->rules_id = 0; /* the request is retried after the next echo's ack */
     }
 }
 

@@ -9,9 +9,12 @@
 #include "client/socket.h"
 #include "mesh/conf/conf.h"
 
-#define PROBE_KEEP_DAYS 1                /* retention period of the probe's chats */
-#define PROBE_SESSION_MS (5 * 60 * 1000) /* an older session is replaced, so that logins are probed too */
-#define PROBE_CONNECTS_PER_EDGE 12       /* connections per echo and configured edge, to find the right edge */
+#define PROBE_KEEP_DAYS 1 /* retention period of the probe's chats */
+/* a session older than this is reopened, so that the probe also tests logins */
+#define PROBE_SESSION_MS (5 * 60 * 1000)
+/* A shared URL may lead to any edge, so an echo reconnects until it reaches its own. It makes at most this many
+ * attempts per configured edge. */
+#define PROBE_CONNECTS_PER_EDGE 12
 #define PROBE_BUCKETS 12
 
 /* The step that an echo is waiting for, or at which it failed. */
@@ -40,21 +43,22 @@ typedef struct probe_results {
 } probe_results;
 
 typedef struct probe_path {
-    /* The owner sets these fields and zeroes the rest. */
+    /* The caller sets the next five fields and zeroes the rest of the struct. */
     const probe_settings *settings;
     const char *edge; /* node name; borrowed */
     uint32_t shard;
-    client_url url; /* may lead to other edges too */
+    client_url url; /* where to connect; a shared URL may lead to an edge other than `edge` */
     mesh_ms due;    /* start of the next echo */
 
-    mesh_qid user; /* empty while the shard has no slots; the path is then not probed */
+    /* sender and recipient of the echoes; empty while the shard has no slots, which pauses this path */
+    mesh_qid user;
     probe_results results;
 
     client_conn *conn;
     mesh_ms opened_at;
     bool live;       /* the session is on the right edge and has caught up with its inbox */
     bool wrong_edge; /* the session is on another edge */
-    bool expires;    /* the chat has its retention period */
+    bool expires;    /* the server has confirmed the chat's retention period, so the echoes will expire */
     uint64_t rules_id;
 
     bool active; /* an echo is in progress; the following fields describe it */

@@ -26,7 +26,7 @@ bool probe_placement_fetch_map(const char *dir, probe_slot_map *map)
 {
     mesh_level level = (mesh_level)atomic_load(&mesh_log_threshold);
     cmd_operator *op = cmd_operator_open(dir);
-    mesh_log_level(level); /* cmd_operator_open has changed it for the whole process */
+    mesh_log_level(level); /* restores the process-wide log level, which cmd_operator_open changed */
     if (op == NULL) {
         return false;
     }

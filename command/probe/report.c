@@ -1,4 +1,5 @@
-/* Formats the probe's results. mesh/stats.h does not fit here, because the set of paths changes when slots move. */
+/* Formats the probe's results. It writes the Prometheus text itself instead of using mesh/stats.h, because the set
+ * of probed paths changes when slots move between shards. */
 #include "command/probe/report.h"
 
 #include <inttypes.h>

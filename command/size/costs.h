@@ -24,9 +24,9 @@ typedef struct size_role_costs {
     size_t n_points;
     double link_cores, socket_cores; /* per idle link to another node; per idle client connection */
     double base_bytes, socket_bytes; /* memory of an empty node; memory per client connection */
-    double message_bytes;            /* memory per message, until the buffers are full */
-    double buffer_bytes;             /* the size of the full buffers */
-    double network_bytes;            /* sent and received per message */
+    double message_bytes;            /* memory added per message, up to buffer_bytes */
+    double buffer_bytes;             /* memory of the node's buffers once they are full */
+    double network_bytes;            /* bytes sent and received per message */
 } size_role_costs;
 
 typedef struct size_costs {

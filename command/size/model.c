@@ -8,7 +8,8 @@ double size_model_cores(const size_role_costs *costs, double rate)
 {
     size_point low = { 0, 0 };
     for (const size_point *high = costs->points; high < costs->points + costs->n_points; high++) {
-        /* If a node used less CPU at a higher rate, it was waiting for a core of the measuring host. */
+        /* Never let CPU use fall as the rate rises. Such a drop only means that the measured node was waiting for a
+         * free core. */
         const double cores = fmax(low.cores, high->cores);
         if (rate <= high->rate) {
             return low.cores + (cores - low.cores) * (rate - low.rate) / (high->rate - low.rate);
@@ -24,7 +25,8 @@ static double node_cores(const size_role_costs *costs, const size_plan *p, doubl
     return size_model_cores(costs, p->delivery_rate / nodes) + costs->socket_cores * p->sockets / nodes;
 }
 
-/* A node runs one event loop, so it can use one core. */
+/* Returns the fewest nodes at which each uses at most `share` of one core. A node runs a single event loop, so it
+ * cannot use more than one core. */
 static double nodes_for_cpu(const size_role_costs *costs, const size_plan *p, double share)
 {
     unsigned nodes = 1;
@@ -64,7 +66,8 @@ static void add_resources(const size_input *in, const size_costs *costs, size_pl
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         const size_role_costs *c = &costs->roles[r];
         size_tier *t = &p->tiers[r];
-        /* Every follower has the whole load of its shard. */
+        /* Divide the load among the nodes of this role. For followers, divide it among the shards instead, because
+         * each follower handles all of its shard's load. */
         const double parts = r == SIZE_FOLLOWER ? shards : t->nodes;
         t->cores = t->nodes * (node_cores(c, p, parts) + c->link_cores * links[r]);
         t->memory_bytes = t->nodes * (c->base_bytes + c->socket_bytes * p->sockets / parts +

@@ -11,7 +11,7 @@ typedef struct size_input {
     double users, messages;  /* daily users; messages that each sends per day */
     double peak;             /* the peak rate as a multiple of the mean rate */
     double online;           /* connections at the peak per 100 users */
-    double recipients, body; /* recipients and bytes of a message */
+    double recipients, body; /* mean number of recipients of a message; mean body size in bytes */
     double days;             /* length of the history */
     double rate, stored;     /* if not 0, these replace the peak rate and the number of stored messages */
     double replicas;
@@ -24,12 +24,15 @@ typedef struct size_input {
 /* The totals of all nodes of one role. */
 typedef struct size_tier {
     double nodes, cores, memory_bytes, network_bytes_s;
-    double for_cpu, for_capacity; /* nodes needed for the message rate; for the connections, or a leader's data */
+    /* for_cpu is the number of nodes that the message rate requires. for_capacity is the number that the connections
+     * require or, for shard leaders, the stored data. */
+    double for_cpu, for_capacity;
 } size_tier;
 
 typedef struct size_plan {
     double mean_rate, peak_rate, delivery_rate, sockets, stored;
-    double message_bytes, copy_bytes, disk_bytes; /* one message; one copy of all data; all copies */
+    /* disk space of one message; of one copy of all data; of all replicas */
+    double message_bytes, copy_bytes, disk_bytes;
     size_tier tiers[SIZE_ROLES], total;
     double machines, for_cores, for_memory, for_disk;
 } size_plan;

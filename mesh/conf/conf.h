@@ -42,7 +42,7 @@
 #define MESH_HINTS_ENDPOINT_MAX 160
 #define MESH_NO_PEER UINT16_MAX
 #define MESH_REPLICAS_MAX 5 /* maximum stores per shard */
-/* maximum number of `parley` commands that one operator can run against a node at once */
+/* maximum number of `parley` commands that can be connected to one node at once with the same operator key */
 #define MESH_OPERATOR_LINKS 32
 
 /* Identifies a node by its index in the config's node list; see also mesh_conf_peers. The index is valid only within

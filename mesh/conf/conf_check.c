@@ -110,7 +110,7 @@ static void check_endpoint(check *c, const mesh_node_conf *node)
     }
 }
 
-/* edge.host must have neither a port nor brackets, because the port is a separate setting. */
+/* Checks that edge.host has neither a port nor brackets. The port belongs in edge.port. */
 static void check_edge_host(check *c)
 {
     const char *host = mesh_conf_str(c->conf, "edge.host");
@@ -123,8 +123,8 @@ static void check_edge_host(check *c)
     }
 }
 
-/* A cluster runs either in one process with inproc links, or in one process per node with encrypted TCP links. Mixing
- * the two is an error. */
+/* Checks the nodes' endpoints and keys. All nodes must use one transport: inproc if they share a process, or else
+ * TCP, which requires a public key for each node. */
 static void check_links(check *c)
 {
     const char *tcp = NULL;

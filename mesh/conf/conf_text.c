@@ -87,7 +87,7 @@ static const char *normalize_line(const char *line, size_t *depth, mesh_buf *out
         return "indented too far: indent 4 spaces more than the parent line";
     }
     if (indent + strlen(line) > LINE_MAX_BYTES) {
-        return "line too long"; /* expanding tabs made it longer */
+        return "line too long"; /* the line exceeds the limit only after its tabs are expanded */
     }
     *depth = indent / INDENT + 1;
     const char *problem = syntax_error(line);

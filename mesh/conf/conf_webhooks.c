@@ -52,8 +52,8 @@ bool mesh_conf_url_valid(const char *url)
            mesh_conf_text_valid(url);
 }
 
-/* A webhook either receives events or moderates messages. It cannot do both, because the requests and responses
- * differ. */
+/* Returns true if the webhook is configured for exactly one purpose: receiving events or moderating messages. It
+ * cannot do both, because the requests and responses differ. */
 static bool purpose_valid(const mesh_hook_conf *hook)
 {
     bool moderates = hook->before_default != MESH_MODERATION_NONE;

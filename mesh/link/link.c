@@ -173,7 +173,7 @@ static bool is_plain(const char *endpoint)
     return strncmp(endpoint, "inproc://", 9) == 0;
 }
 
-/* If any endpoint in the config is TCP, every node of the cluster needs its key. */
+/* Returns true if any endpoint in the config is TCP. Every node of the cluster then needs its key. */
 static bool needs_keys(const mesh_conf *conf)
 {
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {

@@ -30,7 +30,8 @@
 #define LINK_PING_MS 500
 #define LINK_DEAD_MS 2000
 #define LINK_QUEUE_MAX (64u * 1024 * 1024) /* send queue limit per peer; exceeding it takes the peer down */
-/* maximum frames read per socket in one event loop iteration; more than ZeroMQ buffers per peer */
+/* maximum frames read per socket in one event loop iteration; it exceeds ZeroMQ's queue limit per peer
+ * (MESH_LINK_HWM) */
 #define LINK_DRAIN_FRAMES 1024
 /* time per event loop iteration for handling non-control frames; at least one is always handled */
 #define LINK_TURN_MS 100

@@ -103,7 +103,8 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     bool local = link->node->role == MESH_OPERATOR && peer->node->local[0] != '\0';
     const char *endpoint = local ? peer->node->local : peer->node->endpoint;
     bool secure = strncmp(endpoint, "tcp://", 6) == 0;
-    peer->connected = strncmp(endpoint, "inproc://", 9) == 0; /* inproc has no handshake, so no event will arrive */
+    /* inproc has no handshake, so it is connected at once */
+    peer->connected = strncmp(endpoint, "inproc://", 9) == 0;
     peer->next_hello = now.mono;
     peer->socket_n++;
     mesh_link_rid(peer->rid, link->node->name, link->boot, peer->socket_n);

@@ -64,7 +64,9 @@ typedef struct mesh_link_peer {
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
     mesh_link_list in;  /* received frames waiting to be handled */
-    unsigned mixed;     /* number of frames in `in` that contain both control and other messages */
+    /* Number of frames in `in` that contain both control and other messages. While it is not 0, new control frames
+     * are queued too, so that control messages stay in order. */
+    unsigned mixed;
     mesh_link_audit_entry audit;
 } mesh_link_peer;
 

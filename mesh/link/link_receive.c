@@ -93,7 +93,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
         mesh_link_peer_send(link, peer, &answer);
         return true;
     }
-    case MESH__MSG__BODY_NODE_PONG: /* receiving it already proved that the peer is alive */
+    case MESH__MSG__BODY_NODE_PONG: /* nothing to do: any received frame already marks the peer as alive */
         return true;
     case MESH__MSG__BODY_STATS:
         answer_stats(link, peer, msg);
@@ -208,7 +208,9 @@ static void handle_peer_frame(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *
     handle_frame(link, peer, rid, user_of(link, frame), slice_of(frame), now);
 }
 
-/* Handles or queues a frame from a known peer. Any frame proves that the peer is alive. */
+/* Handles a frame from a known peer, and records that the peer is alive. If the peer is up, the frame goes into its
+ * backlog, unless it contains only control messages. Such a frame is queued only if it would otherwise overtake a
+ * control message in the backlog. */
 static void arrived(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_time now)
 {
     mesh_control control = mesh_control_frame(slice_of(frame));
@@ -237,7 +239,7 @@ static void handle_listener_frame(mesh_link *link, zmq_msg_t *id, zmq_msg_t *fra
     } else if (mesh_link_hello_is(link, user, peer->node->name)) {
         arrived(link, peer, frame, now);
     } else {
-        mesh_stats_add(link->stats, LINK_STAT_REFUSED_NAME, 1); /* a node uses the identity of another node */
+        mesh_stats_add(link->stats, LINK_STAT_REFUSED_NAME, 1); /* the sender used the routing ID of another node */
     }
 }
 

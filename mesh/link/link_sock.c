@@ -19,7 +19,7 @@
 typedef struct watched {
     void *zmq;
     int fd;
-    bool unchecked; /* the socket may have input */
+    bool unchecked; /* set until ZeroMQ reports that the socket has no input */
 } watched;
 
 struct mesh_link_sock {
@@ -81,8 +81,9 @@ static int bind_one(void *socket, const char *endpoint)
     return zmq_bind(socket, endpoint);
 }
 
-/* ZeroMQ binds only to numeric addresses and interfaces, so host names are resolved here. A name may cover several
- * machines, so this binds all of its addresses that are local. */
+/* Binds the socket to an endpoint that has a host name. ZeroMQ accepts only numeric addresses and interfaces, so the
+ * name is resolved here. It may resolve to several machines, so the socket binds each address that is local and
+ * skips the others. */
 static int bind_name(void *socket, const char *endpoint)
 {
     mesh_host host;
@@ -155,7 +156,7 @@ mesh_link_sock *mesh_link_sock_publish(mesh_loop *loop, const char *endpoint, co
     }
     set_common(socket);
     set_int(socket, ZMQ_SNDHWM, hwm);
-    set_int(socket, ZMQ_XPUB_MANUAL, 1); /* the owner controls subscriptions */
+    set_int(socket, ZMQ_XPUB_MANUAL, 1); /* the router, not the subscriber, chooses the topics */
     set_int(socket, ZMQ_XPUB_NODROP, 1); /* fail when the queue is full, so that drops can be counted */
     return open_listener(loop, socket, endpoint, keys);
 }
@@ -280,7 +281,8 @@ void *mesh_link_sock_use(mesh_link_sock *sock)
     return sock->data.zmq;
 }
 
-/* Records that ZeroMQ has no input for this socket. Only a loop can report new input. */
+/* Records that ZeroMQ has no input for this socket, so that it is not queried again until the event loop reports
+ * input. Without an event loop, the socket stays marked as unchecked and is queried every time. */
 static void found_empty(const mesh_link_sock *sock, watched *w)
 {
     w->unchecked = sock->loop == NULL;

@@ -43,8 +43,8 @@ mesh_link_sock *mesh_link_sock_publish(mesh_loop *loop, const char *endpoint, co
 mesh_link_sock *mesh_link_sock_subscribe(mesh_loop *loop, const char *endpoint, const char *server_key,
                                          const char *topic, uint64_t tries, const mesh_link_keys *keys);
 void mesh_link_sock_close(mesh_link_sock **sock_p, int linger_ms);
-/* Returns the ZeroMQ socket for immediate use. Do not keep it, because each use must be followed by a check for
- * input. */
+/* Returns the ZeroMQ socket for immediate use, and marks it to be checked for input. Call this for every use instead
+ * of keeping the pointer, because any operation on the socket can consume its input signal. */
 void *mesh_link_sock_use(mesh_link_sock *sock);
 /* Returns true if a frame can be read. Also processes the socket's mailbox, through which ZeroMQ's I/O threads notify
  * it. */

@@ -67,7 +67,8 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
         if (s->last) {
             cut_entry(s->last);
         }
-        /* A list of the size that clients can request also has room for each chat's metadata. */
+        /* Allow the summary extra bytes for the chat's metadata, but only in a list of at most 100 chats, which is
+         * the most that a client can request. A longer list has no room for them. */
         size_t metadata =
             list->n_chats <= MESH_CHAT_LIST_MAX / 2 ? mesh_min(strlen(s->metadata), MESH_METADATA_MAX) : 0;
         if (mesh_wire_size(s) > SUMMARY_BYTES + metadata || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {

@@ -7,7 +7,8 @@
 
 /* maximum chats in one list, including those still to be fetched from other shards */
 #define MESH_CHAT_LIST_MAX 200u
-/* Maximum tags that a user can give one chat. Danger: this value affects how log entries are applied. */
+/* Maximum tags that a user can give one chat. Danger: stores use this limit when they apply Raft log entries, so
+ * replicas with different values would diverge. */
 #define MESH_CHAT_TAGS_MAX 10
 
 /* Shortens the list in place so that it is within the limits of mesh_wire_unpack. Returns the number of chat

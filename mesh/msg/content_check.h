@@ -51,7 +51,8 @@ bool mesh_content_name(const char *name, size_t max);
 bool mesh_content_type(const char *type);         /* printable ASCII, or empty */
 bool mesh_content_reaction(const char *reaction); /* a name of up to MESH_REACTION_MAX characters */
 bool mesh_content_attachment(const char *ref, const char *name, const char *type);
-/* Checks the size and outline of metadata, which may be empty. Only the edge parses it (edge/handler/metadata.h). */
+/* Returns true if metadata is empty, or is at most MESH_METADATA_MAX bytes in braces with no C0 control characters.
+ * Only the edge parses the JSON (edge/handler/metadata.h). */
 bool mesh_content_metadata(const char *text);
 /* Returns the metadata that results from a request: `current` if `given` is empty, none if it is "{}", else `given`. */
 char *mesh_content_metadata_after(const char *current, const char *given);

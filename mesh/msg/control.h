@@ -18,7 +18,8 @@
 
 typedef enum mesh_control {
     MESH_CONTROL_NONE,
-    /* the frame mixes control and other messages; only earlier releases send it, and no frame may overtake it */
+    /* The frame contains both control and other messages. Only earlier releases send such frames. Later frames must
+     * not overtake it, or control messages would be reordered. */
     MESH_CONTROL_SOME,
     MESH_CONTROL_ONLY
 } mesh_control;

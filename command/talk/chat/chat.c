@@ -278,7 +278,8 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
         talk_chat_print(chat, "(logged in as %s%s%s; type /help for a list of commands)", welcome->name,
                         welcome->name[0] ? " as @" : "@", welcome->user);
         if (client_session_cursor(chat->session).known) {
-            /* A session that resumes from a cursor gets no chat list automatically, so request it. */
+            /* Request the chat list, because the server sends it automatically only to a session that has no cursor
+             * to resume from. */
             talk_chat_request_list(chat, 0);
         }
     } else if (chat->offline) {

@@ -20,7 +20,8 @@ void talk_channel_follow(talk_chat *chat, const talk_room *room, uint64_t after)
 
 /* ---- events ---- */
 
-/* A notice gives a lower bound for the unread count. Opening the channel or listing the chats makes it exact. */
+/* Updates a channel's unread count from a notice, which is the inbox entry that announces activity in the channel.
+ * The result is only a lower bound. It becomes exact when the user opens the channel or lists the chats. */
 static void count_unread(const talk_chat *chat, talk_room *room, const Client__Message *m)
 {
     const Client__ChannelNotice *notice = m->notice;
@@ -82,7 +83,8 @@ void talk_channel_on_posts(void *arg, const Client__Posts *posts)
     talk_chat *chat = arg;
     talk_room *room = talk_chat_room(chat, posts->chat);
     if (posts->ended) {
-        if (room->channel) { /* otherwise the chat has become a group, and its messages arrive from the inbox */
+        /* if the channel became a group, print nothing: its messages now arrive through the inbox */
+        if (room->channel) {
             talk_chat_print(chat, "(live posts of %s have ended)", room->name);
         }
         return;

@@ -21,7 +21,8 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
     talk_room *room = talk_chat_room(chat, page->chat);
     bool news = only_new && chat->conf.tty &&
                 talk_unread_count(room) > 0; /* print a separator before the first unread message */
-    bool unlisted = only_new && strcmp(chat->open, room->id) != 0; /* may be a channel that anyone can read */
+    /* the chat was opened by an ID that is not in the chat list, such as a public channel */
+    bool unlisted = only_new && strcmp(chat->open, room->id) != 0;
     if (unlisted) {
         talk_chat_open(chat, room);
     }
@@ -239,9 +240,9 @@ static bool do_open(talk_chat *chat, char *rest)
         snprintf(chat->open_peer, sizeof chat->open_peer, "%s", rest + 1);
         talk_presence_watch(chat);
         talk_chat_print(chat, "-- %s --", rest);
-        /* An ID that is not in the chat list may still name a chat. Request its history, and open the chat if that
-         * succeeds. */
     } else if (mesh_id_valid(rest)) {
+        /* The chat list does not contain this ID, but the chat may still exist. Request its history, and open the
+         * chat if that succeeds. */
         ask_page(chat, rest, 0, OPEN_PAGE, TALK_PENDING_OPEN, rest);
     } else {
         talk_chat_open_failed(chat);

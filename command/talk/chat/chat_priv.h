@@ -22,16 +22,18 @@ typedef struct talk_room { /* local state of one chat */
     char *name;                      /* display name; the chat ID until the name is known */
     bool direct;
     bool channel;
-    bool joined;                  /* the user is known to be a member or subscriber */
-    bool unavailable;             /* the last chat list reported this chat as unavailable */
-    uint64_t low, high;           /* lowest and highest message seq displayed so far; high is 0 if none */
-    uint64_t gap_low, gap_high;   /* seqs between low and high that were not displayed; gap_high is 0 if none */
-    uint64_t late_low, late_high; /* live posts that an inbox entry has overtaken; late_high is 0 if none */
-    uint64_t count, seen;         /* total number of messages, and how many of them count as read */
+    bool joined;                /* the user is known to be a member or subscriber */
+    bool unavailable;           /* the last chat list reported this chat as unavailable */
+    uint64_t low, high;         /* lowest and highest message seq displayed so far; high is 0 if none */
+    uint64_t gap_low, gap_high; /* seqs between low and high that were not displayed; gap_high is 0 if none */
+    /* range of channel posts that are still expected, although a later inbox entry has arrived; late_high is 0 if
+     * none */
+    uint64_t late_low, late_high;
+    uint64_t count, seen; /* total number of messages, and how many of them count as read */
     /* estimate of `seen` until a chat list reports it: all messages older than the first one received count as read */
     uint64_t assumed_seen;
     uint64_t last_inbox_seq; /* inbox_seq of the chat's last entry; orders chats by recent activity */
-    /* seq for the next read receipt: the highest displayed while the chat was open */
+    /* highest seq displayed while the chat was open; the next read receipt reports it */
     uint64_t to_read;
     uint64_t read;                 /* seq of the last read receipt sent */
     uint64_t last_own, last_other; /* seqs of this user's last message and of the last one from others */
@@ -125,7 +127,7 @@ struct talk_chat {
     mesh_ms rows_at;
     char open[MESH_ID_MAX + 1];           /* ID of the open chat; empty if none is open or it does not exist yet */
     char open_peer[MESH_USER_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
-    bool focused;                         /* the open chat is in focus in the session */
+    bool focused;                         /* the session has told the server that the open chat is in focus */
     mesh_table *rooms;                    /* chat ID -> talk_room */
     mesh_table *own;                      /* client_msg_ids of sent messages whose inbox entry has not arrived */
     talk_pending *pending;

@@ -47,7 +47,7 @@ typedef struct shell {
     mesh_ms linger;
     bool json;
     int state_fd;         /* -1 if there is no state file */
-    client_cursor cursor; /* `cursor` and `attempt` are the values saved in the state file */
+    client_cursor cursor; /* the inbox cursor that is saved in the state file, together with `attempt` */
     uint64_t attempt;
     int attempt_fd; /* file that stores `attempt` if there is no state file; otherwise -1 */
     uv_poll_t poll;
@@ -328,7 +328,7 @@ static bool finished(const shell *sh, mesh_ms now)
         return true;
     }
     if (sh->eof && !sh->ended && now >= sh->end_at) {
-        return true; /* Timed out: the remaining input lines are waiting for responses that have not arrived. */
+        return true; /* Timed out: input has ended, but some lines are still blocked by unanswered requests. */
     }
     bool waiting = client_session_waiting(sh->session) > 0 && now < sh->end_at + END_WAIT_MS;
     return sh->ended && now >= sh->end_at && !waiting;

@@ -193,7 +193,8 @@ static bool is_blank(mesh_slice line)
 static mesh_err read_lines(reader *r, mesh_slice bytes, char *why, size_t why_size)
 {
     for (size_t n = 1; bytes.size > 0; n++) {
-        const uint8_t *end = memchr(bytes.data, '\n', bytes.size); /* irc_text.c terminates every line */
+        /* memchr always succeeds, because irc_text.c ends every line with a newline. */
+        const uint8_t *end = memchr(bytes.data, '\n', bytes.size);
         mesh_slice text = { bytes.data, (size_t)(end - bytes.data) };
         bytes = (mesh_slice){ end + 1, bytes.size - text.size - 1 };
         if (is_blank(text)) {

@@ -113,8 +113,8 @@ static place put_cursor(const talk_view *view, place end, int width, mesh_buf *o
         return (place){ end.row, end.column - rest };
     }
     while (!talk_draw_is_glyph_start(view->text, view->size, at)) {
-        /* Back up to the start of a joined emoji, because rewriting only its first part would replace the whole glyph
-         * on the screen. */
+        /* Move back to the start of the glyph. The text before the cursor is printed again below, and printing only
+         * part of a joined emoji would replace the whole glyph on the screen. */
         at--;
     }
     up(end.row, out);
