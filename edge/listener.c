@@ -149,7 +149,8 @@ static mesh_err open_socket(edge_listener *l, const struct addrinfo *info)
         return MESH_IO;
     }
     setsockopt(l->fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    setsockopt(l->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* accepted sockets inherit both options */
+    /* accepted sockets inherit TCP_NODELAY and SO_KEEPALIVE */
+    setsockopt(l->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     setsockopt(l->fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     if (info->ai_family == AF_INET6) {
         setsockopt(l->fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);

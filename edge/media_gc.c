@@ -76,10 +76,10 @@ static void mark(uv_work_t *request)
     }
 }
 
-/* Queues the next batch of a file's references for checking, starting after the reference `last`. Call this when all
- * messages up to `last` were found to be missing. Returns true if any references were queued. Sets *is_known to
- * false if the next batch is unreadable or does not fit in the queue, so that it is unknown whether the file is in
- * use. */
+/* Queues the next batch of a file's references for checking, starting after the reference `last`. A reference names
+ * a message that attached the file. Call this when none of the messages up to `last` exists any more. Returns true
+ * if any references were queued. If the next batch is unreadable or does not fit in the queue, sets *is_known to
+ * false, because the file may still be in use. */
 static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_known)
 {
     edge_media_metadata file;
@@ -269,7 +269,8 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (!gc->is_marking) {
         start_marks(gc);
     }
-    /* No deadline is needed, because the event loop calls this function again when the job completes. */
+    /* A sweep or settle job is running on a worker thread. Return no deadline, because the event loop calls this
+     * function again when the job completes. */
     if (gc->is_sweeping) {
         return MESH_NEVER;
     }
@@ -279,7 +280,8 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
         gc->is_sweeping = true;
         start(gc, &gc->sweeping, settle, on_settled);
     } else if (gc->query_deadline == 0 && now.mono >= gc->sweep_at) {
-        if (!edge_core_connected(gc->core)) { /* the stores cannot be queried */
+        /* Postpone the sweep if no router is up, because the edge could not ask the stores which files are in use. */
+        if (!edge_core_connected(gc->core)) {
             return now.mono + CONNECT_MS;
         }
         gc->sweep_at = now.mono + EDGE_MEDIA_SWEEP_MS;

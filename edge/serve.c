@@ -178,7 +178,9 @@ static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice requ
 static size_t body_max(void *arg, const edge_http_head *head)
 {
     const serve *s = arg;
-    bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX; /* length is 0 if it was not declared */
+    /* A small body is within either limit, so its token needs no check. `length` is 0 if the client did not declare
+     * one. */
+    bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX;
     return !small && edge_api_request_has_valid_token(s->core, head->token, head->address, mesh_clock_now())
                ? EDGE_FRAME_MAX
                : EDGE_HELLO_FRAME_MAX;
@@ -274,7 +276,9 @@ static mesh_ms turn(void *arg, mesh_time now)
     next = mesh_earlier(next, edge_media_conns_tick(s->files, now.mono));
     next = mesh_earlier(next, edge_media_tick(s->media, now.mono));
     next = mesh_earlier(next, edge_media_gc_turn(s->media_gc, now));
-    next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono)); /* again: edge_ws_resume handles input */
+    /* Call edge_reload_tick a second time. edge_ws_resume may have handled input whose token has an unknown key,
+     * which should start a key fetch. */
+    next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
     if (s->state == SERVE_DRAIN) {
         size_t left = edge_ws_sockets(s->ws) + edge_core_sessions(s->core) + edge_media_conns_count(s->files);
         if (left == 0 || now.mono >= s->stop_at) {

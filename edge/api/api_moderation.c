@@ -1,7 +1,7 @@
-/* Handlers for `user.ban`, `user.bans`, `reports` and `report.resolve`.
- *
- * A list is read slot by slot, with one store read for each run of slots that a shard owns. Its cursor is the position
- * of TenantPage in hex: two bytes for the slot, and then `after`. */
+/* Handlers for `user.ban`, `user.bans`, `reports` and `report.resolve`. Bans and reports are spread over all slots
+ * (hash partitions), so the edge builds a list by reading the slots in order. One store read covers consecutive
+ * slots that belong to the same shard. The pagination cursor is hex text: two bytes for TenantPage.slot, and then
+ * the bytes of TenantPage.after. */
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,8 @@
 #include "edge/session/user_ban.h"
 #include "edge/upstream/upstream.h"
 
-#define PAGE_BYTES (32u * 1024) /* a page of this size is returned without reading further shards */
+/* once a page reaches this size, the edge returns it without reading further shards */
+#define PAGE_BYTES (32u * 1024)
 #define CURSOR_MAX (2 + MESH_QID_MAX)
 
 static const char *validate_ban(const edge_ctx *ctx, const Client__UserBan *ban)
@@ -66,7 +67,9 @@ void edge_api_moderation_resolve(const edge_ctx *ctx, const Client__ReportResolv
 
 /* ---- lists ---- */
 
-typedef struct listing { /* saved with each store read, followed by the packed TenantPage so far */
+/* Parameters of a list request. The pending store read saves this struct, followed by the encoded TenantPage with
+ * the rows collected so far. */
+typedef struct listing {
     uint32_t limit;
     uint32_t reports; /* 0 for bans */
 } listing;
@@ -152,7 +155,7 @@ static void put_reports(const edge_ctx *ctx, const Mesh__TenantPage *page)
     edge_ctx_reply(ctx, &event);
 }
 
-/* Returns `part` with the rows of `before` in front of its own. */
+/* Returns a page with the rows of `before` followed by the rows of `part`. Its other fields come from `part`. */
 static Mesh__TenantPage join(mesh_arena *arena, const Mesh__TenantPage *before, const Mesh__TenantPage *part)
 {
     Mesh__TenantPage page = *part;

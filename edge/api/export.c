@@ -229,7 +229,9 @@ static bool take(const mesh_turn *turn, const Mesh__Msg *answer, Client__Exporte
     case MESH__MSG__BODY_PAGE:
         take_messages(turn, page->user, answer->page, page, next);
         return true;
-    default: /* skip a chat that is missing because its shard was restored from an older backup */
+    /* The store returned an error. If it did not find the chat, continue with the next chat: the chat's shard may
+     * have been restored from an older backup. Any other error ends the export. */
+    default:
         next->kind = 'c';
         return next->chat[0] != '\0' && answer->fault->code == FAULT_NOT_FOUND;
     }
@@ -273,7 +275,9 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice
         }
         return true;
     }
-    if (!is_empty(&whole->page)) { /* return the results so far; the next page retries this read */
+    /* This read failed or its result did not fit. If earlier reads returned results, respond with those, and with a
+     * cursor that makes the next page repeat this read. */
+    if (!is_empty(&whole->page)) {
         put(ctx, &whole->page, request->user, request->after);
         return true;
     }

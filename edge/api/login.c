@@ -308,8 +308,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    /* logins->n counts only requests with a password, so this request was never added to it. Set job_started, so
-     * that edge_login_drop does not decrement that count. */
+    /* Set job_started, although this request has no password job. Otherwise edge_login_drop would decrement
+     * logins->n, the count of password requests, which never included this request. */
     own->job_started = true;
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
@@ -338,7 +338,8 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
     Client__Event event = CLIENT__EVENT__INIT;
     about.accounts = has_accounts(ctx->core);
     about.login_only = about.accounts && is_closed(ctx->core);
-    event.id = is_http_request(ctx->session) ? 0 : ctx->id; /* an HTTP request has no ID of its own */
+    /* An HTTP request has no request ID, so its response has none either. */
+    event.id = is_http_request(ctx->session) ? 0 : ctx->id;
     event.body_case = CLIENT__EVENT__BODY_ABOUT;
     event.about = &about;
     edge_session_put(ctx->turn, ctx->core, ctx->session, &event);

@@ -196,11 +196,12 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
         } else if (!job->matches || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && in->banned) {
-            /* This follows the password check, so that a login reveals the ban only to the account's owner. */
+            /* Report the ban only after the password has been verified, so that only the account's owner learns of
+             * it. */
             edge_ctx_error(&ctx, FAULT_BANNED, edge_user_ban_message(turn.arena, in->banned_until_ms));
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
-            /* An API key acts as this user, so a password login is not allowed, even if the account is older than
-             * the key. */
+            /* Reject the login, because this user ID is reserved for an API key. That applies even if the account is
+             * older than the key. */
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
                    /* Reject a sign-up with the user ID of an API key, even if the key has not been used yet. */
@@ -208,7 +209,8 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists) {
             create_account(&ctx, job->new_hash);
-            /* a repeated sign-up with the correct password logs in */
+            /* The account already exists and the password is correct, so log the user in. This also covers a
+             * repeated sign-up. */
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN) {
             issue_token(&ctx);
         } else {

@@ -128,7 +128,8 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     add.user = s->user;
     add.name = s->name != NULL ? s->name : (char *)"";
     MESH_MSG(msg, USER_ADD, user_add, &add);
-    (void)ask(turn, core, s, &msg, MESH__MSG__BODY_DONE, on_response); /* on failure, the client already got an error */
+    /* if this fails, ask has already sent the client an error */
+    (void)ask(turn, core, s, &msg, MESH__MSG__BODY_DONE, on_response);
     return true;
 }
 

@@ -41,8 +41,8 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
 edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_revocation_check_drop(edge_core *core, edge_session *s); /* frees the saved request, if any */
 
-/* Asks the user's store only whether the user is banned, for a request without a token or session. Returns the
- * correlation ID, or 0 if the router is down. The response is the error `banned` if the user is. */
+/* Asks the user's store whether the user is banned. The query needs no token or session. Returns the query's
+ * correlation ID, or 0 if the router is down. For a banned user, the store responds with the error `banned`. */
 uint64_t edge_revocation_check_ban(edge_core *core, const char *user, mesh_out *out);
 
 #endif

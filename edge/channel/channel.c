@@ -1,4 +1,5 @@
-/* Keeps the viewers of each channel, and schedules the channel's reads, one at a time. */
+/* Tracks the viewers of each channel (the sessions that have it open), and schedules the reads that fetch its posts
+ * from the store. Each channel has at most one read in flight. */
 #include "edge/channel/channel.h"
 
 #include <stdlib.h>
@@ -36,7 +37,8 @@ void edge_channel_fini(edge_core *core)
     free(all);
 }
 
-/* Moves the channel to a phase. This abandons a read in flight, whose viewers then wait for the next one. */
+/* Moves the channel to `phase`, which ends at `due`. If a store read is in flight, its response will be ignored, so
+ * the viewers whose permission it was checking are queued for the next read. */
 static void set_phase(edge_channels *all, edge_channel *channel, edge_channel_phase phase, mesh_ms due)
 {
     if (channel->phase == EDGE_CHANNEL_READING) {
@@ -80,7 +82,8 @@ void edge_channel_watch(edge_core *core, edge_viewer *viewer, edge_session *s, c
         return;
     }
     if (viewer->channel != NULL) {
-        /* A check in flight may have been answered before the change that caused this call, so request another. */
+        /* The session already watches this chat. If its permission check is in flight, queue another one. The store
+         * may have answered that check before the change that caused this call. */
         if (viewer->state == EDGE_VIEWER_CHECKING) {
             edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
         }
@@ -109,7 +112,8 @@ void edge_channel_leave(edge_core *core, edge_viewer *viewer)
     }
     edge_viewer_remove(core, viewer);
     if (channel->n_viewers == 0) {
-        wake(core->channels, channel); /* edge_channel_turn frees it */
+        /* the channel has no viewers left; schedule it so that edge_channel_turn frees it */
+        wake(core->channels, channel);
     }
 }
 
@@ -157,7 +161,9 @@ static void start_read(const mesh_turn *turn, edge_core *core, edge_channel *cha
         set_phase(core->channels, channel, EDGE_CHANNEL_PAUSED, now + EDGE_CHANNEL_RETRY_MS);
         return;
     }
-    /* Follow precedes the read, so every post is either in the response or announced. */
+    /* Send Follow, which subscribes this edge to the router's announcements of new posts, if the subscription is
+     * missing or due for renewal. Follow is sent before the read, so each post is either in the read's response or
+     * announced later. */
     if (channel->known && (channel->followed != channel->router || now >= channel->follow_at)) {
         channel->followed = channel->router;
         channel->follow_at = now + EDGE_CHANNEL_POLL_MS;
@@ -166,7 +172,9 @@ static void start_read(const mesh_turn *turn, edge_core *core, edge_channel *cha
     set_phase(core->channels, channel, EDGE_CHANNEL_READING, now + EDGE_CHANNEL_READ_MS);
     channel->corr = edge_pending_corr(core);
     mesh_table_put(core->channels->by_corr, mesh_table_u64(&channel->corr), channel);
-    channel->head = channel->seq; /* the response reports the head; from now on, only later announcements count */
+    /* Forget the posts announced so far, because the response to this read reports the channel's latest seq.
+     * Announcements that arrive from now on raise `head` again. */
+    channel->head = channel->seq;
 
     char *users[EDGE_CHANNEL_CHECK_MAX];
     Mesh__ChannelRead read = MESH__CHANNEL_READ__INIT;
@@ -272,7 +280,8 @@ void edge_channel_update_routers(edge_core *core)
     for (edge_channel *channel = mesh_table_first(all->by_chat); channel != NULL;
          channel = mesh_table_next(all->by_chat)) {
         if (edge_pending_router(core, channel->chat) != channel->router) {
-            channel->followed = MESH_NO_PEER; /* a previous router lets the subscription expire */
+            /* No unsubscribe is sent to the previous router, which lets the subscription expire. */
+            channel->followed = MESH_NO_PEER;
             set_phase(all, channel, EDGE_CHANNEL_READY, 0);
         }
     }

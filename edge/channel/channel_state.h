@@ -10,7 +10,8 @@ typedef enum edge_viewer_state {
     EDGE_VIEWER_JOINING,  /* needs a permission check, and receives no posts until then */
     EDGE_VIEWER_CHECKING, /* a JOINING viewer whose check is in flight */
     EDGE_VIEWER_ACTIVE,
-    EDGE_VIEWER_HELD,       /* was ACTIVE and needs another check; the channel's posts wait for it */
+    /* was ACTIVE and needs another permission check; the whole channel's posts are held until then */
+    EDGE_VIEWER_HELD,
     EDGE_VIEWER_RECHECKING, /* a HELD viewer whose check is in flight */
     EDGE_VIEWER_STATES
 } edge_viewer_state;
@@ -19,12 +20,13 @@ typedef struct edge_viewer {      /* one session that has one chat in focus */
     struct edge_channel *channel; /* NULL if the viewer is not watching */
     edge_session *session;
     edge_viewer_state state;
-    uint64_t known;  /* before the first event: the seq that the client already has; otherwise 0 */
+    /* The latest seq that the client reported having. Reset to 0 when the viewer becomes ACTIVE. */
+    uint64_t known;
     bool in_channel; /* the chat was a channel at the last read */
     TAILQ_ENTRY(edge_viewer) link;
 } edge_viewer;
 
-/* Called when viewer->in_channel has changed. It must not end the viewer. */
+/* Called when viewer->in_channel has changed. The callback must not remove the viewer from its channel. */
 typedef void edge_viewer_changed(edge_core *core, edge_viewer *viewer);
 
 typedef enum edge_channel_phase {
@@ -41,16 +43,19 @@ typedef struct edge_channel {
     edge_channel_phase phase;
     mesh_ms due; /* when the phase ends */
     TAILQ_ENTRY(edge_channel) link;
-    uint64_t corr;                /* correlation ID of the read in flight */
-    mesh_peer router;             /* the router of the last read */
-    mesh_peer followed;           /* the router that last received Follow, or MESH_NO_PEER */
-    mesh_ms follow_at, counts_at; /* when to renew Follow, and when to read the counts again */
+    uint64_t corr;      /* correlation ID of the read in flight */
+    mesh_peer router;   /* the router of the last read */
+    mesh_peer followed; /* the router at which the edge subscribed to new posts, or MESH_NO_PEER */
+    /* when to renew that subscription, and when to read the member and reaction counts again */
+    mesh_ms follow_at, counts_at;
 
-    bool known;           /* the store has confirmed that the chat is a channel; the fields below are then valid */
-    uint64_t seq;         /* the last entry sent to the viewers */
-    uint64_t head;        /* the last entry that is known to exist */
-    uint64_t removals;    /* the last removal applied to the viewers */
-    uint64_t checked_seq; /* entries up to this seq need no further check of all viewers */
+    bool known;    /* the store has confirmed that the chat is a channel; the fields below are then valid */
+    uint64_t seq;  /* the last entry sent to the viewers */
+    uint64_t head; /* the last entry that is known to exist */
+    /* position in the channel's sequence of member removals, up to which the viewers are updated */
+    uint64_t removals;
+    /* Entries up to this seq have already caused a permission check of all viewers, if they required one. */
+    uint64_t checked_seq;
     uint32_t member_count;
     struct edge_channel_reacted {
         uint64_t seq, digest;
@@ -68,7 +73,8 @@ typedef struct edge_channels {
 
 void edge_viewer_move(edge_viewer *viewer, edge_viewer_state to);
 void edge_viewer_move_all(edge_channel *channel, edge_viewer_state from, edge_viewer_state to);
-void edge_viewer_remove(edge_core *core, edge_viewer *viewer); /* leaves an empty channel allocated */
+/* Removes the viewer from its channel. Does not free the channel, even if it has no viewers left. */
+void edge_viewer_remove(edge_core *core, edge_viewer *viewer);
 void edge_viewer_set_in_channel(edge_core *core, edge_viewer *viewer, bool in_channel);
 
 #endif

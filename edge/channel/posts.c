@@ -1,6 +1,6 @@
-/* Applies a ChannelPage in this order: first everything that takes access away, then the entries, then new viewers.
- *
- * Sending an event can close a session, which removes that session's viewer from its list. */
+/* Applies the response to a channel read (ChannelPage) in three steps. It stops delivery to the viewers that may
+ * have lost access, sends the new entries, and then activates new viewers. Sending an event can close a session,
+ * which removes that session's viewer from its list, so the loops here must allow for that. */
 #include "edge/channel/posts.h"
 
 #include <stdlib.h>
@@ -70,8 +70,9 @@ static bool set_has(user_set set, const edge_viewer *viewer)
     return bsearch(&viewer->session->user, set.users, set.n, sizeof *set.users, by_id) != NULL;
 }
 
-/* Ends the viewers in this state who are in `users`, or all of them if `users` is NULL. A client that has only focused
- * a group gets no event. */
+/* Removes viewers from the channel, and sends their clients a `posts` event with `ended`. Affects the viewers in
+ * `state` whose user is in `users`. `users` is NULL if the chat is not a channel; all viewers in `state` are then
+ * removed, and only those that knew the chat as a channel get the event. */
 static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *channel, edge_viewer_state state,
                         const user_set *users)
 {
@@ -92,8 +93,9 @@ static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *ch
     event_fini(&ended);
 }
 
-/* A removed user may have joined again, or may still read an open room. So a removal only stops the posts, and the next
- * read decides. */
+/* Stops sending posts to the users that the store reports as removed, and queues a new permission check for them.
+ * They are not dropped at once, because a removed user may have joined again, or the channel may be readable by
+ * non-members. */
 static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const Mesh__ChannelPage *page)
 {
     if (page->n_removed == 0) {
@@ -109,8 +111,10 @@ static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const 
     }
 }
 
-/* Returns true if viewers may have lost access without being listed in page->removed. A `rules` entry can close an open
- * room. It can also show that the chat was a group for a while, and groups do not record removals. */
+/* Returns true if every viewer needs a new permission check, because users may have lost access without being listed
+ * in page->removed. This is the case after a `rules` entry. That entry may have restricted a public channel to its
+ * members. It may also mean that the chat was a group for a while, and the store does not record removals from
+ * groups. */
 static bool needs_recheck(const edge_channel *channel, const Mesh__ChannelPage *page)
 {
     uint64_t skipped_to = page->n_entries > 0 ? page->entries[0]->seq - 1 : page->last_seq;
@@ -136,14 +140,17 @@ static void add_messages(mesh_arena *arena, edge_channel *channel, const Mesh__C
         if (entry->seq <= channel->seq) {
             continue;
         }
-        /* A "delete for me" from the chat's time as a group is private. */
+        /* A "delete for me" entry, written while the chat was still a group, concerns only one user. Send it in the
+         * plain form, which omits the details. */
         bool is_private = entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && entry->n_users > 0;
         Client__Message *message = posts->messages[posts->n_messages++] = mesh_arena_alloc(arena, sizeof *message);
         edge_client_event_message(arena, entry, is_private ? EDGE_FORM_PLAIN : EDGE_FORM_FULL, message);
         channel->seq = entry->seq;
     }
     if (posts->n_messages == 0) {
-        channel->seq = page->last_seq; /* retention has deleted any entries in between */
+        /* Skip to the channel's latest seq. The page has no new entries, so any entries before that seq were deleted
+         * by retention. */
+        channel->seq = page->last_seq;
     }
 }
 
@@ -210,7 +217,8 @@ static void send_posts(const mesh_turn *turn, edge_core *core, edge_channel *cha
          viewer = next) {
         next = TAILQ_NEXT(viewer, link);
         if (edge_sendq_size(&viewer->session->queue) > EDGE_SENDQ_MAX) {
-            /* Joining again sends only last_seq, so the client learns of the gap even if no other post follows. */
+            /* This client reads too slowly, so skip the event and treat the viewer as new. When it is activated
+             * again, the client gets the channel's last_seq and can detect the gap, even if no further post arrives. */
             edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
             mesh_stats_add(core->stats, EDGE_METRIC_CHANNEL_SKIPPED, 1);
         } else {
@@ -243,7 +251,9 @@ static void admit(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 static void apply_no_channel(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 {
     for (edge_viewer_state state = EDGE_VIEWER_CHECKING; state < EDGE_VIEWER_STATES; state++) {
-        end_viewers(turn, core, channel, state, NULL); /* JOINING viewers may be newer than the response */
+        /* The chat is not a channel, so remove the viewers in every state except JOINING. Those may have arrived
+         * after the store responded, so they wait for the next read. */
+        end_viewers(turn, core, channel, state, NULL);
     }
     channel->known = false;
 }
@@ -254,7 +264,8 @@ void edge_posts_apply(const mesh_turn *turn, edge_core *core, edge_channel *chan
         apply_no_channel(turn, core, channel);
         return;
     }
-    /* The positions go backwards if the store was restored from a backup. All viewers then start again. */
+    /* Start from the channel's latest entry on the first read, and also if the store's counters went backwards,
+     * which happens after a restore from a backup. All viewers are then treated as new. */
     if (!channel->known || page->last_seq < channel->seq || page->removals < channel->removals) {
         channel->known = true;
         channel->seq = channel->checked_seq = page->last_seq;
@@ -275,7 +286,9 @@ void edge_posts_apply(const mesh_turn *turn, edge_core *core, edge_channel *chan
         end_viewers(turn, core, channel, EDGE_VIEWER_CHECKING, &denied);
     }
     edge_viewer_move_all(channel, EDGE_VIEWER_RECHECKING, EDGE_VIEWER_ACTIVE);
-    if (TAILQ_EMPTY(&channel->viewers[EDGE_VIEWER_HELD])) { /* otherwise, the next read returns the entries again */
+    /* Send the posts only if no viewer is waiting for another permission check. Otherwise the next read returns the
+     * same entries again. */
+    if (TAILQ_EMPTY(&channel->viewers[EDGE_VIEWER_HELD])) {
         send_posts(turn, core, channel, page);
     }
     admit(turn, core, channel);

@@ -4,7 +4,8 @@
 
 #include "edge/channel/channel_state.h"
 
-/* Afterwards, no viewer is CHECKING or RECHECKING. The channel may have no viewers left, but is not freed. */
+/* Applies `page` to the channel. Afterwards, no viewer is in state CHECKING or RECHECKING. Does not free the
+ * channel, even if it has no viewers left. */
 void edge_posts_apply(const mesh_turn *turn, edge_core *core, edge_channel *channel, const Mesh__ChannelPage *page);
 
 #endif

@@ -9,7 +9,7 @@
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
-#define EDGE_JSON_METADATA_DEPTH 16 /* leaves room for the levels of the enclosing frame */
+#define EDGE_JSON_METADATA_DEPTH 16 /* nesting limit of metadata; lower, so that it fits inside a frame */
 /* Maximum number of commas and opening brackets in a frame. This approximates the number of JSON values, and so
  * bounds the parser's memory. The largest `chat.import` request has about 18,000. */
 #define EDGE_JSON_ELEMENTS 32768

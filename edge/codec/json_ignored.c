@@ -9,7 +9,8 @@
 void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const char *name)
 {
     if (ignored->count < EDGE_JSON_IGNORED_MAX) {
-        /* Repair three more bytes than fit, so that a character that is cut here is never part of the result. */
+        /* Replace invalid UTF-8 in the name, and truncate it to fit. The first step reads three bytes more than can
+         * be stored. If it splits a multi-byte character, the truncation therefore removes the damaged part. */
         uint8_t valid[MESH_UTF8_REPAIRED_MAX(EDGE_JSON_IGNORED_NAME + 3) + 1];
         size_t n = strnlen(name, EDGE_JSON_IGNORED_NAME + 3);
         valid[mesh_utf8_repair((const uint8_t *)name, n, n, valid)] = '\0';
@@ -29,8 +30,9 @@ static bool is_common(const char *key)
     return i < sizeof names / sizeof *names;
 }
 
-/* `path` is empty at the top level, and otherwise ends with a dot. The schema is not recursive, so it bounds the
- * depth. */
+/* Records each key of `object`, at any depth, that `desc` does not define. `path` is the prefix for their names:
+ * empty at the top level, and otherwise ending with a dot. The recursion is bounded because no message in the schema
+ * contains itself. */
 static void find_in(edge_json_ignored *ignored, json_t *object, const ProtobufCMessageDescriptor *desc,
                     const char *path)
 {

@@ -129,7 +129,8 @@ static bool read_message(reader *r, json_t *value, const ProtobufCFieldDescripto
     return true;
 }
 
-/* With 17 digits, jansson writes 19.99 as 19.989999999999998. Use 15 digits unless that would change a number. */
+/* Serializes `object` as compact JSON with sorted keys, into arena. Real numbers get 15 digits, because jansson's
+ * default of 17 turns 19.99 into 19.989999999999998. If 15 digits would change a value, the default is used instead. */
 static char *dump_object(const json_t *object, mesh_arena *arena)
 {
     char *text = json_dumps(object, JSON_COMPACT | JSON_SORT_KEYS | JSON_REAL_PRECISION(15));

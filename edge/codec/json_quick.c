@@ -7,16 +7,16 @@
 #include "edge/codec/json.h"
 #include "mesh/utf8.h"
 
-#define LINE_MAX_BYTES 8192 /* too short to exceed the limits on elements */
+#define LINE_MAX_BYTES 8192 /* a line of this size cannot exceed the element limits, so they need no check */
 #define DEPTH_MAX 8
-#define FIELDS_MAX 64 /* bits in the set of fields that an object has used */
-#define DIGITS_MAX 15 /* such a number is below EDGE_JSON_INT_MAX */
+#define FIELDS_MAX 64 /* maximum fields per message: each has one bit in the mask `seen` */
+#define DIGITS_MAX 15 /* maximum digits of an integer; keeps it below EDGE_JSON_INT_MAX */
 
 static_assert(LINE_MAX_BYTES <= MESH_WIRE_ELEMENTS, "a line must not hold too many array items");
 static_assert(LINE_MAX_BYTES <= EDGE_JSON_ELEMENTS, "a line must not hold too many values");
 
 typedef struct parser {
-    char *at; /* position in a NUL-terminated copy of the line, in which strings are unescaped */
+    char *at; /* current position in a NUL-terminated copy of the line; strings are unescaped in place */
     mesh_arena *arena;
     unsigned depth;
 } parser;
@@ -70,7 +70,8 @@ static bool parse_string(parser *p, char **out)
     return true;
 }
 
-/* Stops at a fraction or an exponent, which the caller then declines in place of a delimiter. */
+/* Parses an unsigned integer of at most DIGITS_MAX digits. It stops before a fraction or an exponent. The caller
+ * then finds no delimiter there, and leaves the frame to jansson. */
 static bool parse_uint(parser *p, uint64_t *out)
 {
     const char *first = p->at;
@@ -135,7 +136,8 @@ static bool parse_key(parser *p, char **key_p)
     return parse_string(p, key_p) && take(p, ':');
 }
 
-/* Parses the value of `key`. Declines an unknown key, and one that is already in the set `seen`. */
+/* Parses the value of `key` into `message`. Returns false for an unknown or duplicate key. `seen` has one bit for
+ * each field that has already been parsed. */
 static bool parse_field(parser *p, const char *key, ProtobufCMessage *message, uint64_t *seen)
 {
     const ProtobufCMessageDescriptor *desc = message->descriptor;
@@ -188,7 +190,8 @@ static bool parse_body(parser *p, ProtobufCMessage *body, bool has_id, uint64_t 
         }
         has_id = has_id || is_id;
     }
-    /* jansson would also store the frame's ID in a field of the body with the same name. */
+    /* If the body has its own field named `id`, leave the frame to the jansson parser. That parser stores the value
+     * both in the frame and in the body, whereas this one sets only the frame's ID. */
     return take(p, '}') && (!has_id || protobuf_c_message_descriptor_get_field_by_name(body->descriptor, "id") == NULL);
 }
 

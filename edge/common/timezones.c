@@ -29,7 +29,8 @@ void edge_timezones_open(edge_timezones *zones, const char *path)
     zones->names = mesh_table_new(NULL);
     char *text = (char *)zones->text.data, *text_end = text + strlen(text);
     for (char *line = text, *end; line < text_end; line = end + 1) {
-        /* With strcspn or strchr, ASan would measure the rest of the file for every line. */
+        /* Find the end of the line with memchr. With strcspn or strchr, AddressSanitizer would scan the whole rest
+         * of the file for every line, which is slow. */
         end = memchr(line, '\n', (size_t)(text_end - line));
         end = end != NULL ? end : text_end;
         *end = '\0';

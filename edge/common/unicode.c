@@ -58,7 +58,7 @@ static bool is_in(utf8proc_int32_t point, utf8proc_int32_t first, utf8proc_int32
     return point >= first && point <= last;
 }
 
-/* In the following functions, the code points end with 0. */
+/* Returns true if p is a flag emoji. Here and in the next functions, p is a 0-terminated array of code points. */
 static bool is_flag(const utf8proc_int32_t *p)
 {
     if (p[0] != BLACK_FLAG) {

@@ -109,7 +109,8 @@ static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session 
     if (ignored->count == 0) {
         return true;
     }
-    mesh_buf_clear(&s->web->ignored); /* a request that waited for its token check is parsed twice */
+    /* Clear the names from an earlier call. A request that waited for its token's revocation check is parsed twice. */
+    mesh_buf_clear(&s->web->ignored);
     edge_json_print_ignored(ignored, &s->web->ignored);
     if (ignored->strict) {
         char why[EDGE_JSON_IGNORED_NAME + 96];
@@ -120,8 +121,8 @@ static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session 
     return !ignored->strict;
 }
 
-/* Parses the request. If it is malformed, or is a write that may have waited during a stall (edge/session/stall.h),
- * responds with an error and returns NULL. */
+/* Parses the request. Responds with an error and returns NULL if the request is malformed. Also rejects a write that
+ * may have been delayed while this process was stalled (edge/session/stall.h). */
 static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
                                     const edge_api_request *call, edge_json_as *as)
 {
@@ -320,7 +321,7 @@ static const char *type_of(const edge_session *s)
                                        : "application/json";
 }
 
-/* Repeats the last response of a long-polling session. */
+/* Fills `reply` with a copy of the session's previous long-poll response, which the client has not acknowledged. */
 static void repeat_response(edge_session *s, edge_reply *reply)
 {
     *reply = (edge_reply){ .caller = s->web->caller, .status = 200, .type = type_of(s) };

@@ -14,14 +14,15 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-/* Returns true if the token or API key is valid, or if the token can wait for its key (edge/core/key_wait.h). Only
- * such a request may have a body larger than EDGE_HELLO_FRAME_MAX. `address` is the client address, as in
- * edge_api_request. */
+/* Returns true if `token` is a valid token or API key. Also returns true if its signing key is unknown but the edge
+ * can still fetch that key (edge/core/key_wait.h). A request needs such a token to send a body larger than
+ * EDGE_HELLO_FRAME_MAX. `address` is the client address, as in edge_api_request. */
 bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
-/* Handles the requests and WebSocket messages whose wait for a key is over (edge/core/key_wait.h). Call this in every
- * turn. Returns the next deadline. */
+/* Handles the HTTP requests and WebSocket messages that were held while the edge fetched token verification keys,
+ * once that fetch is over (edge/core/key_wait.h). Call this in every event loop iteration. Returns the next
+ * deadline. */
 mesh_ms edge_api_request_release_held(edge_core *core, mesh_time now, mesh_out *out);
 /* Stores the next HTTP response that is ready in *reply. In every event loop iteration, call this until it returns
  * false. */

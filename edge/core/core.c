@@ -323,7 +323,9 @@ void edge_core_closed(edge_core *core, edge_session_id session, mesh_time now, m
     }
     log_end(s, now);
     const mesh_turn turn = { now, out, core->arena };
-    edge_acks_flush(&turn, core, s); /* the router ignores an ack that follows the detach */
+    /* Send the session's pending inbox ack before the detach below, because the router ignores an ack that follows
+     * the detach. */
+    edge_acks_flush(&turn, core, s);
     if (s->user != NULL && s->router != MESH_NO_PEER && core->up[s->router]) {
         Mesh__Detach detach = MESH__DETACH__INIT;
         detach.user = s->user;

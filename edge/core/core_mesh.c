@@ -131,7 +131,9 @@ void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *ou
 void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)
 {
     if (core->up[peer]) {
-        edge_core_down(core, peer, now, out); /* the router restarted and lost its sessions and requests */
+        /* The router was already up, so it has restarted and lost its sessions and requests. Handle that as a
+         * disconnect first. */
+        edge_core_down(core, peer, now, out);
     }
     core->up[peer] = true;
     edge_attach_up(core, peer);

@@ -1,4 +1,5 @@
-/* Queue of the input that waits for a fetch of the JWK Set. */
+/* Queues HTTP requests and WebSocket messages whose token has an unknown signing key, while the edge fetches the
+ * identity provider's keys (the JWK Set). */
 #include "edge/core/key_wait.h"
 
 #include <stdlib.h>
@@ -12,7 +13,9 @@ typedef struct held {
     TAILQ_ENTRY(held) link;
     edge_api_request call; /* for a WebSocket message, `caller` is 0 and only `body` is set */
     edge_session_id session;
-    bool late; /* arrived during the fetch, which may therefore have missed its key */
+    /* True if this input arrived while a key fetch was already running. That fetch may be too early to return the
+     * token's key. */
+    bool late;
     size_t size;
     uint8_t bytes[];
 } held;
@@ -147,7 +150,9 @@ mesh_ms edge_key_wait_turn(const mesh_turn *turn, edge_core *core, edge_key_wait
         next = TAILQ_NEXT(h, link);
         bool key_missing = core->key_missing;
         release(turn, core, &h->call, h->session);
-        if (!h->late) { /* this token has had its fetch */
+        /* `release` sets key_missing if the token's key is still unknown, which requests another fetch. Undo that if
+         * the last fetch started after this input arrived, because another fetch would not help. */
+        if (!h->late) {
             core->key_missing = key_missing;
         }
         drop(wait, h);

@@ -1,9 +1,9 @@
-/* Holds input whose token matches no key while the edge fetches the JWK Set. The first token that an identity provider
- * signs with a new key is therefore accepted.
+/* Holds client input whose token matches no known key, while the edge fetches the identity provider's keys (the JWK
+ * Set). This lets the edge accept even the first token that the provider signs with a new key.
  *
- * Input waits only if a fetch is running or the rate limit allows one now. When the fetch ends, or after
- * EDGE_KEY_WAIT_MS, the input is handled in its original order, as if it had just arrived. It never waits twice. Input
- * beyond the limits below is handled at once, so its token is rejected. */
+ * Input is held only if a fetch is running or the rate limit allows one now. When the fetch ends, or after
+ * EDGE_KEY_WAIT_MS, the edge handles the input in its original order, as if it had just arrived. The same input is
+ * never held twice. If the limits below are reached, new input is handled at once, so its token is rejected. */
 #ifndef EDGE_KEY_WAIT_H
 #define EDGE_KEY_WAIT_H
 
@@ -11,7 +11,7 @@
 #include "edge/session/session.h"
 
 #define EDGE_KEY_WAIT_MS 5000
-#define EDGE_KEY_WAIT_MAX 4096 /* HTTP requests and WebSocket messages */
+#define EDGE_KEY_WAIT_MAX 4096 /* maximum HTTP requests and WebSocket messages that are held */
 #define EDGE_KEY_WAIT_BYTES_MAX ((size_t)16 * 1024 * 1024)
 
 typedef enum edge_key_fetch {
@@ -22,18 +22,19 @@ typedef enum edge_key_fetch {
 
 void edge_key_wait_init(edge_core *core);
 void edge_key_wait_fini(edge_core *core);
-/* Reports the state of the fetch. Call this in every turn, before edge_key_wait_turn. */
+/* Reports the state of the key fetch. Call this in every event loop iteration, before edge_key_wait_turn. */
 void edge_key_wait_set_fetch(edge_core *core, edge_key_fetch fetch);
-/* Returns true if input can wait at this time. */
+/* Returns true if new input may be held now, which requires that a key fetch is running or allowed. */
 bool edge_key_wait_is_open(const edge_core *core);
 
-/* Holds a copy of an HTTP request and returns true if its token has to wait. */
+/* If the signing key of `token` has to be fetched, holds a copy of the HTTP request and returns true. */
 bool edge_key_wait_hold_call(const mesh_turn *turn, edge_core *core, const edge_api_request *call, const char *token);
-/* Holds a copy of `frames` and returns true if their first request is a `hello` or `refresh` whose token has to wait.
- * Sets s->waits_for_key. */
+/* Checks whether `first`, the first request in `frames`, is a `hello` or `refresh` whose token's signing key has to
+ * be fetched. If so, holds a copy of `frames`, sets s->waits_for_key and returns true. */
 bool edge_key_wait_hold_first(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *first,
                               mesh_slice frames);
-/* Holds a later message of a session that is waiting. Closes the session if a limit is reached. */
+/* Holds a further message from a session that is already waiting for a key, to preserve the order of its messages.
+ * Closes the session if the queue is full. */
 void edge_key_wait_hold_more(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames);
 /* Discards the held HTTP request of a closed connection, if there is one. */
 void edge_key_wait_forget(edge_core *core, uint64_t caller);

@@ -188,7 +188,8 @@ mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_
     }
     if (s != NULL) {
         if (resume(turn, core, s, first->hello, call)) {
-            /* For server-sent events, the rest is the `focus` that the session already has. */
+            /* Handle the frames after `hello`. For server-sent events, skip them: the only such frame is a `focus`
+             * request, which the resumed session has already handled. */
             take_frames(turn, core, s, is_events(call) ? (mesh_slice){ reader.rest.data, 0 } : reader.rest);
         }
         return MESH_OK;

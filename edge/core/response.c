@@ -169,7 +169,7 @@ static void put_erased(const edge_ctx *ctx, const Mesh__EraseTold *from)
     edge_ctx_reply(ctx, &event);
 }
 
-/* Returns the message for a too_many_chats error that names a user. */
+/* Builds the message for a too_many_chats error. It names the user and the limit that the user has reached. */
 static const char *chat_limit_of(const mesh_turn *turn, const Mesh__Fault *fault)
 {
     enum { SIZE = MESH_QID_MAX + 128 };
@@ -323,7 +323,7 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
 {
     const edge_ctx ctx = { turn, core, r->session, r->client_id };
     const bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
-    /* work on a copy and free r first, because the callback may send requests or close the session */
+    /* Copy r and free it before running its callback, because the callback may send requests or close the session. */
     edge_request done = *r;
     r->saved = (mesh_buf){ 0 };
     if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
@@ -366,8 +366,8 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    /* A request that gets a response before it was sent is a forward of a message. In that case, msg is the response
-     * to the preceding read of the original message. */
+    /* If r has not been sent yet, r is a request to forward a message. The edge reads the original message first,
+     * and msg is the response to that read. */
     const bool was_unsent = r->unsent;
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->response_type)) ||
         (attach && !fault && msg->attached->session != s->id)) {

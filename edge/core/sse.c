@@ -13,7 +13,7 @@ typedef struct event_id {
     Client__Cursor cursor;
     Client__Polled last;
     char session[17];
-    uint64_t channel_seq; /* present only while a channel is watched */
+    uint64_t channel_seq; /* the last channel entry that the client has; 0 unless it watches a channel */
 } event_id;
 
 static bool read_id(mesh_slice text, event_id *id)
@@ -52,7 +52,8 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
     mesh_slice hello = { (const uint8_t *)name, sizeof name - 1 };
     Client__Request *request;
     event_id id;
-    edge_json_ignored ignored = { .count = 0 }; /* an event stream has no response that could name them */
+    /* Collects unknown query parameters. They are discarded, because an event stream has no way to report them. */
+    edge_json_ignored ignored = { .count = 0 };
     if (edge_json_http_parse(hello, true, call->query, (mesh_slice){ 0 }, turn->arena, &request, NULL, &ignored,
                              &error) != MESH_OK) {
         mesh_buf_puts(out, "{}"); /* an invalid frame, so that the client gets an error */

@@ -39,7 +39,8 @@ bool edge_chat_filter_is_set(const Client__Chats *chats)
            chats->no_archived || chats->tag[0] != '\0';
 }
 
-/* A chat whose shard did not respond stays in the list, so that the client knows that the page may be inexact. */
+/* Returns true if the chat's summary matches the filter. A chat whose shard did not respond always matches. The
+ * client then sees it marked `unavailable`, and knows that the page may be inexact. */
 static bool matches(const Client__Chats *filter, const Mesh__Summary *chat)
 {
     bool kind = filter->kind == CLIENT__KIND_FILTER__KIND_FILTER_ANY ||

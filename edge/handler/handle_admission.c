@@ -1,8 +1,7 @@
-/* Handlers for joining a chat, invite links and bans.
- *
- * An invite link's text is the bare chat ID, a dot and a 128-bit secret in hexadecimal. The secret never leaves the
- * edge except in the response to its creator. Other nodes get a hash of the qualified chat ID and the secret, so a link
- * is valid for one chat in one tenant. */
+/* Handlers for joining a chat, invite links and bans. An invite link's text is the chat ID without the tenant, a
+ * dot, and a 128-bit secret in hexadecimal. The edge sends the secret only to the client that created the link.
+ * Routers and stores get a hash of the secret and of the chat ID with its tenant, so a link is valid for one chat in
+ * one tenant. */
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,8 +19,8 @@
 #define SECRET_BYTES 16
 #define BANS_PAGE_MAX 200
 
-/* Returns the qualified chat ID. If it is invalid or the cluster is being upgraded, responds with an error and returns
- * NULL. */
+/* Returns the chat ID with the tenant prefix. Responds with an error and returns NULL if the ID is invalid, or if
+ * some nodes of the cluster do not support channels yet. */
 static char *qualify_chat(const edge_ctx *ctx, const char *id)
 {
     char *chat = edge_upstream_qualify(ctx, id);
@@ -67,7 +66,8 @@ static ProtobufCBinaryData hash_of(mesh_arena *arena, const char *chat, const ui
     return (ProtobufCBinaryData){ MESH_INVITE_HASH, hash };
 }
 
-/* Sets the chat and the hash of `to`. On failure, responds with an error, which never quotes the link. */
+/* Sets the user and chat of `to` from either a chat ID or an invite link. For a link, also sets to->invite_hash. On
+ * failure, responds with an error and returns false. The error never quotes the link, which is a secret. */
 static bool parse_target(const edge_ctx *ctx, const char *chat, const char *invite, Mesh__ChatJoin *to)
 {
     if ((chat[0] == '\0') == (invite[0] == '\0')) {
@@ -192,7 +192,7 @@ void edge_handle_chat_invite(const edge_ctx *ctx, const Client__ChatInvite *requ
     if (to.chat == NULL || !check_until(ctx, request->until_ms)) {
         return;
     }
-    /* The core's seeded generator is predictable, so a secret must come from the system. */
+    /* Generate the link's secret with the system's random source, because core->rand is seeded and predictable. */
     randombytes_buf(secret, sizeof secret);
     invite.hash = hash_of(ctx->turn->arena, to.chat, secret);
     invite.until_ms = request->until_ms;

@@ -1,5 +1,5 @@
-/* Handlers for `chat.convert`, `chat.notify`, `heads` and `chat.get`, and validation of the rules that channels added.
- */
+/* Handlers for `chat.convert`, `chat.notify`, `heads` and `chat.get`. Also validates the fields of `chat.rules` that
+ * need channel support. */
 #include "edge/handler/handle_channel.h"
 
 #include <string.h>

@@ -191,8 +191,9 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
 
 static void request_chats(const edge_ctx *ctx, uint64_t before, uint32_t limit);
 
-/* Skips a page that has only channels that the client does not support. The client would receive an empty page, from
- * which it could not continue. */
+/* Handles a page of the user's chat list. If the page has only channels and the client does not support channels,
+ * requests the next page instead. The client would otherwise receive an empty page, which has no position to
+ * continue from. */
 static bool on_chats(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     if (response->body_case == MESH__MSG__BODY_FAULT || !response->chat_list->has_more) {

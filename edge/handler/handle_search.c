@@ -1,12 +1,12 @@
-/* Handler for `search`.
+/* Handler for `search`. The store runs a search as a history read with a filter. It scans only a few entries per
+ * read, so that a search does not delay other requests for long. The edge sends these reads one after another. It
+ * responds when the page is full, when it has sent EDGE_SEARCH_READS_MAX reads, or when the user's search rate limit
+ * is reached. The response has a cursor to continue from.
  *
- * A store serves a search as a history read with a filter, and scans only a few entries per read, so that it is never
- * kept from messages for long. The edge sends these reads one after another. It responds when the page is full, or
- * when the request or the user's search rate limit allows no further read. The response has a cursor to continue from.
- *
- * A search of all chats follows the user's chat list. A cursor is "INBOX_SEQ.BEFORE.CHAT": continue in CHAT below the
- * seq BEFORE, and then with the chats that are listed below INBOX_SEQ. CHAT is empty between two chats. A cursor grants
- * nothing, because the store authorizes every read. */
+ * A search of all chats follows the order of the user's chat list. A cursor has the form "INBOX_SEQ.BEFORE.CHAT".
+ * The search continues in CHAT with the entries below the seq BEFORE, and then with the chats whose position in the
+ * list is below INBOX_SEQ. CHAT is empty between two chats. A forged cursor gives no access, because the store
+ * authorizes every read. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,8 +54,9 @@ static void respond(const edge_ctx *ctx, const Mesh__SearchState *state)
     edge_ctx_reply(ctx, &event);
 }
 
-/* Sends the next read: of the current chat, or else of the chat list. Returns false if nothing was sent. For the first
- * read of a request, the client has then received an error. */
+/* Sends the search's next store read. It reads the current chat or, if there is none, the next page of the user's
+ * chat list. Returns false if nothing was sent. If that happens on the first read of a request, the client has
+ * already received an error. */
 static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
 {
     Mesh__History history = MESH__HISTORY__INIT;
@@ -120,7 +121,8 @@ static void take_page(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh_
     }
 }
 
-/* Returns true if the fault only means that the user can no longer read a chat of their list. */
+/* Returns true if a search of all chats should skip the current chat after this error, because the user can no
+ * longer read that chat. */
 static bool is_skipped(const Mesh__SearchState *state, const Mesh__Fault *fault)
 {
     return state->all_chats && state->n_chats > 0 && (fault->code == FAULT_NOT_FOUND || fault->code == FAULT_DENIED);

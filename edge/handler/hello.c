@@ -49,7 +49,8 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
         return EDGE_JWT_APP;
     }
     if (!edge_field_check_is_name(core, out->claims.name, MESH_USER_NAME_MAX)) {
-        out->claims.name[0] = '\0'; /* older nodes would reject every request that carries this name */
+        /* Ignore a display name that not every node accepts. Older nodes would reject every request that carries it. */
+        out->claims.name[0] = '\0';
     }
     out->until = now.mono + out->claims.exp_ms + core->token_rules.skew_s * 1000 - now.wall;
     if (device != NULL && out->claims.device[0] != '\0' && strcmp(out->claims.device, device) != 0) {
@@ -223,7 +224,8 @@ bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, c
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {
-        /* Requests are still being held for the previous token. They must not run with a different token. */
+        /* Do not resume this session with a different token. Its requests are still held for the revocation check of
+         * the previous token, and they must not run under the new one. */
         return false;
     }
     use_token(turn, core, s, &in, 0);

@@ -6,7 +6,9 @@
 #include "edge/upstream/field_check.h"
 #include "mesh/msg/content_check.h"
 
-#define PARSED_MAX (8 * MESH_METADATA_MAX) /* bytes that are parsed; whitespace and escapes shrink afterwards */
+/* Maximum size of the metadata as the client sends it. It is larger than MESH_METADATA_MAX, which applies after
+ * whitespace and escapes have been removed. */
+#define PARSED_MAX (8 * MESH_METADATA_MAX)
 
 const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out, mesh_fault *fault)
 {

@@ -127,8 +127,9 @@ static void fail(edge_core *core, const char *why, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
     if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        /* Do not start a backoff if there are too few failures to open the circuit breaker. Do not extend a backoff
-         * that is already running either, because this failed call was made before that backoff began. */
+        /* Return without starting a backoff in two cases. Either there are still too few failures to open the
+         * circuit breaker, or a backoff is already running. In the second case, this call began before the backoff
+         * did, so its failure must not extend the backoff. */
         return;
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
@@ -168,9 +169,9 @@ static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Sends a request that the webhook rejected to the store, as a send_judged message. The store does not save it, and
- * only checks by its hash whether an earlier attempt of the same request was saved. Only that hash matters, so
- * `send` can stand for any request type. It must carry the hash that the store computes for that type. */
+/* Sends a request that the webhook rejected to the store, to find out whether this is a retry of a request that the
+ * store has already saved. The store only compares send->request_hash, and saves nothing. `send` can therefore stand
+ * for any request type, provided that it carries the hash that the store computes for that type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -283,7 +284,9 @@ static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdic
         break;
     case EDGE_VERDICT_REFUSE:
         mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
-        if (profile_text(msg) != NULL) { /* it has no client_msg_id, so there is no earlier attempt to look for */
+        /* Reject a display name or status directly. Unlike a message, it has no client_msg_id, so the store could
+         * not recognize it as a retry. */
+        if (profile_text(msg) != NULL) {
             edge_ctx_error(ctx, FAULT_REFUSED, verdict->text[0] != '\0' ? verdict->text : NULL);
             break;
         }
@@ -362,7 +365,8 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
 }
 
-/* Holds msg. If `checked` is false, msg only waits for the session's earlier messages. */
+/* Adds msg to the session's held messages. If `checked` is true, msg waits for the webhook's verdict. Otherwise it
+ * only waits until the session's earlier messages have been sent. */
 static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
     edge_moderation *b = ctx->core->moderation;
@@ -391,7 +395,9 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
 
 /* ---- messages ---- */
 
-/* The user ID alone is not enough, because end users can choose their IDs. They cannot obtain the claim. */
+/* Returns true if msg is a test message that a user of `parley probe` sends to itself. Such messages skip
+ * moderation. The token must also have the claim `app`, because an end user could choose the probe's user ID but
+ * cannot obtain that claim. */
 static bool is_probe(const edge_session *s, const Mesh__Msg *msg)
 {
     return s->app_claim && !is_change(msg) && !is_of_chat(msg) && strcmp(msg->send->peer, msg->send->user) == 0 &&
@@ -447,7 +453,9 @@ void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on
     const mesh_hook_conf *hook = ctx->core->moderation->hook;
     const char *text = profile_text(msg);
     bool checked = text != NULL && text[0] != '\0';
-    /* A status without text must not overtake a held status, which would then replace it. */
+    /* Hold the update if it has text to check. Also hold an update without text if the session has other held
+     * messages. Otherwise it could overtake an earlier status that is still held, and that older status would then
+     * overwrite it. */
     if (hook != NULL && hook->before_profiles != 0 && !ctx->session->by_key &&
         (checked || !TAILQ_EMPTY(&ctx->session->held))) {
         moderate(ctx, msg, on_response, checked);

@@ -70,13 +70,14 @@ void edge_moderation_fini(edge_core *core); /* all sessions must have been freed
 /* Charges the rate limit for msg and sends it to a router. If moderation applies to msg, it is first held for the
  * webhook's verdict. msg is a send, change, chat_edit or chat_create. On failure, responds with an error. */
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
-/* Like edge_moderation_submit, for a profile, the user_add of a sign-up, or a state_set with a status. The caller
- * charges the rate limit. on_response may be NULL. Its `saved` is the name or status text, NUL-terminated. */
+/* Like edge_moderation_submit, for a mesh message that sets a display name or status text: `profile`, the `user_add`
+ * of a sign-up, or a `state_set` with a status. The caller charges the rate limit. on_response may be NULL.
+ * Otherwise it gets the store's response, with the NUL-terminated name or status text as its argument `saved`. */
 void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
 void edge_moderation_forget(edge_core *core, edge_session *s); /* drops the held messages of s */
 /* handles webhook timeouts; returns the next deadline */
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core);
-/* Prints the last error as a metric. */
+/* Appends a Prometheus metric with the time and reason of the last webhook error, if there was one. */
 void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out);
 
 /* ---- for the I/O layer ---- */

@@ -30,7 +30,8 @@ bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg)
         mesh__begin__init(msg->begin);
     }
     msg->begin->existing_only = true;
-    return edge_handle_channels_ready(ctx); /* an older store would ignore the flag */
+    /* Fail unless every node is upgraded, because an older store would ignore existing_only and create the chat. */
+    return edge_handle_channels_ready(ctx);
 }
 
 bool edge_policy_allows_rename(const edge_ctx *ctx)

@@ -10,8 +10,9 @@
 #define EDGE_POLICY_CREATE_DENIED "Only the application's backend may create chats."
 
 bool edge_policy_allows_create(const edge_ctx *ctx);
-/* For a send with `to`. Only the store knows whether it would create the direct chat, so this may set a flag in
- * msg->begin. Call it after edge_daily_quota_begin. */
+/* Checks a `send` that names a recipient (`to`), which creates the direct chat if it does not exist. Only the store
+ * knows whether it exists. If users may not create chats, this therefore sets msg->begin->existing_only for the
+ * store to enforce. Call this after edge_daily_quota_begin, which replaces msg->begin. */
 bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg);
 bool edge_policy_allows_rename(const edge_ctx *ctx);
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);

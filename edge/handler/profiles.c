@@ -1,4 +1,5 @@
-/* Fetches the profiles that a chat's store has marked with profile_elsewhere. */
+/* Adds missing avatars and metadata to member lists and chat lists. The chat's store sets profile_elsewhere for each
+ * user whose profile is on another shard, and the edge fetches those profiles. */
 #include "edge/handler/profiles.h"
 
 #include <string.h>
@@ -9,7 +10,7 @@
 /* The fields of one member or chat that a profile fills in. */
 typedef struct item {
     char *user;
-    int *missing;              /* the field profile_elsewhere */
+    int *missing;              /* points to the flag profile_elsewhere: the profile still has to be fetched */
     char **avatar, **metadata; /* metadata is NULL in a chat list */
 } item;
 
@@ -41,7 +42,8 @@ static void put_card(const Mesh__Msg *list, const Mesh__Card *card)
     }
 }
 
-/* `saved` is the reply function, followed by the encoded list. */
+/* Copies the fetched profiles into the list, and continues with the next shard. `saved` holds the pointer to the
+ * reply function, followed by the encoded list. */
 static bool on_cards(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     edge_profiles_reply *reply;
@@ -64,7 +66,8 @@ static bool on_cards(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice 
     return true;
 }
 
-/* Collects the missing users of one shard. They no longer count as missing, so each user is requested only once. */
+/* Fills ask->users with the first user in `list` whose profile is missing, and all other such users on the same
+ * shard. Clears their `missing` flag, so that each profile is requested only once. */
 static void take_missing(const edge_ctx *ctx, const Mesh__Msg *list, Mesh__Cards *ask)
 {
     const mesh_ring *ring = ctx->core->ring;

@@ -1,4 +1,4 @@
-/* Decides when a client's ack is forwarded, and sends it. */
+/* Forwards the clients' inbox acks to the routers, either at once or after a short delay that batches them. */
 #include "edge/inbox/acks.h"
 
 #include "edge/common/metrics.h"
@@ -6,15 +6,17 @@
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
 
-/* Delayed acks leave at multiples of this interval on the wall clock, so that those of all edges reach a store
- * together. A longer interval would save few commits, and its larger bursts would delay messages. */
+/* Delayed acks are sent at multiples of this interval on the wall clock. The acks of all edges then reach a store
+ * together and can share a commit. A longer interval would save few commits, and its larger bursts would delay
+ * messages. */
 #define TICK_MS 20
 
 void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t inbox_seq, bool awaited)
 {
     s->acked = inbox_seq;
-    /* The router stops sending at EDGE_CREDIT unacknowledged entries, so a session that nears this limit or is catching
-     * up cannot wait. */
+    /* Send the ack without delay if the client waits for a response to it, is still catching up, or has used half of
+     * its credit. The router stops delivering at EDGE_CREDIT unacknowledged entries, so a delay could stall the last
+     * two cases. */
     if (awaited || s->state != EDGE_LIVE || s->forwarded >= s->acked_sent + EDGE_CREDIT / 2) {
         edge_session_queue_ack(core, s);
     } else {
@@ -30,8 +32,8 @@ void edge_acks_flush(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
     edge_session_unqueue_ack(core, s);
     if (s->router == MESH_NO_PEER || (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_PAUSED)) {
-        /* The session is not subscribed to its inbox, so skip its ack for now. The next attach carries the ack, and the
-         * ack is also queued again when that attach succeeds. */
+        /* Do not send the ack, because the session is not subscribed to its inbox. The next attach carries the ack,
+         * and the ack is also queued again when that attach succeeds. */
         return;
     }
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
@@ -53,7 +55,8 @@ mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_session *s;
     while ((s = TAILQ_FIRST(&core->ack_queue)) != NULL) {
-        /* The clients of a draining edge are about to attach elsewhere, after which their acks would be rejected. */
+        /* Stop at the first ack that is not due yet, unless the edge is draining. Its clients are then about to
+         * reconnect to other edges, after which the router would reject their acks from this edge. */
         if (s->ack_due > turn->now.mono && !core->draining) {
             return s->ack_due;
         }

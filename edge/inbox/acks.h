@@ -9,7 +9,8 @@
 
 #define EDGE_ACK_DELAY_MS 100 /* maximum time for which an ack waits */
 
-/* Records that the client has stored its inbox up to inbox_seq. If `awaited` is set, the ack is not delayed. */
+/* Records that the client has stored its inbox up to inbox_seq. Set `awaited` if the client expects a response to
+ * its ack; the ack is then forwarded without delay. */
 void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t inbox_seq, bool awaited);
 /* Sends the session's queued ack now, if it has one. Call before the session detaches. */
 void edge_acks_flush(const mesh_turn *turn, edge_core *core, edge_session *s);

@@ -119,9 +119,9 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* This attach carries the current token to the store, so normally no further attach is needed for it. The
-     * exception is when an earlier attach is still pending. The router then treats the new attach as a repeat, and
-     * the store may check only the earlier attach's token. */
+    /* Clear token_unsent, because this attach carries the current token to the store for its revocation check. Keep
+     * the flag if an earlier attach is still pending. The router then treats the new attach as a repeat, so the
+     * store may check only the earlier attach's token. */
     s->token_unsent = s->token_unsent && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
@@ -270,7 +270,9 @@ void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, c
     }
     edge_attach_check_live(turn, core, s);
     if (first && !attached->resync && queued == 0 && s->web != NULL && s->web->patient) {
-        s->web->deferred_bytes = edge_sendq_size(&s->queue); /* defer `welcome`; see edge/core/long_poll.h */
+        /* Do not respond to the long poll with only the events queued so far, such as `welcome`. The client asked to
+         * wait for a further event (`hello.patient`; see edge/core/long_poll.h). */
+        s->web->deferred_bytes = edge_sendq_size(&s->queue);
     }
     edge_state_feed_attached(turn, core, s, attached, first);
     edge_attach_check_token(core, s);
@@ -285,10 +287,10 @@ void edge_attach_check_token(edge_core *core, edge_session *s)
 
 void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t fault)
 {
-    /* The router reports that a newer session of this device has replaced s, but its information may be outdated.
-     * The router knows only the attempt counter of the poll that created s. If a later poll has resumed s, the other
-     * session may come from a delayed poll that is older than the resuming one. Attach again with the latest
-     * counter, so that the router can compare again. */
+    /* The router reports that a newer session of this device has replaced the long-polling session s. It decides
+     * this by comparing the client's attempt counters, but it knows only the counter of the poll that created s. If
+     * a later poll has resumed s, then s may in fact be the newer session. Attach again with the latest counter, so
+     * that the router compares again. */
     if (fault == FAULT_REPLACED && s->web != NULL && s->web->attempt > s->attempt) {
         s->attempt = s->web->attempt;
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);

@@ -21,7 +21,8 @@ static void raise_head(edge_session *s, uint64_t head)
 static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Live *live, uint64_t inbox_seq)
 {
     if (edge_client_event_is_membership_change(s, live->entry)) {
-        /* This form names the user, so sessions cannot share it. */
+        /* Encode this membership change separately for s. Its content depends on the session's user, so the encoding
+         * that other sessions share cannot be used. */
         Client__Message message;
         edge_client_event_message_for(turn->arena, s, live->entry, &message);
         message.era = live->era;

@@ -145,7 +145,8 @@ void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *
     bool outdated = s->state_read == EDGE_STATE_READ_STALE;
     s->state_read = EDGE_STATE_READ_NONE;
     if (outdated) {
-        read_next_page(turn, core, s); /* the client's state was reset after this page was requested */
+        /* Discard this page and read again, because the client's state was reset after the page was requested. */
+        read_next_page(turn, core, s);
         return;
     }
     uint64_t upto = page->has_more && page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;

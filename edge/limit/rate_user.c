@@ -81,8 +81,8 @@ static edge_rate_user *rate_of(const mesh_turn *turn, edge_core *core, edge_sess
         TAILQ_REMOVE(&core->idle_user_rates, a, idle);
     }
     a->sessions++;
-    /* Start the session's own bucket at the user's current balance, so that opening a new session does not grant
-     * another burst. */
+    /* Start the session's own bucket with an equal share of the user's current balance, so that opening a new
+     * session does not grant another burst. */
     s->rate_share = a->limit;
     s->rate_share.level = s->rate_share.level > 0 ? s->rate_share.level / a->sessions : 0;
     return s->user_rate = a;
@@ -150,7 +150,9 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
         rows = answer->push_told->n_lines + answer->push_told->n_devices;
         break;
     case MESH__MSG__BODY_DIRECTORY_SCAN:
-        rows = answer->directory_scan->visited / 10; /* most visited rows are only compared, not returned */
+        /* Count a tenth of the rows that the store scanned, because it only compares most of them and does not
+         * return them. */
+        rows = answer->directory_scan->visited / 10;
         break;
     case MESH__MSG__BODY_PRESENCE_QUERY:
         rows = answer->presence_query->n_rest == 0 ? answer->presence_query->n_found : 0;

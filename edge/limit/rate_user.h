@@ -32,17 +32,20 @@
 /* A login costs as much as this many messages. The entries that the client then catches up on are charged
  * separately. */
 #define EDGE_COST_LOGIN 20
-/* The extra cost, in requests, of presenting an unknown invite link or chat to chat.join or chat.peek. */
+/* Extra cost, in requests, of a `chat.join` or `chat.peek` for an unknown chat or invite link. It slows down
+ * guessing. */
 #define EDGE_COST_GUESS 20
 /* The cost, in messages, of a search request's first store read. Each further read costs one message. */
 #define EDGE_COST_SEARCH 5
-#define EDGE_COST_EVENT 2       /* cost of a user's custom event; events thus leave half of the rate for messages */
+/* Cost of a user's custom event, in messages. A user can therefore send events at half the rate of messages. */
+#define EDGE_COST_EVENT 2
 #define EDGE_COST_APP_EVENTS 10 /* this many custom events of an API key's own user cost as much as one message */
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
-/* Charges one store read of a search to the user's search bucket, which never blocks messages. An API key has one too.
- * `first` is true for the first read of a request. Over the limit, sets *after_ms and returns false. */
+/* Charges one store read of a search to the user's search bucket. That bucket is separate, so searches never block
+ * messages. It also applies to API keys. `first` is true for the first read of a request. Over the limit, sets
+ * *after_ms and returns false. */
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms);
 /* Charges a custom event to the user's event bucket. Over the limit, sets *after_ms and returns false. */
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms);

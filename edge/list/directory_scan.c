@@ -1,5 +1,7 @@
-/* Handlers for `user.list`, `user.search` and `chat.list`. They scan the slots in order, one store at a time, until the
- * page is full (store/apply/read/read_directory.c). A cursor has the form SLOT.ID, where ID is the last one visited. */
+/* Handlers for `user.list`, `user.search` and `chat.list`. Users and chats are spread over all slots (hash
+ * partitions). The edge scans the slots in order, one store at a time, until the page is full
+ * (store/apply/read/read_directory.c). A cursor has the form SLOT.ID, where ID is the last user or chat that was
+ * visited in that slot. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,7 +65,8 @@ static void reply(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
 
 static edge_on_response on_step;
 
-/* Later steps are charged to the rate limit by their responses, so that a scan does not fail halfway. */
+/* Sends the next store request of the scan. Only the first request is checked against the user's rate limit, so that
+ * a scan does not fail halfway. Later ones are charged when their responses arrive. */
 static void send_step(const edge_ctx *ctx, Mesh__DirectoryScan scan)
 {
     char tenant[MESH_QID_MAX + 1];

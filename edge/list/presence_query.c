@@ -1,4 +1,5 @@
-/* Handler for `user.presence`. Each step queries the users who share a router and a shard. */
+/* Handler for `user.presence`. The edge queries the listed users in batches, one after another. The users of a batch
+ * have the same router and the same shard. */
 #include "edge/handler/handle_channel.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"

@@ -1,5 +1,6 @@
-/* Handler for `unread`. The user's store returns the sums, and the chats whose counts it does not know exactly, such as
- * subscribed channels. A `heads` request then adds the counts of those chats. */
+/* Handler for `unread`, which returns the user's total unread counts. The user's store responds with the totals that
+ * it knows, and lists the chats for which it has no exact count, such as subscribed channels. The edge gets the
+ * counts of those chats with a `heads` request and adds them. */
 #include <string.h>
 
 #include "edge/handler/handle_channel.h"
@@ -9,7 +10,9 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 
-#define LOAD_STEPS_MAX 64 /* enough for the most chats that a store loads for one user */
+/* Maximum times that the edge asks again while the store is still loading the user's chats. This is enough for the
+ * most chats that a store loads for one user. */
+#define LOAD_STEPS_MAX 64
 
 static void reply(const edge_ctx *ctx, Client__UnreadTotals *totals)
 {
@@ -59,7 +62,8 @@ static void verify(const edge_ctx *ctx, const Mesh__UnreadTotals *from, const Cl
 
 static edge_on_response on_totals;
 
-/* Only the first step is charged to the rate limit. */
+/* Requests the unread totals from the user's store. `step` counts the repeats while the store is still loading. Only
+ * the first request is charged to the rate limit. */
 static void ask_store(const edge_ctx *ctx, unsigned step)
 {
     Mesh__UnreadAsk to = MESH__UNREAD_ASK__INIT;
@@ -99,7 +103,9 @@ static bool on_totals(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
 void edge_unread_totals_handle(const edge_ctx *ctx, const Client__Unread *unread)
 {
     (void)unread;
-    if (!ctx->core->receipts) { /* reads then do not reach the user's shard */
+    /* Without receipts, the user's store does not learn which messages were read, so it cannot count the unread
+     * ones. */
+    if (!ctx->core->receipts) {
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Unread totals require the setting edge.receipts = 1.");
     } else if (edge_handle_channels_ready(ctx)) {
         ask_store(ctx, 0);

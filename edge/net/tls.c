@@ -195,7 +195,8 @@ static mesh_err read_files(SSL_CTX *context, const char *cert, const char *key, 
     if (err == MESH_OK && !completes_handshake(context)) {
         err = refuse(problem, key, "a test handshake failed", "the private key is damaged or of an unsupported type");
     }
-    ERR_clear_error(); /* other users of OpenSSL in this thread must not see these errors */
+    /* Clear OpenSSL's error queue, so that other code in this thread does not see these errors. */
+    ERR_clear_error();
     return err;
 }
 

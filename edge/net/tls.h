@@ -42,8 +42,8 @@ MESH_MUST mesh_err edge_tls_new(const char *cert, const char *key, edge_tls **tl
 void edge_tls_destroy(edge_tls **tls_p);
 
 /* Takes ownership of the accepted socket fd, and sets *plain_p to a nonblocking socket that carries its plaintext.
- * Closing either socket closes the other. `flags` is a set of EDGE_TLS_ALLOW_PLAIN and EDGE_TLS_PROXY. Returns
- * MESH_FULL if descriptors run out; the caller then still owns fd. */
+ * Closing either socket closes the other. `how` is a set of the flags EDGE_TLS_ALLOW_PLAIN and EDGE_TLS_PROXY.
+ * Returns MESH_FULL if descriptors run out; the caller then still owns fd. */
 MESH_MUST mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p);
 
 /* Reloads the certificate for new connections; existing connections are not affected. If the new certificate is

@@ -144,7 +144,8 @@ static void ask_for_tls(const edge_tls_client *c)
     edge_http_date_put(mesh_clock_now().wall, &response);
     mesh_buf_puts(&response, "\r\nthis port speaks TLS: use https://\n");
     uint8_t discard[EDGE_TLS_PIECE];
-    (void)read_plain(c->outside, discard); /* closing with unread data would reset the connection */
+    /* Read and discard the request, because closing a socket with unread data would reset the connection. */
+    (void)read_plain(c->outside, discard);
     (void)write_plain(c->outside, response.data, response.size);
     mesh_buf_fini(&response);
 }

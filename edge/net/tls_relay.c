@@ -35,7 +35,7 @@ struct entry {
     bool closed;      /* closed; freed after the current batch of events */
     bool queued;      /* the entry is in the relay's list `run_queue`, waiting to be served */
     bool blocked;     /* the socket pair is full and is watched for EPOLLOUT */
-    mesh_ms close_at; /* flush deadline; 0 unless linked in `ending` */
+    mesh_ms close_at; /* deadline for flushing the remaining output; 0 unless the entry is in the list `ending` */
     /* The value of client.bytes_written when close_at was set. A higher value means that the client is making
      * progress. */
     uint64_t written_before;

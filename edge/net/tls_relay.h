@@ -33,8 +33,8 @@ edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms);  /* flush_ms is normally E
 void edge_tls_relay_destroy(edge_tls_relay **relay_p); /* blocks for at most EDGE_TLS_STOP_MS */
 
 /* Starts relaying between the socket `client`, to which ssl is bound, and `plain`, one end of a socket pair. Takes
- * ownership of all three. Both sockets must be nonblocking. See edge/net/tls_client.h for `flags`. Safe to call from
- * outside the relay thread. */
+ * ownership of all three. Both sockets must be nonblocking. `how` is a set of the flags in edge/net/tls_client.h.
+ * Safe to call from outside the relay thread. */
 void edge_tls_relay_add(edge_tls_relay *relay, SSL *ssl, int client, int plain, unsigned how);
 edge_tls_counts edge_tls_relay_counts(const edge_tls_relay *relay);
 

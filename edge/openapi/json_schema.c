@@ -44,7 +44,8 @@ static void put_enum(const ProtobufCEnumDescriptor *desc, mesh_buf *out)
 static void put_string(const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     const char *name = field->name;
-    int min = field->label == PROTOBUF_C_LABEL_REPEATED ? 1 : 0; /* an empty field is the same as an absent one */
+    /* Allow an empty ID, which means that the field is absent. An array item must not be empty. */
+    int min = field->label == PROTOBUF_C_LABEL_REPEATED ? 1 : 0;
     mesh_buf_puts(out, "\"type\":\"string\"");
     if (edge_json_schema_is_user(name)) {
         mesh_buf_printf(out, ",\"pattern\":\"^[!-~]{%d,%d}$\"", min, MESH_USER_ID_MAX);

@@ -33,8 +33,8 @@ void edge_json_schema_put_type(const char *member, mesh_buf *out);
 const char *edge_json_schema_description(const ProtobufCMessageDescriptor *of, const char *field);
 /* Returns the heading above a Client__Request__BodyCase in the request table, or NULL if it has no row. */
 const char *edge_json_schema_tag(uint32_t request);
-/* Returns the space-separated fields that a message has wherever it appears. The request table lists those of requests.
- */
+/* Returns the space-separated names of the fields that are required wherever message `of` appears. The required
+ * fields of requests are in the request table instead (edge/auth/request_types.h). */
 const char *edge_json_schema_required(const ProtobufCMessageDescriptor *of);
 /* Returns the maximum length, item count or value of a field of message `of`, or 0 if none is specified. */
 uint32_t edge_json_schema_limit(const ProtobufCMessageDescriptor *of, const char *field);

@@ -59,8 +59,9 @@ static void put_required(edge_json_schemas *to, const ProtobufCMessageDescriptor
     mesh_buf_puts(out, "}}");
 }
 
-/* Appends the schemas for the `required` column of a request, each after a comma. They belong to the request and not to
- * the schema of its protobuf message, because responses share that schema and omit empty fields. */
+/* Appends schemas that require the fields in `needs`, the `required` column of the request table. Each schema
+ * follows a comma. These constraints are kept out of the schema of the protobuf message, because responses share
+ * that schema and omit empty fields. */
 static void put_needs(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, const char *needs, mesh_buf *out)
 {
     char first[32], second[32];
@@ -124,7 +125,9 @@ static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *requ
                     "{\"schema\":{\"allOf\":[",
                     request->name, type->required[0] != '\0' ? "\"required\":true," : "");
     const ProtobufCMessageDescriptor *fields = request->descriptor;
-    if (fields->n_fields > 0) { /* for an empty object, openapi-typescript generates a type that forbids `as` */
+    /* Reference the message's schema only if it has fields. For an empty object, openapi-typescript would generate a
+     * type that forbids the field `as`. */
+    if (fields->n_fields > 0) {
         edge_json_schema_refer(to, fields, out);
         mesh_buf_puts(out, ",");
     }

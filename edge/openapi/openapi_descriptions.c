@@ -55,8 +55,9 @@ const char *edge_json_schema_required(const ProtobufCMessageDescriptor *of)
                                                     : "";
 }
 
-/* Maximum code points of a string, elements of a list, or value of a number. The server counts the grapheme clusters of
- * a name, which JSON Schema cannot express. A name therefore has its byte limit here, which no valid name exceeds. */
+/* The limits that the schemas state: the maximum code points of a string, elements of a list, or value of a number.
+ * The server limits a name by its grapheme clusters, which JSON Schema cannot express. For a name, this table
+ * therefore has the limit in bytes, which no valid name exceeds in code points. */
 static const struct {
     const ProtobufCMessageDescriptor *of;
     const char *field;

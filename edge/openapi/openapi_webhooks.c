@@ -31,7 +31,7 @@ static void put_message(edge_json_schemas *to, mesh_buf *out)
 /* Ends a webhook definition that begin_call started, by closing the JSON objects up to and including requestBody. */
 #define END_CALL "}}}}}"
 
-/* A property whose schema has the given keywords, and one that has only a type. */
+/* Macros for the JSON text of a schema property. PROPERTY takes any schema keywords, and FIELD takes only a type. */
 #define PROPERTY(name, about, keywords) "\"" name "\":{\"description\":\"" about "\"," keywords "}"
 #define FIELD(name, type, about) PROPERTY(name, about, "\"type\":\"" type "\"")
 

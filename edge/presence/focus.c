@@ -55,7 +55,8 @@ static void enqueue(edge_core *core, edge_focus *f, unsigned what)
     f->to_send |= what;
 }
 
-/* Ends the subscription at the router when the chat turns out to be a channel, and renews it for a group. */
+/* Called when an open chat turns out to be a channel, or stops being one. Queues an update for the router. The
+ * update ends the subscription for a channel, whose viewers the router does not track, and renews it for a group. */
 static void on_channel_change(edge_core *core, edge_viewer *viewer)
 {
     edge_focus *f = (edge_focus *)(void *)((char *)viewer - offsetof(edge_focus, viewer));
@@ -198,7 +199,8 @@ void edge_focus_sent(const edge_session *s, const char *chat)
     }
 }
 
-/* Watches an open chat again if the entry shows that it is a channel that the user may read. */
+/* If the inbox entry shows that a chat open in s is a channel that the user may read, starts or restarts the
+ * delivery of its posts. */
 static void watch_if_channel(edge_core *core, edge_session *s, const Mesh__Entry *entry)
 {
     const Mesh__ChannelNotice *notice = entry->channel_notice;
@@ -222,7 +224,8 @@ void edge_focus_entry(edge_core *core, edge_session *s, const Mesh__Entry *entry
             f->removed = out;
             f->shown = false;
             edge_focus_drop_hints(core, f);
-            enqueue(core, f, SEND_FOCUS); /* the router verifies the membership with the store */
+            /* Subscribe again, which makes the router check the user's membership with the store. */
+            enqueue(core, f, SEND_FOCUS);
         }
     }
 }
@@ -290,7 +293,9 @@ static void send_queued(const mesh_turn *turn, edge_core *core, edge_focus *f)
     TAILQ_REMOVE(&core->focuses->queue, f, queue);
     f->to_send = 0;
     if (f->viewer.in_channel && f->router == MESH_NO_PEER) {
-        owner = MESH_NO_PEER; /* routers do not track the viewers of a channel */
+        /* Send nothing. The chat is a channel, whose viewers routers do not track, and there is no old subscription
+         * to end. */
+        owner = MESH_NO_PEER;
     }
     f->router = owner;
     if (owner != MESH_NO_PEER && (what & (SEND_FOCUS | SEND_OFF)) != 0) {

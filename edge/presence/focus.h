@@ -36,7 +36,8 @@ typedef struct edge_focus { /* one session's subscription to one chat */
     /* The latest undelivered `typing` and `read_by` events, encoded. A buffer is empty if there is no update. */
     mesh_buf hints[EDGE_HINT_KINDS];
     bool has_hints;
-    edge_viewer viewer; /* receives the posts if the chat is a channel; the router then has no subscription */
+    /* Receives the posts if the chat is a channel. The edge keeps no focus subscription at the router in that case. */
+    edge_viewer viewer;
     TAILQ_ENTRY(edge_focus) notify_queue; /* linked while has_hints is true */
     TAILQ_ENTRY(edge_focus) of_session;
     TAILQ_ENTRY(edge_focus) all;
@@ -50,9 +51,10 @@ typedef struct edge_focuses { /* all focus subscriptions; one instance per edge 
     struct edge_focus_list all, queue;
     struct edge_focus_list notify_queue; /* subscriptions with undelivered events: edge/presence/hints.c */
     size_t n_notify;
-    edge_pacer pacer;               /* paces notify_queue */
-    edge_token_bucket event_budget; /* deliveries of custom events: edge/presence/chat_event.c */
-    mesh_ms next;                   /* when the next batch may be sent to routers */
+    edge_pacer pacer; /* paces notify_queue */
+    /* rate limit for delivering custom events to clients: edge/presence/chat_event.c */
+    edge_token_bucket event_budget;
+    mesh_ms next; /* when the next batch may be sent to routers */
 } edge_focuses;
 
 void edge_focus_init(edge_core *core);

@@ -55,7 +55,8 @@ static void deliver_batch(const mesh_turn *turn, edge_core *core)
     }
 }
 
-/* Queues the list of users who are typing. The session's own user is listed only when typing on another device. */
+/* Queues a `typing` event with the users who are typing in the chat. The session's own user is listed only if they
+ * are typing on another device. */
 static void put_typing(const mesh_turn *turn, edge_core *core, edge_focus *f, const Mesh__TypingNow *now)
 {
     Client__TypingNow typing = CLIENT__TYPING_NOW__INIT;

@@ -97,7 +97,7 @@ static void put_presence(const mesh_turn *turn, edge_core *core, edge_watch *wat
     }
 }
 
-/* Replaces the subscription list, and responds with the presence of all listed users for whom it is known. */
+/* Replaces the subscription list, and responds with every listed user whose presence is known. */
 void edge_presence_watch(const edge_ctx *ctx, const Client__Watch *watch)
 {
     if (!edge_watch_take(ctx, watch)) {
@@ -130,7 +130,9 @@ mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
     for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->notify_queue)) != NULL; n--) {
         edge_watch_cancel_notify(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
-        if (!watch->slow) { /* skip a slow client; edge_presence_resume queues its list again later */
+        /* Send only to a client that keeps up. For a slow client, edge_presence_resume queues the list again when
+         * its send queue has drained. */
+        if (!watch->slow) {
             put_presence(turn, core, watch, 0, false);
         }
     }
@@ -149,7 +151,7 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
     const edge_session *s = edge_session_find(core, answer->session);
     edge_watch *watch = s != NULL ? s->watch : NULL;
     if (watch == NULL || watch->number != answer->number || answer->places.len != answer->may.len) {
-        return; /* the response is for a list that has since been replaced */
+        return; /* Ignore a response that is malformed, or is for a watch list that the session no longer has. */
     }
     for (size_t i = 0; i < answer->places.len; i++) {
         edge_subscription *sub = answer->places.data[i] < watch->n ? &watch->subs[answer->places.data[i]] : NULL;
@@ -161,9 +163,9 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
         sub->permissions = answer->may.data[i] & PRESENCE_MAY_ALL;
         sub->user->permissions = (sub->user->permissions | sub->permissions) & PRESENCE_MAY_ALL;
         if (!same) {
-            /* The client has not seen the presence that these permissions allow. Keep `delivered` false until the
-             * update is sent, so that the update is not forgotten if the router reports the same permissions again
-             * before that. */
+            /* The permissions are new, or the client has not received this user's presence yet, so queue an update.
+             * Clear `delivered` until the update is sent. If the router reports the same permissions again in the
+             * meantime, the update is then still known to be due. */
             sub->delivered = false;
             mark_changed(core, sub);
         }

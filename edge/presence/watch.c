@@ -109,8 +109,8 @@ void edge_watch_request_permissions(edge_core *core, edge_subscription *sub)
     edge_watch_queue(core, edge_watch_of(sub));
 }
 
-/* Frees a session's list of presence subscriptions. The users in the list stay in the index for now. They are
- * removed only after the edge has told the routers to stop sending their presence. */
+/* Frees a session's list of presence subscriptions. The watched users stay in the index until the edge has told the
+ * routers to stop sending their presence. */
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->subscribe_queued) {
@@ -136,8 +136,8 @@ void edge_watch_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* Returns true if `watch`, the subscription list that is being built, already contains this user. Only the newest
- * subscription to the user needs checking, because any subscription in this list was created last. */
+/* Returns true if `watch`, the subscription list that is being built, already contains this user. It is enough to
+ * check the newest subscription to the user, because this list's subscriptions are newer than all others. */
 static bool is_in(const edge_core *core, const edge_watch *watch, const edge_watched_user *person)
 {
     const edge_subscription *newest = edge_watch_newest(core, person);

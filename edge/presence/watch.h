@@ -68,7 +68,8 @@ typedef struct edge_watch { /* the watch list of one session */
     edge_session *session;
     TAILQ_ENTRY(edge_watch) subscribe_queue; /* linked while subscribe_queued is true */
     TAILQ_ENTRY(edge_watch) notify_queue;    /* linked while notify_queued is true */
-    /* numbers the session's successive lists, from 1, to detect responses for a replaced list */
+    /* Serial number of this list within its session, starting at 1. It identifies router responses that refer to a
+     * list that the client has since replaced. */
     uint32_t number;
     uint32_t index; /* index in edge_watches.lists */
     uint16_t n;

@@ -40,7 +40,7 @@ static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, watch_
         batch->watch.n_users = batch->n - 1;
         MESH_MSG(msg, WATCH, watch, &batch->watch);
         edge_pending_stamp(core, &msg, batch->watch.user);
-        msg.trace = 0; /* not part of a traced request */
+        msg.trace = 0; /* Clear the trace ID, because this message is not part of a single client request. */
         mesh_out_put(turn->out, router, &msg);
         batch->n = 0;
     }
@@ -102,7 +102,9 @@ static void add_downgrade(const mesh_turn *turn, edge_core *core, watch_batch **
     bool nobody = person->newest == 0;
     unsigned may = permissions_of(core, person);
     if (router == MESH_NO_PEER || (!nobody && (may & person->permissions) == person->permissions)) {
-        return; /* The router is down, or a new subscriber needs everything that the router is sending. */
+        /* Send no downgrade. Either the router is down, or a new subscriber needs everything that the router is
+         * sending. */
+        return;
     }
     person->permissions &= (uint8_t)may & PRESENCE_MAY_ALL;
     watch_batch *batch = batch_of(turn, open, router, nobody);
@@ -127,7 +129,9 @@ static void flush_downgrades(const mesh_turn *turn, edge_core *core)
             send_downgrades(turn, core, (mesh_peer)(i / 2), i % 2 != 0, open[i]);
         }
     }
-    for (size_t i = 0; i < n; i++) { /* free the users only now, because the batches pointed to their IDs */
+    /* Free the users that have no subscribers left. This must follow the sending above, because the batches point to
+     * the users' IDs. */
+    for (size_t i = 0; i < n; i++) {
         if (all->downgrades[i]->newest == 0) {
             edge_watch_remove(core, all->downgrades[i]);
         }

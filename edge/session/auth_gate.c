@@ -90,7 +90,8 @@ void edge_auth_gate_expire(const mesh_turn *turn, edge_core *core, edge_session 
     if (id != 0) {
         edge_session_error(turn, core, s, id, FAULT_UNAVAILABLE, NULL);
     }
-    /* recheck s->gate, because sending an error can close a slow session */
+    /* Fail the held requests that have an ID, and keep holding the others. Check s->gate each time, because sending
+     * an error can close a slow session and free its gate. */
     while (s->gate != NULL && edge_auth_gate_next(&rest, &id, &frame)) {
         if (id != 0) {
             edge_session_error(turn, core, s, id, FAULT_UNAVAILABLE, NULL);

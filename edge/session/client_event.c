@@ -181,8 +181,9 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
     return to;
 }
 
-/* In a channel, a new admin was a subscriber, and a demoted admin becomes one. A new owner may have been on the staff.
- * The user of an API key is on the staff with any role. */
+/* Returns true if the entry promotes the session's user from subscriber to admin of a channel, or demotes them back.
+ * Only owners, admins and the users of API keys (the staff) are full members of a channel. Two role changes are
+ * excluded. A new owner may already have been an admin, and the user of an API key is on the staff in any role. */
 static bool is_own_staff_change(const edge_session *s, const Mesh__Entry *entry)
 {
     if (s->key_user != NULL && strcmp(s->key_user, s->user) == 0) {
@@ -201,7 +202,9 @@ bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__E
     if (!converts || (s->features & EDGE_FEATURE_CHANNELS) != 0) {
         return false;
     }
-    /* A conversion to a channel lists the staff. A conversion to a group lists the former subscribers. */
+    /* The entry converts a group to a channel, or back. A conversion to a channel lists the users who stay full
+     * members, so the user becomes a subscriber if not listed. A conversion to a group lists the former subscribers,
+     * so the user becomes a full member if listed. */
     bool listed = false;
     for (size_t i = 0; i < entry->n_users && !listed; i++) {
         listed = strcmp(entry->users[i], s->user) == 0;
@@ -262,7 +265,9 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     }
     Mesh__Entry good = *from;
     const Mesh__Entry *entry = &good;
-    mesh_content_repair(&good, arena); /* older store versions committed content without validating it */
+    /* Repair invalid content in a copy of the entry, because older store versions committed content without
+     * validating it. */
+    mesh_content_repair(&good, arena);
     client__message__init(out);
     out->chat = edge_client_event_bare(entry->chat);
     out->seq = entry->seq;

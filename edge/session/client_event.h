@@ -19,13 +19,15 @@ edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
-/* Returns true if the entry is a conversion or role change by which the user starts or stops being a subscriber, and
- * the client lacks the feature "channels". That client receives the entry as the user's removal or addition. */
+/* Returns true if s must receive the entry as the removal or addition of its own user. This applies to clients
+ * without the feature "channels", which cannot represent a channel subscriber. It is the case when a role change, or
+ * a conversion between group and channel, makes the user start or stop being a subscriber. */
 bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry);
 /* Converts the entry to the form that this session receives. */
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
                                    Client__Message *out);
-/* A client without the feature "channels" sees a channel only if its user is on the staff, and sees it as a group. */
+/* Returns true if the chat belongs in the chat list of s. A client without the feature "channels" sees a channel
+ * only if its user is the owner or an admin, and sees it as a group. */
 bool edge_client_event_is_listed(const edge_session *s, const Mesh__Summary *chat);
 /* Removes the channels that the client does not support from `summaries`, which were converted from `chats`. Returns
  * the number that remain. */

@@ -34,8 +34,9 @@ struct edge_core {
     mesh_buf file_use_results;      /* queue of edge_media_use_result: results of file usage queries */
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
-    bool key_missing;               /* a token matched no key since the last call of edge_core_clear_key_missing */
-    struct edge_key_wait *key_wait; /* input that waits for a new key: edge/core/key_wait.h */
+    bool key_missing; /* a token matched no key since the last call of edge_core_clear_key_missing */
+    /* client input that is held while a token verification key is fetched: edge/core/key_wait.h */
+    struct edge_key_wait *key_wait;
     edge_api_keys api_keys;
     int64_t rate, burst;
     mesh_ms heartbeat_ms, ttl_ms, drain_ms;

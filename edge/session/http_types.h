@@ -31,7 +31,7 @@ typedef struct edge_reply {
     unsigned status;   /* HTTP status */
     uint32_t after_ms; /* delay for Retry-After; 0 omits the header */
     const char *type;  /* Content-Type of the body */
-    const char *allow; /* the Allow header of status 405; NULL if the request needs POST */
+    const char *allow; /* value of the Allow header for status 405; NULL if the allowed method is POST */
     /* One frame, or any number of frames for a long poll. The code that sends the response frees it. */
     mesh_buf body;
 } edge_reply;
@@ -39,7 +39,8 @@ typedef struct edge_reply {
 typedef struct edge_poll_cursor { /* the sync position that the client has after receiving one poll response */
     bool has_cursor;
     uint64_t era, inbox_seq, state_seq;
-    uint64_t channel_seq; /* server-sent events: the position in the watched channel */
+    /* server-sent events only: seq of the last entry that the client has from its watched channel */
+    uint64_t channel_seq;
 } edge_poll_cursor;
 
 /* State of an HTTP session. Fields marked "poll" apply only to long polling. */
@@ -73,7 +74,8 @@ typedef struct edge_http_session {
     bool as_other;                       /* an API key acts for a user other than its own */
     char *erase;                         /* user to erase at erase_at, or NULL: edge/api/api_users.h */
     mesh_ms erase_at;
-    mesh_buf ignored; /* single request: the output of edge_json_print_ignored, for the response */
+    /* Single request: JSON text that lists the request's unknown fields, which is added to the response. */
+    mesh_buf ignored;
 } edge_http_session;
 
 #endif

@@ -147,14 +147,16 @@ struct edge_session {
     /* The store may not have received the current token for its revocation check, so the session must attach again. */
     bool token_unsent;
     bool attach_pending; /* an attach has been sent, and none has succeeded since */
-    bool waits_for_key;  /* input is held: edge/core/key_wait.h */
+    /* The session's input is held while the edge fetches its token's signing key (edge/core/key_wait.h). */
+    bool waits_for_key;
     uint64_t hello_id;
     uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
     unsigned features; /* edge_feature bits */
     unsigned rights;   /* edge_right bits (edge/auth/permissions.h) */
     bool by_key;       /* authenticated with an API key */
-    char *key_user;    /* the own user of the API key, with its tenant; NULL for a user token */
-    bool app_claim;    /* the token has the claim `app` and is signed with the token key */
+    /* The user that the session's API key belongs to, with the tenant prefix. NULL for a user token. */
+    char *key_user;
+    bool app_claim; /* the token has the claim `app`, and the application itself signed it */
 
     bool has_cursor; /* the inbox position is known, from the client's hello or the router's response */
     bool attached_once;
@@ -163,7 +165,7 @@ struct edge_session {
     uint64_t forwarded; /* last inbox entry sent to the client */
     uint64_t acked;     /* last inbox entry that the client has stored */
     uint64_t acked_sent;
-    mesh_ms ack_due; /* when the queued ack is sent; 0: in this turn */
+    mesh_ms ack_due; /* when to send the queued ack; 0 means in this event loop iteration */
     uint64_t head;   /* latest known inbox entry */
     /* The latest inbox entry at the time of the attach. The client gets `live` when `forwarded` reaches it. */
     uint64_t live_at;
@@ -221,10 +223,11 @@ void edge_session_move(edge_session *s, edge_state to);
 /* Schedules the timeout check of s for its next deadline. Call this after any change that can make a deadline
  * earlier. */
 void edge_session_schedule(edge_core *core, edge_session *s);
-/* Queues the client's latest ack for the router, unless it is already sent. It is sent at the end of this turn. */
+/* Queues the client's latest ack for the router, unless the router already has it. The ack is sent at the end of
+ * this event loop iteration. */
 void edge_session_queue_ack(edge_core *core, edge_session *s);
-/* Like edge_session_queue_ack, but the ack is sent at `due`, unless it is already queued. It also waits
- * for the acks that were deferred before it. */
+/* Like edge_session_queue_ack, but delays the ack until `due`. Does nothing if an ack of s is already queued.
+ * Delayed acks are sent in the order in which they were queued. */
 void edge_session_defer_ack(edge_core *core, edge_session *s, mesh_ms due);
 void edge_session_unqueue_ack(edge_core *core, edge_session *s);
 /* Returns true if the client has explicitly reported that the user is active. Messages delivered to it then count as

@@ -1,4 +1,4 @@
-/* Formats bans from the tenant for clients. */
+/* Converts a tenant-wide user ban to the error message and the event that clients receive. */
 #include "edge/session/user_ban.h"
 
 #include <time.h>

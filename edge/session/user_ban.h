@@ -1,4 +1,4 @@
-/* What clients see of a ban from the tenant (store/apply/user/user_ban.h). */
+/* The error message and the event with which clients learn of a tenant-wide user ban (store/apply/user/user_ban.h). */
 #ifndef EDGE_USER_BAN_H
 #define EDGE_USER_BAN_H
 
@@ -7,7 +7,8 @@
 
 /* Returns the message of the error `banned`, allocated from arena. until_ms is 0 for a permanent ban. */
 const char *edge_user_ban_message(mesh_arena *arena, uint64_t until_ms);
-/* The result points into the arena and into `ban`. Returns NULL if `ban` is NULL. */
+/* Converts the store's ban record to its client form. The result points into the arena and into `ban`. Returns NULL
+ * if `ban` is NULL. */
 Client__TenantBan *edge_user_ban_event(mesh_arena *arena, const Mesh__UserBan *ban);
 
 #endif

@@ -1,4 +1,4 @@
-/* Validates the size and syntax of request fields, and words the error messages. */
+/* Validates the size and syntax of request fields, and formats the error messages. */
 #include "edge/upstream/field_check.h"
 
 #include <inttypes.h>
@@ -52,7 +52,8 @@ const char *edge_field_check_text(const edge_ctx *ctx, const char *field, const 
     return n > max ? say(ctx, "%s: is %zu characters long; the limit is %zu", field, n, max) : NULL;
 }
 
-/* Nodes below level 7 count code points, and reject or drop a name that has more than max of them. */
+/* Returns true if every node of the cluster accepts the length of this name. Nodes below feature level 7 count code
+ * points instead of grapheme clusters, and reject or drop a name that has more than `max` of them. */
 static bool fits_cluster(const edge_core *core, const char *name, size_t max)
 {
     size_t n;
@@ -148,7 +149,8 @@ static bool has_level(const edge_ctx *ctx)
 
 static uint32_t refuse_wide(const edge_ctx *ctx, const mesh_wide_value *value, uint32_t fault)
 {
-    /* The edge has just started, and does not know yet whether all nodes are upgraded. */
+    /* Fail with a temporary error if the edge has not received the hash ring yet. It has just started, and does not
+     * know whether all nodes are upgraded. */
     if (mesh_ring_epoch(ctx->core->ring) == 0) {
         edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
         return FAULT_UNAVAILABLE;

@@ -83,7 +83,8 @@ static void start_waiting(const mesh_turn *turn, edge_core *core, edge_request *
     }
 }
 
-/* Describes the session's API key to the store. Returns NULL for a user token. */
+/* Builds the description of the session's API key that is sent to the store with each request. Returns NULL if the
+ * session has a user token, or if some nodes are too old to support the field. */
 static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_core *core, const edge_session *s)
 {
     if (s->key_user == NULL || mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_CHANNELS) {

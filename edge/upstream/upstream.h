@@ -11,8 +11,9 @@
  * invalid. */
 char *edge_upstream_qualify(const edge_ctx *ctx, const char *id);
 char *edge_upstream_qualify_user(const edge_ctx *ctx, const char *id); /* the same for a user ID */
-/* Returns an ID of the session's tenant in the slot, which is below MESH_SLOTS. Routers forward by key, so a scan needs
- * one to reach a slot. It takes MESH_SLOTS hashes on average. The result is allocated in turn->arena. */
+/* Returns a made-up ID in the session's tenant that hashes to `slot`, which must be below MESH_SLOTS. Routers
+ * forward requests by key, so a scan needs such an ID to address a slot. Finding one takes MESH_SLOTS hash
+ * computations on average. The result is allocated in turn->arena. */
 char *edge_upstream_key_in_slot(const edge_ctx *ctx, uint32_t slot);
 /* Charges the rate limit and sends msg. On failure, responds with busy, rate_limited or unavailable and returns
  * NULL. */

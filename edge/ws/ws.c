@@ -211,7 +211,8 @@ static void drop_lws_log(int level, const char *line)
 static void on_lws_signal(void *handle, int signum)
 {
     (void)handle;
-    (void)signum; /* mesh/loop.c handles signals; without this callback, lws would stop on SIGTERM */
+    /* Do nothing: mesh/loop.c handles signals. Without this callback, libwebsockets would stop on SIGTERM. */
+    (void)signum;
 }
 
 static struct lws_protocols protocol(const char *name)

@@ -107,7 +107,8 @@ static void check_liveness(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 /* Writes one fragment. Returns false on a socket error. */
 static bool write_piece(edge_ws *ws, edge_ws_socket *s, mesh_slice pending, mesh_time now)
 {
-    /* The core returns the rest of the same message until all of it is written. */
+    /* Write the start of `pending` as one fragment. The core keeps returning the rest of the same message until all
+     * of it is written, so this fragment is the last one if it covers all of `pending`. */
     size_t size = mesh_min(pending.size, EDGE_WS_PIECE);
     bool last = size == pending.size;
     int how = s->mid_message ? LWS_WRITE_CONTINUATION : s->kind == EDGE_JSON ? LWS_WRITE_TEXT : LWS_WRITE_BINARY;
