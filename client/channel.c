@@ -49,7 +49,8 @@ void client_channel_cancel(client_session *s, client_view *view)
     }
 }
 
-/* Fetches what is still missing. Reports the end of the live posts once nothing more can be fetched. */
+/* Requests the channel's missing entries. If the server has ended the live posts and no request is pending, reports
+ * that end to the application. */
 static void settle(client_session *s, const char *chat)
 {
     client_view *view = client_session_view(s, chat);
@@ -63,8 +64,9 @@ static void settle(client_session *s, const char *chat)
     }
 }
 
-/* Delivers the entries that follow the view's position. The server may omit entries from a history page, for example
- * after they expire, so only live entries must be consecutive. */
+/* Passes the entries after view->after to the application, and advances view->after. A live post that would leave a
+ * gap is skipped, and repair() fetches it later. A history page (is_page) may have gaps, because the server omits
+ * some entries, such as expired ones. */
 static void deliver(client_session *s, const char *chat, Client__Message *const *messages, size_t n, bool is_page)
 {
     client_view *view;
@@ -85,7 +87,7 @@ void client_channel_on_posts(client_session *s, const Client__Posts *posts)
 {
     client_view *view = client_session_view(s, posts->chat);
     if (!view) {
-        return; /* sent before the server learned that the chat was closed */
+        return; /* the server sent these posts before it learned that the client had closed the chat */
     }
     size_t n = posts->n_messages;
     if (view->after == 0) {
@@ -117,8 +119,9 @@ bool client_channel_take_page(client_session *s, const Client__Event *event)
     snprintf(chat, sizeof chat, "%s", view->chat);
     view->repair_id = 0;
     if (event->body_case != CLIENT__EVENT__BODY_PAGE) {
-        /* The user may no longer read the channel, or the server asks for a long delay. In the second case, the next
-         * live event starts another request. */
+        /* The `history` request failed, so stop fetching the missing entries. Either the user may no longer read the
+         * channel, or the server asked for a long retry delay. In the second case, the next live event starts
+         * another request. */
         view->head = view->after;
     } else if (event->page->n_messages == 0) {
         view->head = view->after = mesh_max(view->after, event->page->last_seq); /* the entries have expired */
@@ -135,8 +138,10 @@ void client_channel_on_inbox(client_session *s, const Client__Message *m)
     if (!view) {
         return;
     }
-    /* A `rules` or `role` entry can be a former subscriber's first inbox entry. The posts before it may not have been
-     * sent live yet, and after a conversion to a group they never will be. */
+    /* Fetch any posts that are missing before a `rules` or `role` entry. A subscriber receives posts live, not
+     * through the inbox. Such an entry can switch the user to inbox delivery, by changing the user's role or by
+     * converting the channel to a group. The server may not have sent the earlier posts live yet, and after a
+     * conversion it never will. */
     bool may_be_first =
         m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ROLE;
     if (may_be_first && view->head > 0 && m->seq > view->after + 1) {
@@ -151,10 +156,12 @@ void client_channel_on_inbox(client_session *s, const Client__Message *m)
     bool converted = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES && m->channel != view->streaming;
     if (converted || (subscribed && !view->streaming) || (view->ended && m->seq > 0)) {
         view->ended = false;
-        client_session_put_focus(s, view->chat, false); /* the server decides at `focus` what it sends for a chat */
+        /* Send `focus` again. The server decides whether to send a chat's posts live only when it receives `focus`. */
+        client_session_put_focus(s, view->chat, false);
     }
     if (subscribed && view->streaming) {
-        view->head = mesh_max(view->head, m->notice->last_seq); /* reveals the loss of the newest posts */
+        /* The notice carries the channel's last seq. If the newest live posts were lost, repair() fetches them. */
+        view->head = mesh_max(view->head, m->notice->last_seq);
         repair(s, view);
     }
 }

@@ -11,8 +11,8 @@ void client_files_raise(unsigned files)
     }
     rlim_t want = (rlim_t)files + 256;
     if (limit.rlim_cur < want || limit.rlim_cur > 1000000) {
-        /* This also lowers a very high limit. libwebsockets allocates one table entry per permitted descriptor, and
-         * falls back to a small table if the limit exceeds 10 million. */
+        /* Set the limit to `want`, even if that lowers a very high limit. libwebsockets allocates one table entry
+         * per permitted descriptor, and falls back to a small table if the limit exceeds 10 million. */
         limit.rlim_cur = limit.rlim_max < want ? limit.rlim_max : want;
         setrlimit(RLIMIT_NOFILE, &limit);
     }

@@ -24,7 +24,8 @@ void client_session_put_focus(client_session *s, const char *chat, bool off)
     Client__Focus focus = CLIENT__FOCUS__INIT;
     focus.chat = (char *)chat;
     focus.off = off;
-    /* Without `known`, every long poll that starts a new session would return at once with the first `posts` event. */
+    /* Report the last post that the client already has. Otherwise the server sends an initial `posts` event, and
+     * every long poll that starts a new server session would return at once. */
     const client_view *view = client_session_view(s, chat);
     focus.known = view && view->streaming ? view->after : 0;
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -172,8 +173,8 @@ void client_session_activity(client_session *s, Client__Activity activity)
 
 void client_session_resubscribe(client_session *s)
 {
-    /* The hello already reported the activity. Send it again, because the server suppresses push notifications only
-     * in response to a separate request. */
+    /* Send the user's activity in its own request, although the hello already reported it. The activity in a hello
+     * does not make the server suppress push notifications; only this request does. */
     if (s->has_activity) {
         put_activity(s);
     }

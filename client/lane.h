@@ -21,9 +21,9 @@ typedef enum client_lane_kind {
 
 typedef struct client_lane {
     client_lane_kind kind;
-    /* True if the request awaits a retry after `unavailable` or in slow mode. It then blocks only the later requests in
-     * its own lane. Messages addressed to a user ID and messages addressed to the direct chat with that user are in
-     * different lanes, so one kind can overtake the other in this case. */
+    /* True if the request awaits a retry because the server was unavailable or the chat is in slow mode. The request
+     * then blocks only the later requests in its own lane. As a result, a message addressed to a user ID can
+     * overtake a stuck message addressed to the direct chat with that user, and vice versa. */
     bool stuck;
     bool limited; /* the request was rate limited; later ones wait, since they would be rejected too */
     uint64_t key; /* hash of the chat or user ID; all CLIENT_LANE_ALL requests share one key */

@@ -18,12 +18,14 @@ struct client_poll {
     bool queue_has_request; /* `queue` contains a request that expects a response */
     bool pinged;
     bool in_flight; /* a poll is in flight */
-    bool has_asked; /* the last poll contained a request or the first hello, so the server responds promptly */
-    bool lost;      /* the previous poll got no response */
+    /* True if the last poll contained a request or the first hello. The server responds to such a poll promptly. */
+    bool has_asked;
+    bool lost; /* the previous poll got no response */
     mesh_ms sent_at;
     mesh_ms next_at;
     unsigned new_sessions; /* number of consecutive responses that started a new server session */
-    unsigned empty;        /* how many of those, in a row, delivered nothing besides the session start */
+    /* number of consecutive responses that started a new server session and delivered no other events */
+    unsigned empty;
 };
 
 client_poll *client_poll_new(void)
@@ -141,7 +143,8 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     hello->attempt = p->attempt;
     hello->cursor = at.known ? &cursor : NULL;
     hello->last = p->session ? &last : NULL;
-    /* If the last poll started a new session, ask the server not to respond with only a welcome. */
+    /* If the last poll started a new server session, this one may start another. Set `patient`, so that the server
+     * holds its response until it has more to send than the welcome. */
     hello->patient = p->new_sessions > 0;
     client_frame_put(body, request);
 }
@@ -195,7 +198,8 @@ bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, 
     mesh_buf_fini(&p->sent);
     mesh_arena_reset(arena);
     if (client_frame_last(frames, arena, &event) != MESH_OK || event->body_case != CLIENT__EVENT__BODY_POLLED) {
-        /* The response does not end with a `polled` event, so it is an error or malformed. The session handles both. */
+        /* The response does not end with a `polled` event, so it is an error or malformed. Return true to pass it to
+         * the session, which handles both cases. */
         return true;
     }
     const Client__Polled *polled = event->polled;

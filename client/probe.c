@@ -43,7 +43,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         snprintf(p->chat, sizeof p->chat, "%s", event->ack->chat);
         p->sent_seq = event->ack->seq;
     } else if (id == p->send_id) {
-        p->send_id = 0; /* the send was rejected; on_live may send it again */
+        p->send_id = 0; /* the server rejected the probe message; on_live may send it again */
     }
 }
 
@@ -66,7 +66,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (through(p) || stopped || now.mono >= p->until || mesh_loop_stopping()) {
         mesh_loop_stop(p->loop);
     }
-    /* A callback later in this event loop iteration may complete the probe, so check again soon. */
+    /* A callback later in this event loop iteration may complete the probe, so check again in 20 ms. */
     return mesh_earlier(p->until, now.mono + 20);
 }
 

@@ -220,7 +220,7 @@ static void count_hello(client_session *s, mesh_ms now)
 void client_session_opened(client_session *s, mesh_ms now)
 {
     if (s->state == CLIENT_READY) {
-        forget_connection(s); /* the new connection replaces the old one */
+        forget_connection(s); /* the new connection replaces the old one, so requeue the requests in flight */
     } else if (s->state != CLIENT_CONNECTING) {
         return; /* the session has abandoned this attempt and will request a close */
     }

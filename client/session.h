@@ -104,11 +104,13 @@ typedef struct client_handler {
     void (*presence)(void *arg, const Client__Presence *presence);
     /* Called for an inbox entry whose `notice` is set. The cursor already includes it. */
     void (*notice)(void *arg, const Client__Message *message);
-    /* Called with the rest of a `posts` event: the channel's last seq, member count and reactions, or `ended`.
-     * `messages` is always empty. `ended` is also reported if opening another chat closes the channel. */
+    /* Called with the parts of a `posts` event other than its entries: the channel's last seq, member count and
+     * reactions, or `ended`. `messages` is always empty, because entries go to the `message` callback. `ended` is
+     * also reported if the session closes the channel to stay within CLIENT_FOCUS_MAX open chats. */
     void (*posts)(void *arg, const Client__Posts *posts);
-    /* Called once for each seq in ChatState.hidden, before `changes`. If that message arrives later, the session
-     * delivers it as deleted. */
+    /* Called once for each message that the user deleted with `for_me` while not a member of the chat
+     * (ChatState.hidden). It runs before the `changes` callback. If that message arrives later, the session delivers
+     * it as deleted. */
     void (*hidden)(void *arg, const char *chat, uint64_t seq);
     /* Called when a rate limit, such as slow mode, delays request `id` by more than CLIENT_SLOWED_MS. */
     void (*slowed)(void *arg, uint64_t id, const Client__Error *error);

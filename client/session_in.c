@@ -68,7 +68,8 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
 
 static void on_welcome(client_session *s, const Client__Welcome *welcome)
 {
-    if (s->state == CLIENT_READY) { /* a second welcome: the server started a new session, so resend requests */
+    /* A second welcome means that the server started a new session, so resend the pending requests. */
+    if (s->state == CLIENT_READY) {
         s->counts.repeats += client_requests_rewind(&s->requests);
         s->ping_id = 0;
         s->oldest_sent = MESH_NEVER;

@@ -13,13 +13,17 @@
 
 typedef struct client_view { /* an open chat */
     char *chat;
-    uint64_t after;     /* seq of the last entry that needs no delivery as a live post; 0 if unknown */
+    uint64_t after;     /* the session delivers live posts after this seq; 0 if the position is not known yet */
     uint64_t head;      /* highest seq that is known to exist */
     uint64_t repair_id; /* ID of the pending `history` request for the entries after `after`; 0 if none */
-    bool tracking;      /* the application expects every entry after `after`, so the inbox must not skip it ahead */
-    bool streaming;     /* the server sends `posts` events for this chat */
-    bool ending;        /* the server has ended the live posts, and the application has not been told yet */
-    bool ended;         /* the live posts have ended, so `focus` is not resent until the inbox has news of the chat */
+    /* True if the application expects every entry after `after`. An inbox entry then advances `after` only if it is
+     * the very next entry. */
+    bool tracking;
+    bool streaming; /* the server sends `posts` events for this chat */
+    bool ending;    /* the server has ended the live posts, and the application has not been told yet */
+    /* True once the server has ended the live posts. The session then does not resend `focus` for this chat until an
+     * inbox entry of the chat arrives. */
+    bool ended;
 } client_view;
 
 struct client_session {
@@ -65,7 +69,8 @@ struct client_session {
     mesh_ms heartbeat;
     mesh_ms last_in;
     mesh_ms last_out;
-    /* When the first request was sent since data last arrived; MESH_NEVER if no request was sent since then. */
+    /* Send time of the first request since the session last received any data, or MESH_NEVER if there is no such
+     * request. It is used to detect a server that has stopped responding. */
     mesh_ms ask_at;
     mesh_ms ack_at; /* when the next ack is due; MESH_NEVER if none */
     /* When to send an extra ping that checks for lost inbox entries; MESH_NEVER if none is planned. */

@@ -34,7 +34,8 @@ struct client_socket {
     uv_loop_t *loop;
     client_wires *wires;
     uv_prepare_t prepare;
-    uv_idle_t idle; /* Active while any connection waits to be serviced, which keeps the loop from blocking. */
+    /* An idle handle that keeps the loop from blocking. It is active while any connection is in `marked`. */
+    uv_idle_t idle;
     conn_list marked;
     conn_list batch;  /* the connections that are being serviced in this loop iteration */
     conn_list parked; /* connections that wait because too many handshakes are in progress */

@@ -19,7 +19,8 @@
 #include "mesh/num.h"
 
 struct client_transport {
-    client_transport_conf conf; /* its url and local pointers may be stale; use the copies below */
+    /* conf.url and conf.local may dangle after client_transport_new; use the copies below */
+    client_transport_conf conf;
     client_url url;
     client_url poll_url;
     char local[46];
@@ -57,8 +58,8 @@ static void release_connection(client_transport *t)
 }
 
 /* Ends the connection and records the outcome for client/fallback.c. `accepted` is true if the server or a proxy had
- * accepted the connection. A WebSocket that never got that far is not counted, because an unreachable server does not
- * indicate that WebSocket is blocked. */
+ * accepted the connection. A WebSocket that was never accepted is not recorded, because an unreachable server does
+ * not indicate that WebSocket is blocked. */
 static void end_connection(client_transport *t, bool accepted, mesh_ms now)
 {
     if (t->poll || accepted) {
@@ -330,7 +331,7 @@ static void on_closed(void *arg, client_wire *wire, const client_wire_closing *c
         snprintf(why, sizeof why, "the WebSocket upgrade failed (status %u)", closing->status);
     }
     if (closing->idle) {
-        return; /* the next poll opens a new connection */
+        return; /* An idle HTTP connection has closed, so no poll was lost. The next poll opens a new connection. */
     }
     if (t->poll) {
         lose_poll(t, why[0] ? why : NULL);

@@ -1,9 +1,9 @@
-/* Carries one session's frames over a WebSocket, or over long polling if WebSocket is blocked. The session is unaware
- * of the choice, which client/fallback.h makes.
+/* Carries one session's frames over a WebSocket, or over long polling if WebSocket is blocked. The session is
+ * unaware of the choice, which client/fallback.h makes.
  *
- * While polling, the transport periodically tries a WebSocket. Once a ping succeeds on it, the session switches to it
- * and sends a new hello. The owner sees no disconnect and nothing is lost: the session resends its pending requests,
- * and the server resends everything after the cursor. */
+ * While polling, the transport periodically tries a WebSocket. Once a ping succeeds on it, the session switches to
+ * it and sends a new hello. The application sees no disconnect and nothing is lost: the session resends its pending
+ * requests, and the server resends everything after the cursor. */
 #ifndef CLIENT_TRANSPORT_H
 #define CLIENT_TRANSPORT_H
 

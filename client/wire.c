@@ -447,7 +447,8 @@ static void on_log(int level, const char *line)
 static void on_signal(void *handle, int signum)
 {
     (void)handle;
-    (void)signum; /* mesh/loop.h handles signals; without this callback, libwebsockets would stop on SIGTERM */
+    /* Do nothing, because mesh/loop.h handles signals. Without this callback, libwebsockets would stop on SIGTERM. */
+    (void)signum;
 }
 
 mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_handler *handler, client_wires **wires_p)
@@ -491,7 +492,8 @@ void client_wires_destroy(client_wires **wires_p)
     }
     mesh_lws_close(&wires->lws);
     client_tls_destroy(&wires->tls);
-    lws_set_log_level(0, NULL); /* the log level is process-wide, and an edge may run in this process */
+    /* Turn libwebsockets logging off. The log level is process-wide, and an edge may run in this process. */
+    lws_set_log_level(0, NULL);
     mesh_buf_fini(&wires->tx);
     free(wires);
     *wires_p = NULL;

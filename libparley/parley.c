@@ -90,8 +90,8 @@ static void save(parley *p);
 static void on_state(void *arg, client_state state)
 {
     parley *p = arg;
-    /* Save the `hello.attempt` number. After a restart the program must use a higher one, so that the server prefers
-     * its new connection. */
+    /* Save the `hello.attempt` number in the state file. If a device has two connections, the server keeps the one
+     * with the higher number, so the program must continue above this number after a restart. */
     if (state == CLIENT_HELLO) {
         p->place.attempt = p->committed.attempt = client_session_attempt(p->session);
         save(p);
@@ -165,7 +165,8 @@ static void on_posts(void *arg, const Client__Posts *posts)
     PUT(arg, POSTS, posts, posts);
 }
 
-/* No entry reports a hidden message, so queue the entry that a current member would have received. */
+/* Reports a message that the user deleted only for themselves after leaving the chat. The server sends no inbox
+ * entry in that case, so this function queues the `deleted` entry that a current member would have received. */
 static void on_hidden(void *arg, const char *chat, uint64_t seq)
 {
     parley *p = arg;

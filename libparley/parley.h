@@ -131,9 +131,9 @@ typedef struct parley_options { /* only url and token are required; the rest may
 
 /* Creates a handle. Never returns NULL: invalid options are reported as PARLEY_ENDED, like any other failure. */
 parley *parley_open(const parley_options *options);
-/* Closes the handle and discards pending requests. p may be NULL. With the `state` option, the next start redelivers
- * each message that you had answered with a request that is now discarded. Without that option, wait for the
- * responses that matter before closing. */
+/* Closes the handle and discards pending requests. p may be NULL. With the `state` option, a message is delivered
+ * again at the next start if a request that you made while handling it was discarded. Without that option, wait for
+ * the responses that matter before closing. */
 void parley_close(parley *p);
 /* Returns a description of the last error, or "" if there was none. It is valid until the next call with p. */
 const char *parley_error(const parley *p);
@@ -215,8 +215,9 @@ uint64_t parley_uninvite(parley *p, const char *chat, const char *invite_id);
 /* Removes a user and keeps the user out until until_ms, or permanently if that is 0. `flags` combines PARLEY_BAN_*. */
 uint64_t parley_ban(parley *p, const char *chat, const char *user, uint64_t until_ms, unsigned flags);
 uint64_t parley_unban(parley *p, const char *chat, const char *user);
-/* Sets the minimum time between two messages of a member; 0 turns slow mode off. The library retries a message that
- * must wait for at most a minute. After a longer wait is requested, it reports PARLEY_REFUSED with `after_ms`. */
+/* Sets the minimum time between two messages of a member; 0 turns slow mode off. If slow mode delays one of your
+ * messages by up to a minute, the library retries it. For a longer delay, the library reports PARLEY_REFUSED with
+ * `after_ms`. */
 uint64_t parley_slow_mode(parley *p, const char *chat, unsigned seconds);
 
 /* Shows a typing indicator in the chat for 5 s, and subscribes to the typing indicators of its other members. It has no

@@ -69,7 +69,8 @@ static bool write_message(parley *p, libparley_pending *entry)
     if (room) {
         entry->number = p->last_record_number;
         write_line(p, &line);
-        /* The message must be on disk before the saved inbox position moves past it. */
+        /* Flush the message to disk now. The saved inbox position is about to move past it, and the server will then
+         * not resend it. */
         if (p->state_errno == 0 && fdatasync(p->state_fd) != 0) {
             p->state_errno = errno;
         }
@@ -248,7 +249,8 @@ static uint64_t wait_ms(const parley *p)
         return 0;
     }
     uint64_t now = uv_now(&p->loop), due = p->pending.first->since + LIBPARLEY_LATE_MS;
-    /* If the event is already overdue, skip_late() could not skip it. Check it again after another full interval. */
+    /* If the event is already overdue, skip_late() has just declined to skip it. Check it again after another full
+     * interval. */
     return due > now ? due - now : LIBPARLEY_LATE_MS;
 }
 

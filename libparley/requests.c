@@ -71,7 +71,8 @@ void libparley_requests_derive_ids(parley *p, const Client__Message *m)
     char about[160];
     if (m->seq > 0) {
         snprintf(about, sizeof about, "%s %llu", m->chat, (unsigned long long)m->seq);
-    } else { /* a notice or a hidden message, which has no seq of its own */
+    } else {
+        /* A notice or a hidden message has no seq of its own, so identify it by its inbox position and ref_seq. */
         snprintf(about, sizeof about, "%s 0 %llx %llu %llu", m->chat, (unsigned long long)m->era,
                  (unsigned long long)m->inbox_seq, (unsigned long long)m->ref_seq);
     }
@@ -257,7 +258,8 @@ uint64_t parley_leave(parley *p, const char *chat)
     return submit(p, CLIENT_FRAME_REQUEST(CHAT_LEAVE, chat_leave, &leave));
 }
 
-/* The session sends `focus` without an ID, so the server would not respond. This repeats it as a tracked request. */
+/* Queues `focus` as a request with an ID, so that the program gets a response. The session also sends its own
+ * `focus`, but without an ID, and the server does not respond to that one. */
 static uint64_t confirm_focus(parley *p, const char *chat, bool off)
 {
     Client__Focus focus = CLIENT__FOCUS__INIT;

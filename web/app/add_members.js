@@ -80,7 +80,8 @@ async function add() {
   set({ isBusy: true });
   try {
     await model.client.addMembers(id, chosen);
-    if (model.client.chat(id)?.channel) model.loadMembers(id); // no entry lists the new subscribers
+    // In a channel, no entry lists the added subscribers, so reload the member list.
+    if (model.client.chat(id)?.channel) model.loadMembers(id);
     chatId = '';
     set({ chosen: [], isBusy: false });
     document.getElementById('add-people')?.focus();

@@ -210,7 +210,7 @@ function submit(chat) {
   const hasFiles = !editing && filesFor(chat.id).length > 0;
   if (!text.trim() && !hasFiles) return void (editing && showToast(t.emptyEdit));
   if (editing) return saveEdit(chat, editing);
-  if (secondsLeft(chat) > 0) return; // the text stays in the composer until the countdown ends
+  if (secondsLeft(chat) > 0) return; // Slow mode is counting down, so leave the text in the composer.
   // Check the text length now, so that no files are uploaded for a message that would be rejected.
   if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return showError({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
@@ -240,7 +240,8 @@ const lastOwn = () =>
     ({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded,
   );
 
-// On-screen keyboards have no Shift+Enter, so Enter inserts a newline and only the button sends.
+// Returns true on a touch screen. On-screen keyboards have no Shift+Enter, so there Enter inserts a newline and only
+// the button sends.
 const isPhone = () => matchMedia('(pointer: coarse)').matches;
 
 /**

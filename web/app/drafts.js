@@ -163,7 +163,7 @@ export class Drafts {
     if (!typed) return;
     typed.saving = Math.max(0, typed.saving - 1);
     if (typed.isSynced && isTaken) this.#typed.delete(chat);
-    // Fall back to localStorage only if this save failed and no newer save is in flight.
+    // If this save failed and no newer save is in flight, keep the draft in localStorage instead.
     if (isTaken || typed.saving > 0) return;
     typed.known = null;
     this.persist(chat);

@@ -30,11 +30,11 @@ export function refreshTimeZone() {
 /** @param {number} ms */
 const midnight = (ms) => new Date(ms).setHours(0, 0, 0, 0);
 /**
- * Returns the number of calendar days from `ms` to `now`.
+ * Returns the number of calendar days from `ms` to `now`. It rounds, because a day may have 23 or 25 hours.
  * @param {number} ms
  * @param {number} now
  */
-const daysBetween = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY_MS); // a day may have 23 or 25 hours
+const daysBetween = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY_MS);
 
 /** @param {number} ms */
 export const formatTime = (ms) => formats.clock.format(ms);
@@ -166,7 +166,7 @@ export function describe(message, names, me, isChannel = false) {
     case 'role':
       return t.gaveRole(who, users, t.titles[/** @type {keyof typeof t.titles} */ (message.role ?? 'member')]);
     case 'rules':
-      // Only the entry that converts a group lists users: the channel's staff.
+      // A `rules` entry lists users only if it converts a group to a channel. Those users are the channel's staff.
       if (message.channel && users.length > 0) return t.madeChannel(who);
       return t.changedRules(who, describeRules(message.rules));
     default:
@@ -179,8 +179,8 @@ export function describe(message, names, me, isChannel = false) {
 /** @typedef {import('../client/index.js').PersonNow} PersonNow */
 
 /**
- * For non-contacts and users who hide their presence, the server reports `offline` without a time. They may be online,
- * so no status is shown.
+ * Returns true if the server hides this user's presence. For non-contacts and users who hide their presence, the
+ * server reports `offline` without a time. They may be online, so the app shows no status for them.
  * @param {PersonNow} [person]
  */
 export const isPresenceHidden = (person) => person?.state === 'offline' && !person.lastSeenMs;

@@ -145,8 +145,9 @@ const PAGE = 200; // members per page
 let counted = ''; // the channel and its subscriber count when the list was last loaded
 
 /**
- * Reloads a channel's member list when the count changes, because joins and leaves are not entries. A list of several
- * pages is kept, so that it does not shrink while the user scrolls through it.
+ * Reloads a channel's member list when its subscriber count changes, because a channel sends no entries for joins
+ * and leaves. If several pages are loaded, the list is not reloaded, so that it does not shrink while the user
+ * scrolls through it.
  * @param {Chat} chat
  */
 function followSubscribers({ id, memberCount }) {
@@ -216,7 +217,8 @@ export function groupInfo(chat) {
     return html`<div class="inside">${head(chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
   const settings = html`${rules(chat)}${settingsSection(chat)}${invitesSection(chat)}${bansSection(chat)}${retentionSection(chat)}
     <button id="leave" class="plain wide danger" type="button" @click=${(/** @type {Event} */ e) => confirmLeave(chat, at(e))}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>`;
-  // A channel's member list grows as the user scrolls, so nothing can follow it.
+  // In a channel, put the member list last. It loads more members as the user scrolls, so a section below it would
+  // be hard to reach.
   const sections = chat.channel ? [notifySection(chat), settings, members(chat)] : [members(chat), settings];
   return html`<div id="group" class="inside" @scroll=${(/** @type {Event} */ e) => scrolled(e, chat.id)}>${head(chat)}${pinned(chat)}${sections}</div>`;
 }

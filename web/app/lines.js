@@ -22,8 +22,9 @@ function firstUnread({ messages, atStart, seen, readSeq = Infinity, me }) {
     seq <= readSeq || !count || (kind === 'text' ? sender === me : kind === 'added' && users?.includes(me));
   const past = messages.findIndex(({ count = 0 }) => count > seen);
   if (past < 0) return undefined;
-  // `past` can be too late, because `seen` also counts deleted messages that the user never read. Search backwards
-  // from there for the last message that was read.
+  // `seen` is the number of messages that were read or deleted, and `past` is the index of the first message beyond
+  // that number. `past` can lie after the first unread message, because `seen` includes deleted messages that the
+  // user never read. So search backwards from `past` for the last message that was read.
   const start = messages.slice(0, past).findLastIndex(isRead) + 1;
   if (start === 0 && !atStart) return undefined; // the first unread message is not loaded
   return messages.slice(start).find(({ kind, sender, deleted }) => kind === 'text' && !deleted && sender !== me);

@@ -194,7 +194,8 @@ export async function findLogin() {
 
 // ---- session ----
 
-let isLeaving = false; // the user is revoking the tokens, so the disconnect is expected
+// true while the user is logging out or changing the password, so that the disconnect is expected
+let isLeaving = false;
 let end = (/** @type {string} */ _) => {}; // shows the login form
 
 /**

@@ -120,7 +120,7 @@ async function start(login) {
   client
     .live()
     .then(() => navigator.serviceWorker?.register('worker.js'))
-    .catch(() => {}); // service workers need HTTPS or localhost
+    .catch(() => {}); // Ignore a failed registration: service workers need HTTPS or localhost.
 }
 
 Object.assign(document.documentElement, { lang: language, dir: direction });

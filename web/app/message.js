@@ -35,7 +35,7 @@ const call = (/** @type {string} */ user) => senderLabel(model.names, model.me, 
  * @returns {keyof typeof MARKS}
  */
 function markOf({ othersReadSeq, othersDeliveredSeq, channel }, seq) {
-  if (channel) return 'sent'; // subscribers send no receipts
+  if (channel) return 'sent'; // channel subscribers send no delivery or read receipts
   if (seq <= othersReadSeq) return 'read';
   return seq <= othersDeliveredSeq ? 'delivered' : 'sent';
 }

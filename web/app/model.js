@@ -19,7 +19,7 @@ const PRESENCE_STALE_MS = 60000; // presence is treated as unknown after this lo
 const RETRY_MS = 5000; // retry delay for a page of history that failed while online
 
 export class Model {
-  /** Set by bindClient(), before any view runs. */
+  /** The chat client. It is null until bindClient() sets it, which happens before any view runs. */
   client = /** @type {Client} */ (/** @type {unknown} */ (null));
   names = new Names();
   drafts = new Drafts();
@@ -46,7 +46,8 @@ export class Model {
    * @type {number | 'new' | 'left' | 'end' | ''}
    */
   place = '';
-  isFollowed = true; // true while the newest message is visible; the list then scrolls with new ones
+  // true while the newest message is visible; the list then scrolls down when a new message arrives
+  isFollowed = true;
   isMoving = false; // true while loading the part of the chat that the view will jump to
   /**
    * Returns the first visible message and how many pixels of it are scrolled out of view. scroll.js sets this function.
@@ -289,7 +290,8 @@ export class Model {
     const { chat } = this;
     this.timeline = new Timeline();
     this.isMissing = this.isEndMissing = this.isMoving = false;
-    // The server cannot serve this chat right now. #catchUp() loads its messages once it is available again.
+    // If the server cannot serve this chat right now, load nothing. #catchUp() loads the messages once the chat is
+    // available again.
     if (chat?.unavailable && !chat.last) return;
     if (at) return void (await this.goTo(at));
     const isNew = this.seen < Infinity;

@@ -60,7 +60,8 @@ export class Names {
   }
   /** @param {Record<string, string>} contacts */
   setContacts(contacts) {
-    this.#contacts = Object.assign(Object.create(null), contacts); // "constructor" is a valid user ID
+    // Use an object without a prototype, because "constructor" is a valid user ID.
+    this.#contacts = Object.assign(Object.create(null), contacts);
     this.version++;
   }
 

@@ -163,7 +163,8 @@ function resolveUsers(part) {
  * @returns {string[]}
  */
 function usersIn(text) {
-  if (isKnown(text.trim())) return [text.trim()]; // an ID can contain a comma or start with @
+  // Take a known ID as it is, because an ID can contain a comma or start with @.
+  if (isKnown(text.trim())) return [text.trim()];
   const parts = text.split(',').filter((part) => part.trim());
   return [
     ...new Set(

@@ -178,7 +178,8 @@ export function startNotifications() {
     key = server?.pushKey ?? key;
     if (state !== 'online' || !server || registeredSession === server.session) return;
     registeredSession = server.session;
-    if (canNotify() && notificationsEnabled()) register().catch(() => {}); // retried on the next connection
+    // if this fails, the next connection retries it
+    if (canNotify() && notificationsEnabled()) register().catch(() => {});
   });
   model.client.on('message', (message) => void notifyLocally(message).catch(() => {}));
   model.onChange(() => {

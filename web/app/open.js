@@ -70,8 +70,9 @@ export async function createAndOpen(make) {
 export function openPanel(panel) {
   if (panel === model.panel) return;
   if (!model.panel) opener = /** @type {HTMLElement | null} */ (document.activeElement);
-  // Closing the panel normally goes back in the browser history. That would also close the chat if the user reached
-  // it from a search that was opened on the chat list. Detect this case.
+  // Closing the panel normally goes back in the browser history. If the user reached the open chat from a search
+  // that was opened on the chat list, going back would close the chat too. In that case, replace the history entry
+  // instead.
   const isOverList = here().depth === 1 && model.openId;
   if (panel || isOverList) go({ chat: model.openId, panel }, panel !== '' && !model.panel);
   else history.back();

@@ -16,7 +16,8 @@ export const isPermitted = ({ kind, role, rules }, action) =>
 /** @param {Chat} chat */
 export const isSubscriber = ({ channel, role }) => channel && role === 'member';
 /**
- * Returns false for a channel whose posts are hidden from the user. A former member of a group keeps its messages.
+ * Returns true if the user may see the chat's messages. It is false only for a channel that the user has not joined
+ * and that only subscribers can read. A former member of a group can still read its messages.
  * @param {Chat} chat
  */
 export const canRead = ({ channel, role, rules }) => !channel || role !== 'none' || rules.read === 'anyone';

@@ -81,7 +81,8 @@ function goToPlace(box) {
   } else if (place === 'left') {
     box.scrollTop = line.offsetTop - box.offsetTop + px;
   } else if (place === 'new') {
-    line.scrollIntoView({ block: 'start' }); // the row ends up below the sticky date label
+    // Align the unread divider with the top of the list. It ends up just below the sticky date label.
+    line.scrollIntoView({ block: 'start' });
   } else {
     line.scrollIntoView({ block: 'center' });
     line.animate(
@@ -108,7 +109,8 @@ const sizes = new ResizeObserver(() => {
   const box = $('messages');
   if (!box) return;
   if (wasAtEnd && model.place === '') box.scrollTop = box.scrollHeight;
-  updateAtEnd(); // After the resize, the newest message may have become visible.
+  // Check again whether the list is at the end, because the resize may have made the newest message visible.
+  updateAtEnd();
 });
 /** @type {Element | null} */
 let sized = null;

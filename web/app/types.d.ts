@@ -47,8 +47,9 @@ export interface LinesInput {
   atStart: boolean;
   atEnd: boolean;
   pending: Pending[];
-  /** The number of messages that were read or deleted when the chat was opened, and the read marker at that time. */
+  /** The number of messages that were already read or deleted when the chat was opened. */
   seen: number;
+  /** The seq of the last read message at the time the chat was opened. */
   readSeq?: number;
   me: string;
   readBy: number;

@@ -14,7 +14,8 @@ const PAGE_MS = 5000; // network timeout before the app is served from the cache
 // scripts/page.sh prepends the `release` object. It holds a version that changes with every release, and the SHA-256
 // hash of each file.
 const { version, files } = worker.release ?? { version: '', files: {} };
-const PREFIX = 'parley '; // other applications on this origin may have caches too
+// prefix of this app's cache names; other applications on this origin may have caches too
+const PREFIX = 'parley ';
 const openCache = () => caches.open(PREFIX + version);
 
 // Caches all of the app's files or none. During a rolling upgrade, an edge of the old release may serve a file whose

@@ -23,7 +23,10 @@ const is = (expected, isValid) => (value, name) => {
   if (!isValid(value)) throw invalid(`${name} must be ${expected}, got ${describe(value)}`);
   return value;
 };
-/** `null` means absent, as it does on the server. @param {Check} check @returns {Check} */
+/**
+ * Makes an argument optional. `null` counts as absent, as it does on the server.
+ * @param {Check} check @returns {Check}
+ */
 const optional = (check) => (value, name) => (value === undefined || value === null ? undefined : check(value, name));
 /** @param {string[]} values */
 const oneOf = (...values) => is(`one of ${values.join(', ')}`, (value) => values.includes(value));

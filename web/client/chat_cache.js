@@ -177,8 +177,8 @@ export class ChatCache {
   applySummary(summary, me, isBehind) {
     const chat = this.edit(summary.chat);
     applySummary(chat, summary, me, isBehind);
-    // The server reports a block or unblock before it has updated the direct chat, so this summary may be out of
-    // date. If so, fetch it again.
+    // The server reports a block or unblock before it has updated the direct chat, so this summary may not show the
+    // change yet. In that case, mark the chat as outdated so that it is fetched again, at most BLOCK_RECHECKS times.
     chat.rechecks = chat.rechecks && !this.#reflectsBlock(chat) ? chat.rechecks - 1 : 0;
     if (chat.rechecks > 0) chat.outdated = true;
   }

@@ -195,8 +195,8 @@ export function applyToMessage(message, entry, me) {
  */
 export function applyEntry(chat, entry, me) {
   if (entry.seq <= chat.noted) return;
-  // The chat is not in the cache, and this is not its first entry. Its details must therefore be fetched from the
-  // server's chat list.
+  // If the chat was not in the cache and this is not its first entry, the client lacks the chat's details. Mark the
+  // chat as outdated, so that they are fetched from the server's chat list.
   if (chat.order === 0 && entry.seq > 1) chat.outdated = true;
   chat.noted = entry.seq;
   if (entry.chatDeleted) Object.assign(chat, { from: entry.seq, atStart: true });
@@ -214,7 +214,8 @@ export function applyEntry(chat, entry, me) {
     if (entry.kind === 'pinned' && !entry.off && entry.refSeq) chat.pinnedMessages.push(entry.refSeq);
     if (entry.kind === 'deleted' && chat.picture?.seq === entry.refSeq) chat.picture = undefined;
   }
-  // `chat.last` may already be this entry or a newer one, taken from the server's chat list.
+  // Update the chat's last message and membership only if this entry is newer than `chat.last`. A summary from the
+  // server's chat list may already have included this entry.
   if (entry.seq > (chat.last?.seq ?? 0)) {
     if (isMessage(entry)) chat.last = entry;
     if (entry.count || entry.kind === 'text') chat.importedMs = entry.count ? 0 : entry.tsMs;
@@ -243,7 +244,7 @@ function applyCount(chat, entry, me) {
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
 function applyMembership(chat, entry, me) {
   const users = entry.users ?? [];
-  const apps = entry.apps?.length ?? 0; // the member count ignores the users of API keys
+  const apps = entry.apps?.length ?? 0; // users that belong to API keys; the member count excludes them
   if (entry.name || entry.chatDeleted) chat.name = entry.name ?? '';
   if (entry.metadata) chat.metadata = metadataAfter(chat.metadata, entry.metadata);
   if (entry.kind === 'renamed' && (entry.attachments || entry.off))
@@ -262,7 +263,8 @@ function applyMembership(chat, entry, me) {
     chat.seen = Math.max(chat.seen, entry.count ?? 0);
   }
   if (entry.kind === 'rules') chat.rules = entry.rules;
-  // The entry that creates or converts a channel lacks the number of subscribers.
+  // If this entry turns the chat into a channel or back into a group, mark the chat as outdated so that its summary
+  // is fetched. The entry lacks the number of subscribers.
   if (/^(created|added|rules)$/.test(entry.kind) && Boolean(entry.channel) !== Boolean(chat.channel))
     Object.assign(chat, { channel: entry.channel, outdated: true });
   if (entry.kind === 'created' && chat.channel) chat.outdated = true;
@@ -305,8 +307,9 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.rules = summary.rules;
   chat.picture = summary.picture;
   chat.metadata = summary.metadata;
-  // If the last message is already cached, keep the cached copy. Inbox entries keep its reactions current. With the
-  // summary's copy, it would be unknown which reaction entries have already been counted.
+  // If the summary's last message is already cached, keep the cached copy, because inbox entries keep its reactions
+  // current. The summary does not say which reaction entries its copy includes, so using that copy could count a
+  // reaction twice.
   if (!chat.last || chat.last.seq !== summary.last?.seq) chat.last = summary.last ?? null;
   chat.count = count;
 }
@@ -317,7 +320,8 @@ export function applySummary(chat, summary, me, isBehind = false) {
 // update that arrives after that response may therefore hold an older draft. Applying it would put the previous text
 // back into the input box while the user is typing.
 
-const STALE_DRAFT_MS = 60000; // How long after the response a state update may still be ignored as stale.
+// How long after the response to a `draft` request a state update may still be ignored as stale.
+const STALE_DRAFT_MS = 60000;
 
 /** @param {{draft?: string, draftReplyTo?: number}} own */
 const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} ${draft}` : '');
@@ -331,7 +335,9 @@ const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} 
 export function confirmDraft(chat, { fields }, now) {
   const { told, own } = chat.drafts ?? { told: draftOf(chat.own), own: [] };
   const draft = draftOf({ draft: fields.body, draftReplyTo: fields.replyTo });
-  // The server sends no state update for an unchanged draft, so do not wait for one.
+  // `own` lists the confirmed drafts that the server has not yet echoed in a state update, and `told` is the last
+  // draft that it did report. Add this draft to `own` only if it has changed, because the server sends no state
+  // update for an unchanged draft.
   const isNew = draft !== (own.at(-1) ?? told);
   chat.drafts = { told, own: isNew ? [...own, draft] : own, untilMs: now + STALE_DRAFT_MS };
 }
@@ -374,8 +380,8 @@ export function applyState(chat, state, now = Infinity) {
  * @param {OutboxItem} item
  */
 export function applyOwn(chat, { type, fields, count = 0, order = Infinity }) {
-  // Mark the chat as read only if it has received no entry since readAll() was called. A later entry may or may not
-  // be covered by the request, so in that case wait for the server's `state` update.
+  // For `read.all`, mark the chat as read only if it has received no entry since readAll() was called. The request
+  // may or may not cover a later entry, so in that case wait for the server's `state` update.
   if (type === 'read.all' && chat.order <= order) return applyRead(chat, chat.last?.seq ?? 0, chat.count);
   if (fields.chat !== chat.id) return;
   if (type === 'read') applyRead(chat, fields.seq, count);

@@ -12,7 +12,7 @@ import { MemoryRows } from './storage/memory.js';
 import { LocalEngine, SharedEngine } from './tabs.js';
 import { withEdges } from './transport/edges.js';
 
-const EVENT_TIMEOUT_MS = 3000; // a custom event that could not be sent by then is outdated
+const EVENT_TIMEOUT_MS = 3000; // sendEvent() fails after this long, because the event would be outdated by then
 
 /** @typedef {import('./internal.js').Callback} Callback */
 

@@ -533,7 +533,7 @@ export class Engine {
       if (message) this.#emitChanged([message]);
       this.#emitUpdates();
     } catch {
-      return; // a user who left the chat cannot read its history; keep the old text
+      return; // Keep the old text if the request fails, for example because the user has left the chat.
     }
   }
 
@@ -622,7 +622,8 @@ export class Engine {
   async history(chat, options) {
     await this.#channels.sync(chat);
     const page = await this.#history.page(chat, options);
-    this.#emitUpdates(); // the page may have updated the chat's last message
+    // Emit any chat changes, because storing the page may have updated the chat's last message.
+    this.#emitUpdates();
     return { ...page, messages: this.#withOwn(page.messages) };
   }
 

@@ -38,12 +38,15 @@ export class History {
   async page(chat, { before, after, around, limit = 50, thread, messagesOnly }) {
     const fields = { chat, before, after, around, limit, thread, messagesOnly };
     if (thread) return this.#remote(fields);
-    // Prefer the server if the user has left the chat. A former member receives no inbox entries, so the local copy
-    // may still hold messages that were deleted since.
+    // The checks below decide whether to ask the server first and use local rows only while offline. One such case
+    // is a chat that the user has left. A former member receives no inbox entries, so the local copy may still hold
+    // messages that were deleted since.
     const record = this.#cache.get(chat);
-    // The chat list can report a message before the inbox delivers it.
+    // True if the newest page is wanted but the local rows lack the chat's last message. The chat list can report a
+    // message before the inbox delivers it.
     const isBehind = !before && !around && record?.head && (record.last?.seq ?? 0) > record.head;
-    // Reactions in a channel are not entries, so only the server has the current counts.
+    // A channel is also read from the server first. Its reactions are not entries, so only the server has the
+    // current counts.
     if (messagesOnly || isBehind || record?.channel || record?.role === 'none' || record?.own.left) {
       try {
         return await this.#remote(fields);
@@ -107,7 +110,8 @@ export class History {
     // The server treats `after: 0` as absent, so request the start of the chat with `fromStart` instead.
     const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);
     const { after, around, thread, messagesOnly, before = 0 } = fields;
-    // A channel's copy grows by these pages, for use while offline.
+    // In a channel, a plain page of older messages may extend the locally stored range, so that it can be read
+    // offline.
     const isPlain = after === undefined && !around && !thread && !messagesOnly;
     const chat = this.#cache.get(fields.chat);
     await this.#messages.storePage(page, isPlain && chat?.channel && chat.head ? before : undefined);

@@ -1,6 +1,9 @@
 const ID_BYTES = 12;
 
-/** Returns random bytes without `crypto`, as on React Native. The time protects against a repeated generator seed. */
+/**
+ * Returns random bytes where `crypto` is unavailable, as on React Native. It mixes in the current time, so that two
+ * runs with the same Math.random() seed still produce different IDs.
+ */
 function weakBytes() {
   const now = Date.now();
   return Uint8Array.from({ length: ID_BYTES }, (_, i) => (Math.random() * 256) ^ (now / 256 ** i));

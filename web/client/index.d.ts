@@ -334,10 +334,14 @@ export interface Events {
    * messages whose promise was still pending are redelivered, and others may be too. Messages from before the first
    * start or a `reset` are not emitted; use `history` to read them.
    *
-   * A channel's subscriber receives its posts only while it is open. These are not awaited or redelivered.
+   * A subscriber receives a channel's posts only while the channel is open. The client does not wait for the listener
+   * of such a post, and does not redeliver the post after a crash.
    */
   message: Message;
-  /** A channel that the user subscribes to has changed. After a `news` notice, the next one follows a `read()`. */
+  /**
+   * A channel that the user subscribes to has changed. After a `news` notice, the server sends no further notice of
+   * new posts until you call `read()`.
+   */
   notice: ChannelNotice & { chat: string };
   /** An earlier message has a new text, quote, reaction or reply count, or was deleted. Carries the updated message. */
   changed: Message;

@@ -98,7 +98,7 @@ export interface ChatRecord {
   id: string;
   kind: 'group' | 'direct';
   channel?: boolean;
-  /** The user's own choice in a channel. */
+  /** In a channel, which posts notify the user. If absent, the channel's default applies. */
   notify?: Notify;
   name: string;
   peer: string;
@@ -124,9 +124,9 @@ export interface ChatRecord {
   picture?: Picture;
   metadata?: import('./protocol.js').Metadata;
   unavailable: boolean;
-  /** True if the entries do not determine the chat's details, so that they must be fetched from the chat list. */
+  /** True if the chat's details cannot be derived from its entries, so its summary must be fetched again. */
   outdated?: boolean;
-  /** How many more summaries to request while they do not reflect a change of the block list. */
+  /** After the other user was blocked or unblocked: how many more times to fetch the summary until it shows that. */
   rechecks?: number;
   importedMs?: number;
   request: boolean;
@@ -327,7 +327,7 @@ export interface ChannelsOptions
   refocus: (chat: string) => void;
   /** Fetches the outdated chats that are not channels. */
   completeList: Callback;
-  /** Called after entries were skipped, which may include those of pending mutations. */
+  /** Called after a channel's cached copy has skipped entries. A pending mutation may be waiting for one of them. */
   skipped: Callback;
   /** Called when the storage fails. */
   failed: (error: unknown) => void;
@@ -340,7 +340,7 @@ export interface HeadsOptions extends Pick<ChannelsOptions, 'user' | 'cache' | '
 }
 export interface FeedOptions extends Pick<ChannelsOptions, 'cache' | 'fetchPage'> {
   apply: (entries: StoredMessage[]) => Promise<void>;
-  /** Discards the copy and starts an empty one after the entry `head`. */
+  /** Discards the channel's cached entries, and starts an empty copy after the entry `head`. */
   restart: (chat: string, head: number) => Promise<void>;
   setReactions: (chat: string, counts: Map<number, Reaction[]>) => Promise<void>;
 }

@@ -188,7 +188,7 @@ export class Messages {
   restart(id, head) {
     return this.serialize(async () => {
       const changes = new Changes(this.#rows);
-      // An empty range is not cleared, because clearing discards the search index.
+      // Delete the channel's rows only if it has any, because every deletion discards the search index.
       if ((await this.#rows.range(`m/${id}/`, `m/${id}0`, 1)).length > 0)
         for (const table of ['m', 'q']) changes.drop(`${table}/${id}/`, `${table}/${id}0`);
       Object.assign(this.#cache.edit(id), { from: head && head + 1, head, noted: head, atStart: false });

@@ -149,7 +149,9 @@ export class Mutations {
   #newResult(id) {
     const result = /** @type {{promise: Promise<any>} & Promised} */ ({});
     result.promise = new Promise((done, fail) => Object.assign(result, { done, fail }));
-    result.promise.catch(() => {}); // callers that ignore the promise get the `refused` event
+    // Avoid an unhandled rejection. A caller that ignores the promise learns of the failure from the `refused`
+    // event.
+    result.promise.catch(() => {});
     this.#results.set(id, result);
     return result.promise;
   }
@@ -171,7 +173,8 @@ export class Mutations {
     if (item.type === 'read.all') item.order = this.#options.cache.newestOrder;
     if (item.type === 'read') item.count = await this.#countAt(item);
     const chat = item.type === 'read' ? this.#options.cache.get(item.fields.chat) : undefined;
-    // A channel sends its next notice for a post after `known`.
+    // For a channel, report the newest post that the client has seen in `known`. The server sends its next notice
+    // only for a later post.
     if (chat?.channel) item.fields = { ...item.fields, known: Math.max(item.fields.seq, chat.last?.seq ?? 0) };
     await this.#options.keep({ put: [rowOf(item, item)] });
     const replaced = this.#outbox.put(item);
@@ -201,7 +204,8 @@ export class Mutations {
   async #countAt({ fields: { chat, seq } }) {
     const { cache, messages } = this.#options;
     const record = cache.get(chat);
-    // A notice can raise a channel's count beyond its last known post.
+    // For a channel's last cached post, use the post's own count. The channel's `count` may be higher, because a
+    // notice raises it without delivering the new posts.
     if (record?.channel && record.last && seq === record.last.seq) return record.last.count ?? 0;
     if (!record || seq >= (record.last?.seq ?? 0)) return record?.count ?? 0;
     return (await messages.get([{ chat, seq }]))[0]?.count ?? 0;
@@ -225,7 +229,8 @@ export class Mutations {
       this.#delays.delete(item.id);
       this.#finish(item, frame);
     });
-    // The item is no longer in flight if the session rejected it synchronously.
+    // Record the request key only if the item is still in flight. The session may already have rejected it
+    // synchronously.
     if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id);
   }
 
@@ -270,8 +275,8 @@ export class Mutations {
   }
 
   /**
-   * Keeps a message pending until arrived(). While its entry is being stored, the cache has it but the application
-   * does not.
+   * Records that the entry of one of the user's own messages is being stored. The message stays in `pending` until
+   * arrived() is called, because the cache has the entry before the application receives it.
    * @param {Message} entry
    */
   arriving({ clientMsgId }) {
@@ -294,8 +299,9 @@ export class Mutations {
   }
 
   /**
-   * Handles a resync. Drops the confirmed messages that the new chat list includes. The others stay pending until their
-   * inbox entries arrive. That wait is limited, because the resync may have skipped the entry, or a restore lost it.
+   * Handles a resync. Removes from the outbox the confirmed messages that the new chat list includes. The other
+   * confirmed messages stay pending until their inbox entries arrive, for at most RESYNC_WAIT_MS. Such an entry may
+   * never arrive, because the resync skipped it or a restore from backup lost it.
    */
   reset() {
     const { cache, clock } = this.#options;
@@ -333,7 +339,9 @@ export class Mutations {
     cache.confirm(item, this.#options.clock.wall());
     this.#options.confirmed(item, answer);
     this.#settle(item.id, ({ done }) => done(answer));
-    cache.touch(item); // No `changed` event is needed, because the optimistic update already showed the result.
+    // Mark the affected chats as changed. No `changed` event is emitted for the message, because the optimistic
+    // update has already shown the result.
+    cache.touch(item);
     this.#notify();
     this.send();
   }

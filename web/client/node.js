@@ -28,8 +28,9 @@ async function openFile(file, user) {
   }
 }
 
-// Node 18 and 20 have no WebSocket. That of Node 22 does not say why a connection failed, and after close() it keeps
-// the process alive while the server does not respond.
+// Returns the WebSocket class to use: the built-in one on Bun and Deno, and our own on Node. Node 18 and 20 have no
+// WebSocket. The one in Node 22 does not say why a connection failed, and after close() it keeps the process alive
+// until the server responds.
 const socketClass = () => ('Bun' in globalThis || 'Deno' in globalThis ? WebSocket : NodeWebSocket);
 
 /** @type {import('./client.js').Platform} */

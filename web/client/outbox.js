@@ -78,7 +78,8 @@ export class Outbox {
   }
 
   /**
-   * Lets everything except later messages overtake a message, so that slow mode does not delay an edit or a leave.
+   * Marks a message as delayed by its chat's rate limit, such as slow mode. Later messages to that chat still wait
+   * for it, but other requests, such as an edit or leaving the chat, may be sent first.
    * @param {OutboxItem} item
    */
   slow(item) {

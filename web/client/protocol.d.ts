@@ -61,7 +61,7 @@ export interface Message {
   contentType?: string;
   body?: string;
   attachments?: Attachment[];
-  /** The message's metadata. For the kinds created, added and renamed, the chat's. */
+  /** The message's metadata. For the kinds created, added and renamed, it is the chat's metadata instead. */
   metadata?: Metadata;
   /** The number of messages in the chat up to and including this one. Unread counts are derived from it. */
   count?: number;
@@ -102,7 +102,7 @@ export interface Message {
   rules?: ChatRules;
   /** Kinds `created`, `added` and `rules`: the chat is a channel from this entry on. */
   channel?: boolean;
-  /** Set only on the wire. The client reports it with the `notice` event. */
+  /** Present only in protocol frames. The client passes a notice to the application in the `notice` event instead. */
   notice?: ChannelNotice;
 }
 
@@ -115,7 +115,7 @@ export interface ChatRules {
   keepDays?: number;
   /** Who can join without an invite link. `anyone` means any user of the tenant. */
   join?: Access;
-  /** Channels: who can read and watch. */
+  /** Channels: who can read the history and receive live posts. */
   read?: Access;
   /** Whether a full group becomes a channel when another member is added. */
   grow?: 'on' | 'off';
@@ -199,7 +199,7 @@ export interface Member {
   role: Role;
   readSeq?: number;
   name?: string;
-  /** The user of an API key. In a group or channel, receipts and the member count ignore it. */
+  /** True if this user belongs to an API key. In a group or channel, receipts and the member count exclude such users. */
   app?: boolean;
 }
 export interface MemberList {

@@ -154,7 +154,8 @@ export class Requests {
     request.sent = false;
     request.at = now + least + this.#backoff(request.tries);
     if (retry !== 'reauth') this.#act({ do: 'delayed', key: request.key, frame: { ...frame, afterMs: least } });
-    const isLimited = frame.name === 'rate_limited' && !frame.chatLimit; // a chat's limit delays no other request
+    // A rate limit of one chat, such as slow mode, does not pause the other requests.
+    const isLimited = frame.name === 'rate_limited' && !frame.chatLimit;
     const isPause = (frame.name === 'busy' || isLimited) && least <= PAUSE_MS;
     if (isPause) this.#pausedUntil = now + least;
     return retry === 'reauth' ? request : undefined;

@@ -430,7 +430,7 @@ export class Session {
   /** @param {Frame} frame @param {number} now */
   #welcome(frame, now) {
     if (this.#user && frame.user !== this.#user) {
-      this.#token = ''; // the next connect() fetches a new one
+      this.#token = ''; // Discard the token, so that the next connect() fetches a new one.
       return this.disconnect({
         name: 'wrong_user',
         message: `the token is for ${frame.user}, not for ${this.#user}`,
@@ -485,7 +485,8 @@ export class Session {
     if (!frame.inboxSeq || !at || frame.era !== at.era) return;
     this.#seenHere = Math.max(this.#seenHere, frame.inboxSeq);
     this.#wantAck(now);
-    // A duplicate: the entry arrived on the previous connection, but was not persisted before the reconnect.
+    // Ignore a duplicate. The server resends an entry that arrived on the previous connection but was not persisted
+    // before the reconnect.
     if (frame.inboxSeq <= at.inboxSeq) return;
     // An entry is missing. Reconnect, so that the server resends it.
     if (frame.inboxSeq !== at.inboxSeq + 1) return this.#retry(now);
@@ -525,7 +526,8 @@ export class Session {
    */
   #checkHead(head, now) {
     const next = (this.#received?.inboxSeq ?? 0) + 1;
-    // Some entries are not persisted yet, so the server may be waiting for their acks before it sends more.
+    // True if some received entries are not persisted yet. The server may then be waiting for their acks before it
+    // sends more, so a missing entry does not count as lost.
     const isBusy = next - 1 > (this.#stored?.inboxSeq ?? 0);
     if (!this.#live || head < next || isBusy) this.#missingSeq = 0;
     else if (this.#missingSeq === next) this.#retry(now);

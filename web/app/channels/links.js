@@ -63,11 +63,15 @@ async function openLink(target) {
 function followAddress() {
   const target = targetOf(location.hash);
   if (!target) return;
-  history.replaceState(history.state, '', location.pathname); // keeps the secret out of the browser's history
+  // Remove the link from the address bar, so that the invite secret does not stay in the browser's history.
+  history.replaceState(history.state, '', location.pathname);
   openLink(target).catch(showLinkError);
 }
 
-/** Opens a link in a message here instead of in a new tab. @param {MouseEvent} e */
+/**
+ * Opens a clicked invite or room link in this tab instead of in a new one.
+ * @param {MouseEvent} e
+ */
 function followClick(e) {
   const link = /** @type {Element} */ (e.target).closest?.('a');
   const target = link?.href.startsWith(`${home()}#`) && targetOf(link.hash);
@@ -84,7 +88,7 @@ export function startLinks() {
 }
 
 /**
- * Returns the text and button that replace the composer in a channel of which the user is not a subscriber.
+ * Returns the text and button that replace the composer in a channel that the user has not joined.
  * @param {Chat} chat
  * @returns {import('../types.js').PostingRestriction}
  */

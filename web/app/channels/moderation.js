@@ -56,7 +56,8 @@ export function startModeration() {
     const id = chat && panel === 'group' && isAdminOrOwner(chat) && client.connection.live ? chat.id : '';
     if (id === lists.chat) return;
     lists = noLists(id);
-    if (id) Promise.all([loadInvites(), loadBans()]).catch(() => {}); // the panel is usable without the lists
+    // Ignore errors, because the panel is usable without the lists.
+    if (id) Promise.all([loadInvites(), loadBans()]).catch(() => {});
   });
 }
 

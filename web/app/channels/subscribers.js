@@ -1,4 +1,5 @@
-// Keeps the loaded member lists of channels current. Unlike in a group, joins and leaves are not entries.
+// Keeps the loaded member lists of channels current. A group reports each join and leave as a chat entry, but a
+// channel does not.
 import { model } from '../model.js';
 
 /**
@@ -14,7 +15,7 @@ export function forgetMember(chat, user) {
 
 /** Reloads the list of a channel that becomes a group, because a group's member count is derived from its list. */
 export function startSubscribers() {
-  let channel = ''; // the open chat, if it is a channel
+  let channel = ''; // ID of the open chat if it is a channel; otherwise ''
   model.onChange(() => {
     const { chat } = model;
     if (chat?.id === channel && !chat.channel) model.loadMembers(channel);

@@ -1,5 +1,6 @@
-// Keeps the unread counts and previews of the visible channels exact. The server sends only one notice until the user
-// reads a channel, so later posts show only if the app asks for them.
+// Periodically fetches the unread counts and previews of the channels that are visible in the chat list. The server
+// sends a notice for the first new post in a channel, and then no more until the user reads it. The app must
+// therefore ask for the later changes.
 import { model } from '../model.js';
 import { inView } from '../presence.js';
 import { $ } from '../text.js';
@@ -28,6 +29,7 @@ export function startUnread() {
   const schedule = () => {
     if (!timer) timer = window.setTimeout(refresh, SETTLE_MS);
   };
-  model.onChange(schedule); // presence.js reports a change at least every 30 s
+  // This runs at least every 30 s while the page is visible, because presence.js calls model.changed() on a timer.
+  model.onChange(schedule);
   document.addEventListener('scroll', schedule, true);
 }

@@ -11,7 +11,7 @@ import { applyNotice, applyRemoval, readsLog } from './records.js';
  * @typedef {import('../protocol.js').Summary} Summary
  */
 
-// Requests that can change a channel's summary without adding an entry.
+// Matches the request types that can change a channel's summary without adding an entry to the channel's log.
 const CHANGES_SUMMARY = /^chat\.(create|add|remove|leave|ban|role|convert|notify)$/;
 
 export class Channels {
@@ -32,7 +32,10 @@ export class Channels {
 
   // ---- the connection and the tabs ----
 
-  /** Handles a new session, which has no live channels yet. */
+  /**
+   * Handles the start of a server session. The server sends no live posts until it receives `focus`, so no channel
+   * is live yet.
+   */
   begin() {
     for (const id of this.#feeds.keys()) this.#stopLive(id);
     this.#heads.schedule();
@@ -51,16 +54,17 @@ export class Channels {
       if (ids.includes(id)) continue;
       this.#latest.delete(id);
       this.#stopLive(id);
-      // The user only watched this channel, so its posts are not kept.
+      // The user was viewing this channel without having joined it, so delete its cached posts when it is closed.
       if (this.#access(id) === 'none') this.#background(this.#options.messages.restart(id, 0));
     }
     this.#open = new Map(ids.map((id) => [id, this.#open.get(id) ?? this.#access(id)]));
   }
 
   /**
-   * Returns the optional fields of a chat's `focus` frame, or null to send no frame. Each long poll may start a new
-   * session, and it would return at once if the server repeated an event. After a lost connection, the first event is
-   * needed for its member count.
+   * Returns the optional fields of a chat's `focus` frame, or null to send no frame. `known` is the last seq that
+   * the client has, and it stops the server from repeating its initial `posts` event. Otherwise every long poll that
+   * starts a new session would return at once. After a lost connection `known` is omitted, because the client needs
+   * the member count in that initial event.
    * @param {string} id
    */
   focusFields(id) {
@@ -84,7 +88,8 @@ export class Channels {
     if (feed?.isIdle) this.#feeds.delete(id);
   }
 
-  // The server decides what a viewer receives when it gets `focus`. Send it again after a join or a conversion.
+  // Sends `focus` again for each open chat in which the user's access has changed, as after a join or a conversion
+  // between group and channel. The server decides which events to send for a chat only when it receives `focus`.
   #refocus() {
     for (const [id, access] of this.#open) {
       if (access === this.#access(id)) continue;
@@ -121,7 +126,8 @@ export class Channels {
     const { cache, emit } = this.#options;
     for (const { chat: id, notice = {}, inboxSeq = 0 } of entries) {
       const isNews = (notice.reason ?? 'news') === 'news';
-      if (isNews && this.#feeds.get(id)?.isLive) continue; // the posts themselves are arriving
+      // Skip a notice of new posts if the channel is live, because the posts themselves arrive as `posts` events.
+      if (isNews && this.#feeds.get(id)?.isLive) continue;
       applyNotice(cache.edit(id), notice, inboxSeq);
       this.#heads.expire(id);
       if (this.#access(id) === 'none') await this.#removed(id);
@@ -147,7 +153,8 @@ export class Channels {
     if (!this.#open.has(id)) return;
     this.#latest.set(id, { lastSeq, ended });
     if (!cache.get(id)?.channel) {
-      // The chat list does not show this channel yet, or the user watches it without having joined.
+      // The cache does not know this chat as a channel. Either the chat list does not show it yet, or the user is
+      // viewing it without having joined. Mark it as a channel and fetch its summary.
       if (ended) return;
       cache.edit(id).channel = true;
       return this.#heads.expire(id);
@@ -175,7 +182,8 @@ export class Channels {
     if (type === 'message.react') return void refetch({ chat: id, seq: fields.seq });
     if (CHANGES_SUMMARY.test(type)) this.#heads.expire(id);
     if (type === 'chat.leave') this.#background(this.#removed(id).then(() => this.#save()));
-    // No inbox entry follows, and the mutation stays pending until its entry is in the copy.
+    // The mutation stays pending until its entry is in the cached copy of the channel. A subscriber does not receive
+    // that entry through the inbox, so fetch it from the channel's log.
     else if (answer.seq && readsLog(cache.get(id))) this.#background(this.sync(id));
   }
 
@@ -228,7 +236,8 @@ export class Channels {
   /** @param {import('../internal.js').StoredMessage[]} entries Consecutive entries of one channel. */
   #emitMessages(entries) {
     const { emit } = this.#options;
-    // Listeners are not awaited, because a listener may itself wait for this channel's copy by calling history().
+    // Emit the events without awaiting the listeners. A listener may call history(), which waits until this
+    // channel's cached copy is up to date, so awaiting the listener could deadlock.
     for (const entry of entries.filter((one) => isDisplayed(one) && this.#open.has(one.chat)))
       Promise.resolve(emit('message', toPublicMessage(entry))).then((errors) => {
         if (Array.isArray(errors)) errors.forEach(report);
@@ -237,7 +246,7 @@ export class Channels {
   }
 
   /**
-   * Discards the copy and starts an empty one after the entry `head`.
+   * Discards the cached copy of a channel's entries, and starts an empty copy after the entry `head`.
    * @param {string} id
    * @param {number} head 0 to keep no copy.
    */
@@ -245,13 +254,15 @@ export class Channels {
     const { cache, messages, emit, skipped } = this.#options;
     const hadCopy = Boolean(cache.get(id)?.head);
     await messages.restart(id, head);
-    if (head > 0) this.#heads.expire(id); // the skipped entries may have changed the summary
+    // Fetch the channel's summary again, because the entries that the new copy skips may have changed it.
+    if (head > 0) this.#heads.expire(id);
     skipped();
     if (hadCopy) emit('gap', { chat: id });
   }
 
   /**
-   * Brings the copy of a channel up to date. Does nothing for other chats, or while the client is offline.
+   * Brings the cached copy of a channel's entries up to date. Does nothing for other chats, or while the client is
+   * offline.
    * @param {string} id
    */
   async sync(id) {
@@ -260,7 +271,8 @@ export class Channels {
   }
 
   /**
-   * Runs a search of the local messages, so that it finds no text that was edited or deleted in a channel.
+   * Runs a search of the local messages. If a result is from a channel, brings the cached copy of that channel up to
+   * date and searches again. The results then contain no text that has since been edited or deleted.
    * @param {() => Promise<Message[]>} search
    */
   async searchCurrent(search) {
@@ -288,7 +300,8 @@ export class Channels {
     const { ask, user } = this.#options;
     /** @type {Summary} */
     const summary = await ask('chat.peek', where);
-    // A channel is cached, so that the user can watch it. A group has nothing to show to a non-member.
+    // Cache a channel, so that the user can view its posts without joining. A group is not cached, because it has
+    // nothing to show to a non-member.
     if (summary.channel) this.#applySummary(summary);
     const chat = newChat(summary.chat);
     applySummary(chat, summary, user);

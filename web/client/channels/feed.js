@@ -5,10 +5,13 @@ import { readsLog } from './records.js';
 
 /** @typedef {import('../internal.js').StoredMessage} StoredMessage */
 
-const BEHIND_MAX = 200; // a copy that lacks more entries than this is discarded instead of repaired
+const BEHIND_MAX = 200; // if the cached copy lacks more entries than this, it is discarded instead of repaired
 
 export class Feed {
-  /** True once this session has had a `posts` event for the channel. Until then, sync() asks the server. */
+  /**
+   * True once the current session has received a `posts` event for this channel. Until then, sync() must ask the
+   * server for new entries.
+   */
   isLive = false;
   #id;
   #options;
@@ -17,7 +20,7 @@ export class Feed {
   /** @type {Map<number, import('../protocol.js').Reaction[]>} Post seq -> reaction counts that are not applied yet. */
   #reactions = new Map();
   #lastSeq = 0; // the newest entry that is known to exist
-  #mustAsk = false; // the log may have entries after #lastSeq
+  #mustAsk = false; // true if the server must be asked whether there are entries after #lastSeq
   /** @type {Promise<void> | null} */
   #running = null;
 
@@ -37,7 +40,8 @@ export class Feed {
    */
   take({ messages = [], lastSeq = 0, reactions = [] }) {
     this.isLive = true;
-    // A post with a reply count already includes the later entries of the same event.
+    // The reply count of a post already includes the replies that follow it in this event. Set `asOf` on such a
+    // post, so that those replies are not counted again when they are applied.
     const entries = messages.map((entry) => (entry.replies ? { ...entry, asOf: lastSeq } : entry));
     this.#entries = [...this.#entries, ...entries].slice(-BEHIND_MAX);
     this.#lastSeq = Math.max(this.#lastSeq, lastSeq);
@@ -45,7 +49,10 @@ export class Feed {
     return this.#run();
   }
 
-  /** Resolves when the copy has every entry that the channel had at the time of the call, or has it on the way. */
+  /**
+   * Brings the cached copy up to date. Resolves when each entry that existed at the time of the call is either in
+   * the copy or will arrive in a live event.
+   */
   sync() {
     this.#mustAsk ||= !this.isLive || this.#options.cache.get(this.#id)?.head === 0;
     return this.#run();

@@ -28,7 +28,8 @@ export class Heads {
   }
 
   /**
-   * Records a change of a chat's details, which a response in flight must not undo.
+   * Records that a chat's details have changed. The response to a `heads` request that is already in flight may
+   * predate the change, so that response is ignored for this chat.
    * @param {string} id
    */
   touch(id) {
@@ -58,7 +59,8 @@ export class Heads {
         this.#failures = ids.some((id) => cache.get(id)?.unavailable) ? this.#failures + 1 : 0;
       } catch (error) {
         this.#failures++;
-        if (!isOffline(error)) return; // a permanent error; the next notice or connection tries again
+        // Do not retry after a permanent error. The next notice or connection schedules another attempt.
+        if (!isOffline(error)) return;
       } finally {
         this.#isScheduled = false;
       }

@@ -3,7 +3,8 @@
 /** @typedef {import('../internal.js').ChatRecord} ChatRecord */
 
 /**
- * Returns true if the user reads this channel from its log. The owner and admins receive it through their inboxes.
+ * Returns true if the chat is a channel whose entries the client gets from live `posts` events and `history`. That
+ * applies to all users except the owner and admins, who receive the entries through their inboxes.
  * @param {ChatRecord} [chat]
  */
 export const readsLog = (chat) => Boolean(chat?.channel) && chat?.role !== 'owner' && chat?.role !== 'admin';
@@ -18,13 +19,15 @@ export function applyRemoval(chat) {
 }
 
 /**
- * Applies a notice. A notice has no post, so it gives only a lower bound for the unread count.
+ * Applies a channel notice from the inbox. A notice does not contain the new posts, and later posts may cause no
+ * further notice, so it gives only a lower bound for the unread count.
  * @param {ChatRecord} chat Modified in place.
  * @param {import('../protocol.js').ChannelNotice} notice
  * @param {number} inboxSeq
  */
 export function applyNotice(chat, { reason, name, role = 'none', count = 0, memberCount }, inboxSeq) {
-  // Posts from before the user joined are not unread.
+  // A `roster` notice for a channel that the user was not in means that the user has just joined. Count the earlier
+  // posts as read.
   if (reason === 'roster' && (chat.order === 0 || chat.role === 'none')) chat.seen = Math.max(chat.seen, count);
   chat.channel = true;
   chat.order = Math.max(chat.order, inboxSeq);
@@ -36,8 +39,8 @@ export function applyNotice(chat, { reason, name, role = 'none', count = 0, memb
 }
 
 /**
- * Applies the summary of a channel. A busy channel is always ahead of its summary, so unlike a group's summary, this
- * one is used even if newer entries have arrived.
+ * Applies the summary of a channel. A group's summary is fetched again if newer entries arrived in the meantime. A
+ * channel's summary is applied anyway, because in a busy channel there are always newer entries.
  * @param {ChatRecord} chat Modified in place.
  * @param {import('../protocol.js').Summary} summary
  * @param {boolean} isBehind True if entries arrived while the summary was being fetched.
@@ -50,7 +53,9 @@ export function applyChannelSummary(chat, summary, isBehind) {
   chat.seen = Math.max(count - unread, hasReadMore ? chat.seen : 0);
   chat.own = { ...chat.own, readSeq: Math.max(chat.own.readSeq ?? 0, readSeq) };
   if (!hasReadMore) chat.own.mentions = summary.mentions;
-  chat.order ||= 1; // a channel that the user only watches has no inbox entry
+  // A chat is listed only if its `order` is above 0. `order` normally comes from an inbox entry, and a user who
+  // views a channel without joining has none.
+  chat.order ||= 1;
   if (isNewer) Object.assign(chat, { last, count });
   Object.assign(chat, {
     channel: true,

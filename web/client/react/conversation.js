@@ -26,7 +26,7 @@ export class Conversation {
   #changed = () => {};
   /** @type {Update[] | null} The updates since the running load began, or null. Its page may predate them. */
   #updates = null;
-  #isCurrent = false; // the newest page was requested while the client was live
+  #isCurrent = false; // true if the newest page was requested after the client had caught up with the server
 
   /**
    * @param {import('../index.js').Client} client
@@ -56,7 +56,8 @@ export class Conversation {
         const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
         if (isFirst || (live && !this.#isCurrent)) this.#load();
       }),
-      // The component may be mounted before the user is added to the chat.
+      // If loading failed, retry when this chat changes. The component may have been mounted before the user was
+      // added to the chat.
       client.on('chats', (chats) => {
         if (this.#state.error && chats.some(({ id }) => id === this.#chat)) this.#load();
       }),

@@ -95,6 +95,7 @@ export function useTyping(chat) {
 /** @type {typeof import('./index.js').usePresence} */
 export function usePresence(users) {
   const client = useClient();
-  const key = JSON.stringify(users); // callers usually pass a new array in every render
+  // Compare the users by value, because callers usually pass a new array in every render.
+  const key = JSON.stringify(users);
   return useStore(useMemo(() => presenceStore(client, JSON.parse(key)), [client, key]));
 }

@@ -41,7 +41,8 @@ export function watchUsers(client, users) {
   const { watchers } = stateOf(client);
   const own = [...users];
   const watch = (/** @type {string[][]} */ lists) => client.watch([...new Set(lists.flat())]);
-  watch([...watchers, own]); // throws if a user ID is invalid
+  // This throws if a user ID is invalid, so it must run before `own` is added to `watchers`.
+  watch([...watchers, own]);
   watchers.add(own);
   return () => {
     watchers.delete(own);
@@ -85,7 +86,8 @@ export function presenceStore(client, users) {
       };
       const unwatch = watchUsers(client, users);
       const off = client.on('presence', (now) => now.some(({ user }) => users.includes(user)) && update());
-      update(); // an event may have arrived since the render
+      // Read the presence again, because an event may have arrived between the render and this subscription.
+      update();
       return () => {
         off();
         unwatch();

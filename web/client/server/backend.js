@@ -16,7 +16,7 @@ import { cursorOf, itemsOf } from './pagination.js';
 
 const RETRY_FOR_MS = 30000;
 const TIMEOUT_MS = 15000;
-const TIMER_MAX_MS = 2 ** 31 - 1; // a longer timer fires at once
+const TIMER_MAX_MS = 2 ** 31 - 1; // longest possible timer delay; a longer one would fire at once
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 5000;
 const RETRYABLE = new Set([408, 429, 502, 503, 504]); // HTTP statuses of a proxy
@@ -78,7 +78,8 @@ export class Backend {
       const delay = (frame.afterMs ?? 0) + jitteredBackoff(attempt, BACKOFF_BASE_MS, BACKOFF_CAP_MS);
       if (frame.retry !== 'same' || performance.now() + delay >= end)
         throw Object.assign(new ParleyError(frame), clientMsgId && { id: clientMsgId });
-      await sleep(delay, undefined, { signal }).catch(() => {}); // the next iteration throws the signal's reason
+      // If the signal aborts the sleep, ignore that error. The next iteration throws the signal's reason.
+      await sleep(delay, undefined, { signal }).catch(() => {});
     }
   }
 

@@ -26,7 +26,8 @@ export class IndexedRows {
     this.#db = db;
     this.#name = name;
     this.#fence = fence;
-    db.onversionchange = () => db.close(); // another tab is deleting the database
+    // Close this connection when another tab deletes the database, so that the deletion is not blocked.
+    db.onversionchange = () => db.close();
   }
 
   /**

@@ -31,7 +31,8 @@ class Databases {
     if (!this.#isSwept) sweep().catch(() => {});
     this.#isSwept = true;
     const aborted = new Promise((_, fail) => signal?.addEventListener('abort', () => fail(signal.reason)));
-    aborted.catch(() => {}); // aborting has no effect once the lock is held
+    // Avoid an unhandled rejection if the signal aborts once the lock is held; such an abort has no effect.
+    aborted.catch(() => {});
     const file = PREFIX + name;
     for (;;) {
       await Promise.race([resultOf(indexedDB.deleteDatabase(file)), aborted]);

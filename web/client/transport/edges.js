@@ -50,7 +50,8 @@ export function withEdges(open, region, fetcher = (...args) => fetch(...args)) {
     };
     edgeFor(url)
       .then(begin)
-      .catch((error) => isClosed || events.closed(1006, error.message)); // for example, ws:// from an HTTPS page
+      // Opening a transport can throw, for example for a ws:// URL on an HTTPS page.
+      .catch((error) => isClosed || events.closed(1006, error.message));
     return {
       send: (text) => transport?.send(text), // only called after `opened`
       close() {

@@ -19,7 +19,9 @@ export const put = (url, file, { headers: given, signal, onSent }) =>
   new Promise((done, fail) => {
     const size = file instanceof Uint8Array ? file.byteLength : file.size;
     const headers = { ...given, 'Content-Length': size };
-    let isAnswered = false; // the server may respond early and close the connection
+    // True once the server has responded. It may respond early and close the connection, so later write errors are
+    // ignored.
+    let isAnswered = false;
     const lose = (/** @type {unknown} */ error) => isAnswered || fail(error);
     const request = (url.startsWith('https:') ? secure : plain)(
       url,

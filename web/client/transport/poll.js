@@ -118,9 +118,9 @@ class Poll {
   }
 
   async #request() {
-    // `patient` asks the server not to respond with only a `welcome`. It is set only if the previous response was a
-    // `welcome` too. The session needs one prompt `welcome`, which makes it resend its unanswered frames. This
-    // request already carries those frames.
+    // `patient` asks the server to hold its response until it has more to send than a `welcome`. It is set only if
+    // the previous response contained a `welcome`. The first `welcome` must arrive promptly, because it makes the
+    // session resend its unanswered frames. Later ones can wait, because this request already carries those frames.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
@@ -132,7 +132,7 @@ class Poll {
     try {
       const answer = await this.#fetch(this.#address, { method: 'POST', headers, body });
       const text = await answer.text();
-      // a newer request has replaced this one
+      // Ignore a 409 for a request that a newer one has replaced. It does not mean that the connection has ended.
       if (this.isClosed || (this.#current !== request && answer.status === 409)) return;
       if (this.#current === request) this.#current = null;
       if (answer.ok) this.#take(text, request.at);
