@@ -199,7 +199,7 @@ export interface Member {
   role: Role;
   readSeq?: number;
   name?: string;
-  /** True if this user belongs to an API key. In a group or channel, receipts and the member count exclude such users. */
+  /** True if this user belongs to an API key. In a group or channel, receipts and the member count exclude it. */
   app?: boolean;
 }
 export interface MemberList {
