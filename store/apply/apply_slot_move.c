@@ -52,7 +52,7 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
 }
 
-typedef struct gone { /* work done by one SlotGone */
+typedef struct gone { /* The work that one SlotGone message has done so far. */
     size_t rows;      /* rows deleted */
     size_t copied;    /* bytes of entries copied */
 } gone;
@@ -72,7 +72,9 @@ static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
         fsm->error = MESH_CORRUPT;
         return false;
     }
-    store_names_fill_leaving(fsm, fsm->row_arena, chat, (Mesh__Entry *)entry); /* relies on 'm' going before 'p' */
+    /* Fill in the user names that the copy needs. The chat's member rows (table 'p') still exist here, because its
+     * entries (table 'm') are deleted first. */
+    store_names_fill_leaving(fsm, fsm->row_arena, chat, (Mesh__Entry *)entry);
     store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), (const Mesh__Entry *)entry, 0);
     return true;
 }
@@ -119,7 +121,8 @@ void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         }
     }
     fsm->slots_changed = true;
-    /* Purge the rows from disk now: this shard will not be notified if the new shard deletes one of these messages. */
+    /* Request a purge, which removes the deleted rows from the database files. If a user later deletes one of these
+     * messages, only the slot's new shard learns of it, so the text must not stay on this shard's disk. */
     fsm->needs_purge = fsm->needs_purge || g.rows > 0;
     if (g.rows == 0) {
         s->state = STORE_SLOT_GONE;
@@ -148,8 +151,9 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
     answer->slot_taken = t;
 }
 
-/* Stores a row that arrives with its slot. An inbox row arrives as a whole entry and becomes a reference. A chat entry
- * replaces this shard's copy. */
+/* Stores one row of a slot that is moving to this shard. An inbox row arrives with the whole chat entry, and is
+ * stored as a reference to that entry. When a chat's own entry row arrives, it replaces any copy of that entry on
+ * this shard. */
 static void put_row(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *entry;
@@ -235,7 +239,9 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     if (part->move > s->move) {
-        if (s->state == STORE_SLOT_LEAVING) { /* the slot is returning, but its old rows here are not all deleted yet */
+        if (s->state == STORE_SLOT_LEAVING) {
+            /* The slot is moving back to this shard, which is still deleting the rows from when it last held the slot.
+             * Reject the new rows until that is done. */
             store_entry_respond_elsewhere(fsm->arena, answer);
             return;
         }

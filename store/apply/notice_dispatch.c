@@ -34,8 +34,9 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
-/* Applies the queued notices whose recipient is on this shard. These kinds still go through the outbox:
- * - the continuation of a scan, an erasure or a chat's deletion, which must wait for a later log entry
+/* Applies the queued notices whose recipient is on this shard. The following kinds stay queued and go through the
+ * outbox, even for a recipient on this shard:
+ * - the next step of a scan, an erasure or a chat's deletion, which must wait for a later log entry
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
  * - a block or a channel notice, which must pass through the user's router */
 static void apply_local(store_fsm *fsm)
@@ -63,7 +64,9 @@ void store_notice_dispatch_settle(store_fsm *fsm)
         entry->n_marks = mesh_min(fsm->n_notices - at, STORE_NOTICES_PER_ITEM);
         entry->marks = mesh_arena_alloc(fsm->arena, entry->n_marks * sizeof *entry->marks);
         memcpy(entry->marks, fsm->notices + at, entry->n_marks * sizeof *entry->marks);
-        entry->chat = entry->marks[0]->to; /* routers require a valid ID here */
+        /* This entry belongs to no chat, but routers reject an entry without a valid ID in `chat`. Use the first
+         * recipient's ID. */
+        entry->chat = entry->marks[0]->to;
         entry->ts_ms = fsm->stamp;
         store_entry_enqueue(fsm, entry);
     }

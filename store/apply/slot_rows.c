@@ -241,7 +241,7 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
         return MESH_CORRUPT;
     }
     Mesh__Entry *entry = (Mesh__Entry *)message;
-    /* only inbox rows contain the chat ID */
+    /* Expand the row if it is an inbox row. Only those contain the chat ID; a chat's own rows have it in their key. */
     if (entry->chat[0] != '\0' && expand_inbox_row(fsm, arena, id, &entry) != MESH_OK) {
         return MESH_CORRUPT;
     }

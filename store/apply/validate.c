@@ -174,8 +174,6 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
            (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
 }
 
-/* Validates a notice addressed to `to`. A notice to a chat must name the user who sent it. A notice to a user must name
- * a chat or another user, or continue a scan. */
 static bool check_channel_notice(const Mesh__Marks *m, const char *to)
 {
     return mesh_qid_valid(to) && strcmp(m->to, to) == 0 && mesh_qid_chat_valid(m->chat) &&
@@ -183,6 +181,8 @@ static bool check_channel_notice(const Mesh__Marks *m, const char *to)
            m->channel_notice->roster_version > 0 && short_string(m->channel_notice->name, NAME_MAX_BYTES);
 }
 
+/* Validates a notice addressed to `to`. A notice to a chat must name the user who sent it. A notice to a user must name
+ * a chat or another user, or continue a scan. */
 static bool check_notice(const Mesh__Marks *m, const char *to)
 {
     /* `chat` and `person` can become part of a row key, so check their length even for notice types that do not

@@ -102,8 +102,8 @@ mesh_fault store_validate_content_send_more(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
 {
-    /* Moderation may refuse a forwarded message but cannot rewrite it, because the text comes from the original
-     * message. A send_judged may therefore be a forward only if it was refused. */
+    /* Accept a forwarded message only if moderation has refused it. Moderation cannot rewrite a forward, because its
+     * text comes from the original message, so an accepted forward is never sent as send_judged. */
     return msg->send->past_ms == 0 && (msg->send->refused || msg->send->forwarded == NULL) ? send_content(msg->send)
                                                                                            : FAULT_INVALID;
 }
@@ -177,7 +177,8 @@ mesh_fault store_validate_content_chat_join(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_user_add(const Mesh__Msg *msg)
 {
-    /* Without a profile, the name comes from a token and is accepted as it is. */
+    /* Check the name only if it comes with a profile (`card`). Otherwise it comes from a token and is accepted as it
+     * is. */
     bool valid = msg->user_add->card == NULL || (name_or_none(msg->user_add->name, MESH_USER_NAME_MAX) &&
                                                  mesh_content_metadata(msg->user_add->card->metadata));
     return valid ? FAULT_NONE : FAULT_INVALID;

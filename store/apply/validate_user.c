@@ -99,7 +99,7 @@ static bool check_card(const Mesh__Card *m)
            short_string(m->zone, NAME_MAX_BYTES);
 }
 
-/* A password change or account deletion must revoke all tokens. */
+/* Besides the sizes, checks that a password change, an account deletion or a ban covers all of the user's tokens. */
 bool store_validate_revoke(const Mesh__Msg *msg)
 {
     const Mesh__Revoke *m = msg->revoke;

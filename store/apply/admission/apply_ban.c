@@ -14,7 +14,8 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
 
-/* As with removal, nobody may ban the owner, and only the owner may ban an admin. */
+/* Returns true if the requester's role is high enough to ban the target. The rule is the same as for removing a
+ * member: the owner cannot be banned, and only the owner may ban an admin. */
 static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
 {
     const store_member *target = store_chat_member(chat, set->ban->user);
@@ -22,7 +23,9 @@ static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
     return role == MESH__ROLE__ROLE_NONE || store_chat_member(chat, set->user)->role < role;
 }
 
-/* A muted admin may lift the mutes of members, but not their own. Admin access outranks even the owner. */
+/* Returns true if the requester may impose or lift this ban. A request with admin access may ban any other user,
+ * even the owner, and lift any ban. Other requesters must outrank the target, so a muted admin can lift a member's
+ * mute but not their own. The owner may lift any ban. */
 static bool may_set(const store_fsm *fsm, const store_chat *chat, const Mesh__BanSet *set)
 {
     if (store_admin_allows(fsm, chat->id, set->user)) {
@@ -36,7 +39,9 @@ static bool expel(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Mes
 {
     const store_member *target = store_subscriber_lookup(fsm, fsm->arena, chat, set->ban->user);
     if (target == NULL || !store_member_present(target)) {
-        if (chat->channel) { /* the user may be watching an open room */
+        if (chat->channel) {
+            /* The user is not in the channel, but may be viewing it if anyone may read it. Log a removal, so that the
+             * edges drop the user from the channel's viewers. */
             store_roster_log_removal(fsm, chat, set->ban->user);
             store_chat_save(chat, fsm->rows);
         }
@@ -106,7 +111,8 @@ void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_head(fsm, chat, set->client_msg_id, answer);
     }
     answer->sent->dup = false;
-    /* This replaces the dedupe row that a removal has written. */
+    /* Save the dedupe row of this request. If the ban removed the user from the chat, that removal has saved a
+     * dedupe row with the same key, and this row replaces it. */
     store_entry_dedupe_save(fsm, set->chat, set->user, set->client_msg_id, hash, answer->sent->seq);
 }
 

@@ -112,7 +112,8 @@ static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
 {
     static char full[] = FAULT_DETAIL_INVITES;
     Mesh__InviteList *list = load(fsm, fsm->arena, chat, fsm->stamp);
-    size_t at = index_of(list, set->invite->hash); /* found if a router has retried the request */
+    /* The link already exists if a router has retried the request. For a new link, `at` is the number of links. */
+    size_t at = index_of(list, set->invite->hash);
     if (at >= STORE_INVITES_MAX) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         answer->fault->detail = full;

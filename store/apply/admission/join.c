@@ -67,7 +67,8 @@ static void respond_summary(store_fsm *fsm, mesh_arena *arena, const store_chat 
     MESH_MSG(msg, HEADS, heads, &heads);
     store_read_heads(fsm, arena, &msg, answer);
     if (answer->body_case == MESH__MSG__BODY_CHAT_LIST && answer->chat_list->n_chats == 0) {
-        /* The chat list omits a chat whose last entry is missing. */
+        /* store_read_heads skips a chat whose last entry is missing from the database. Respond with the preview
+         * instead. */
         respond_preview(arena, chat, role_of(fsm, arena, chat, join->user), answer);
     }
 }
@@ -107,7 +108,8 @@ void store_join_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
             return;
         }
         if (role_of(fsm, fsm->arena, chat, join->user) == MESH__ROLE__ROLE_NONE) {
-            /* This is a retry, and the user has left or was removed since the original request. */
+            /* The join succeeded but added no user, so it was a retry of an earlier join. The user has left or was
+             * removed since then. */
             store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
             return;
         }

@@ -11,7 +11,7 @@ typedef struct step {
     store_fsm *fsm;
     store_chat *chat;
     size_t left;       /* rows that this step may still visit */
-    uint64_t gone_seq; /* the last post that was found to be deleted */
+    uint64_t gone_seq; /* seq of the most recent post that this step found to be deleted */
 } step;
 
 bool store_cleanup_covers(const store_chat *chat)
@@ -40,7 +40,7 @@ static void prefix_of(const store_chat *chat, unsigned table, store_key *key)
         key->size -= sizeof(uint64_t);
     } else if (table == DEDUPE) {
         store_key_dedupe(key, chat->slot, chat->id, "", "");
-        key->size--; /* the terminator of the empty sender */
+        key->size--; /* remove the zero byte after the empty sender, so that the prefix matches all senders */
     } else {
         store_key_cooldown(key, chat->slot, chat->id, "");
     }
@@ -138,7 +138,9 @@ void store_cleanup_step(store_fsm *fsm, store_chat *chat)
         if (chat->cleanup_ms == 0 || chat->cleanup_ms > store_retention_clock_now(fsm)) {
             return;
         }
-        chat->cleanup_ms = 0; /* rows that become obsolete from now on schedule another pass */
+        /* The pass starts now. Clear its start time, so that rows that become obsolete later can schedule another
+         * pass. */
+        chat->cleanup_ms = 0;
     }
     bool complete = true;
     for (unsigned table = 0; table < TABLES && complete; table++) {

@@ -13,9 +13,10 @@
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_CLEANUP_ROWS 2000                      /* rows visited per step */
-#define STORE_CLEANUP_DELAY_MS (24ull * 3600 * 1000) /* from scheduling a pass to its start */
+#define STORE_CLEANUP_DELAY_MS (24ull * 3600 * 1000) /* delay between scheduling a pass and starting it */
 
-/* Returns true if the chat is a channel, or may have more rows than a group because it has been one. */
+/* Returns true if cleanup passes apply to the chat. They apply to channels, and to groups that used to be channels
+ * and may still have a channel's rows. */
 bool store_cleanup_covers(const store_chat *chat);
 /* Schedules a pass and saves the chat. Does nothing if the chat is not covered, or if a pass is already waiting. */
 void store_cleanup_schedule(store_fsm *fsm, store_chat *chat);

@@ -21,8 +21,8 @@ void store_notice_queue_add(store_fsm *fsm, const store_chat *chat, Store__Notic
                             Store__SubscriberRow *subscriber);
 /* Removes the subscriber, if the subscriber is waiting. The caller saves the subscriber's row. */
 void store_notice_queue_remove(store_fsm *fsm, const store_chat *chat, Store__SubscriberRow *subscriber);
-/* Takes the next number, and returns its user. Returns NULL if that element was removed. The caller removes the
- * subscriber with store_notice_queue_remove, and saves the queue. */
+/* Advances to the next element of the queue and returns its user. Returns NULL if that element was removed. The
+ * caller removes the subscriber with store_notice_queue_remove, and saves the queue. */
 const char *store_notice_queue_next(store_fsm *fsm, const store_chat *chat, Store__NoticeQueueRow *queue);
 
 /* Returns true if a pass or scan is running, or if a post requires another pass. */

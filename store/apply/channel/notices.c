@@ -1,7 +1,8 @@
-/* Decides when a subscriber gets a notice, and runs the steps of a channel's notification pass.
+/* Decides when a subscriber gets a notice about new posts, and runs the steps of a channel's notification pass,
+ * which sends those notices.
  *
- * Invariant: a subscriber has either been sent a notice since their last read, or waits in the queue, or wants only
- * mentions. */
+ * Invariant: each subscriber has been sent a notice since their last read, or waits in the channel's notice queue,
+ * or wants notices only for mentions. */
 #include "store/apply/channel/notices.h"
 
 #include <string.h>
@@ -80,8 +81,9 @@ static void send_read_position(store_fsm *fsm, const store_chat *chat, const cha
     store_notice_send(fsm, &marks);
 }
 
-/* Sends a notice if the subscriber does not know of the last post, and otherwise lets the subscriber wait for the next
- * one. Saves `row`. */
+/* Sends the subscriber a notice if the last post is newer than both their last notice and their read position.
+ * Otherwise adds the subscriber to the queue, to be notified of the next post. A subscriber with NOTIFY_ALL is
+ * queued in both cases, and one with NOTIFY_MENTIONS is neither notified nor queued. Saves `row`. */
 static void notify_or_wait(const channel *c, const char *user, Store__SubscriberRow *row)
 {
     Mesh__Notify setting = store_notices_setting(c->chat, row);
@@ -99,8 +101,9 @@ static void notify_or_wait(const channel *c, const char *user, Store__Subscriber
     store_subscriber_save(c->fsm, c->chat, user, row);
 }
 
-/* Records the channel's rule `notify`. If the rule now asks for more notices than before, subscribers are missing from
- * the queue, so a scan of all subscribers starts. Saves the queue. */
+/* Saves the queue, along with the channel's current `notify` rule. If the rule has changed to a value other than
+ * NOTIFY_MENTIONS, some subscribers who now want notices may not be in the queue. A scan of all subscribers then
+ * starts, to add them. */
 static void close_channel(const channel *c)
 {
     Store__NoticeQueueRow *queue = c->queue;
@@ -129,7 +132,9 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
         notice.assigned = fsm->api_key != NULL;
         notice.adder_chat = store_blocks_direct_chat(user, by, &adder_chat);
     }
-    /* The entry that ends a membership may not be appended yet. An inbox rejects a notice that is older than it. */
+    /* If the user was a member before, raise last_seq to the entry that ended the membership. That entry may not be
+     * appended yet, so it can be above the chat's head. The user's inbox would reject a notice that is older than
+     * that entry. */
     const store_member *former = store_chat_member(chat, user);
     if (former != NULL) {
         notice.last_seq = mesh_max(notice.last_seq, former->spans[former->n_spans - 1].to);
@@ -193,7 +198,8 @@ void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__En
         mention(&c, post, post->quote->sender);
     }
     Store__SubscriberRow *author = store_subscriber_get(fsm, fsm->arena, chat, post->sender);
-    if (author != NULL) { /* a post marks the channel as read */
+    /* Posting marks the channel as read for the author, so send the new read position to the author's devices. */
+    if (author != NULL) {
         send_read_position(fsm, chat, post->sender, author, false);
         notify_or_wait(&c, post->sender, author);
     }
@@ -234,7 +240,9 @@ void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read
     }
     advance(fsm, chat, row, read->seq);
     row->known = mesh_max(row->known, mesh_min(read->known, chat->head_seq));
-    if (read->seq == row->read_seq) { /* even an unchanged position clears a "marked as unread" flag */
+    /* Send the read position to the user's devices even if it is unchanged, because that also clears a "marked as
+     * unread" flag. */
+    if (read->seq == row->read_seq) {
         send_read_position(fsm, chat, read->user, row, read->seen);
     }
     update(fsm, chat, read->user, row);
@@ -253,7 +261,9 @@ void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks)
         store_subscriber_save(fsm, chat, marks->user, row);
     }
     if (row != NULL && marks->read_seq > 0) {
-        /* The user's shard knows only the last notice. Read up to the head, unless it is newer than the request. */
+        /* The user has marked all chats as read. marks->read_seq may be behind, because the user's shard knows the
+         * channel only up to its last notice. Mark the channel as read up to its head, unless the head was posted
+         * after the user's request. */
         bool to_head = chat->head_ts <= marks->read_ms;
         advance(fsm, chat, row, to_head ? chat->head_seq : mesh_min(marks->read_seq, chat->head_seq));
         send_read_position(fsm, chat, marks->user, row, false);
@@ -303,7 +313,8 @@ static void scan_step(const channel *c, size_t limit)
     queue->scan_after = queue->scan ? users[n - 1] : (char *)(uintptr_t) "";
 }
 
-/* A subscriber who knows of the last post is appended again, behind the end of this pass. */
+/* Runs one step of a pass: takes up to `limit` subscribers from the queue and notifies them. A subscriber who
+ * already knows of the last post gets no notice, and is queued again for the next pass. */
 static void queue_step(const channel *c, size_t limit)
 {
     Store__NoticeQueueRow *queue = c->queue;
@@ -333,7 +344,9 @@ void store_notices_apply_pass(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
         store_rows_remove(fsm->rows, &key);
     } else if (err != MESH_OK) {
         fsm->error = MESH_CORRUPT;
-    } else if (!store_notice_budget_spent(fsm)) { /* otherwise the pass stays due, and the leader logs another step */
+    } else if (!store_notice_budget_spent(fsm)) {
+        /* Run the step only if this log entry may still send notices. If it may not, the pass stays due and the leader
+         * logs another step. */
         channel c = open_channel(fsm, chat);
         (c.queue->scan ? scan_step : queue_step)(&c, msg->channel_pass->limit);
         store_notice_queue_schedule(fsm, chat, c.queue);

@@ -25,8 +25,8 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
  * user's inbox receives the entry that announces the change. */
 void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *user, bool promoted);
 
-/* Call after appending a message. Notifies the subscribers that it mentions or replies to, and makes a pass due. Does
- * nothing if the chat is not a channel. */
+/* Call after appending a message. Notifies the subscribers that it mentions or replies to, and schedules a pass that
+ * notifies the waiting subscribers. Does nothing if the chat is not a channel. */
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post);
 
 /* Applies a subscriber's `read`. read->seq must not be above the channel's head. */
@@ -36,7 +36,8 @@ void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read
  * or the read position of a `read_all`. */
 void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks);
 
-/* Returns the subscriber's own setting, or else the channel's. */
+/* Returns the notification setting that applies to the subscriber: their own if they have one, and otherwise the
+ * channel's. */
 Mesh__Notify store_notices_setting(const store_chat *chat, const Store__SubscriberRow *row);
 
 store_fsm_handler store_notices_apply_chat_notify;

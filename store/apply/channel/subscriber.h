@@ -23,8 +23,8 @@ store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const s
 /* Returns the temporary record that the user would have as a new subscriber. */
 store_member *store_subscriber_newcomer(mesh_arena *arena, const char *user);
 
-/* Returns the record whose rights the sender of the current request has. With admin access, it is the temporary owner
- * of store_admin_member. Otherwise it is the result of store_subscriber_lookup. */
+/* Returns the member record that determines the requester's permissions. If the request has admin access, that is
+ * the temporary owner record from store_admin_member. Otherwise it is the result of store_subscriber_lookup. */
 store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                                 const char *user);
 
@@ -43,8 +43,9 @@ size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat
  * channel as read. */
 void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
-/* The lookups above find no user in a deleted chat. This one finds the members whom the deletion removed, who may still
- * read that last entry. */
+/* Returns the user's member record if the user may read the chat's last entry, and otherwise NULL. Use it for a
+ * deleted chat, in which the other lookups find no user. The members that the deletion removed may still read the
+ * entry that announces it. */
 store_member *store_subscriber_lookup_last(const store_chat *chat, const char *user);
 
 #endif

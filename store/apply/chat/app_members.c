@@ -6,7 +6,9 @@
 
 static bool is_app(const store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry, const char *user)
 {
-    if (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED) { /* the user joins after the entry is appended */
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED) {
+        /* An added user is not a member until the entry has been appended, so there is no member record to check yet.
+         */
         return store_chat_quota_is_app(fsm, user);
     }
     const store_member *member = store_chat_member(chat, user);

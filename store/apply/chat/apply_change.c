@@ -135,9 +135,11 @@ static mesh_fault erase(store_fsm *fsm, change *c)
     return FAULT_NONE;
 }
 
-/* Deletes the message for the requesting user only. The resulting entry still goes to all members, because devices rely
- * on gapless seqs. The edge shows the entry's content only to the requester. If the requester is a former member, a
- * notice replaces the entry, which the requester would not receive. */
+/* Deletes the message for the requesting user only. The resulting entry still goes to all members, because devices
+ * rely on gapless seqs. The edge shows the entry's content only to the requester.
+ *
+ * A former member no longer receives the chat's entries. If the requester is a former member, no entry is appended,
+ * and the requester is sent a notice instead. */
 static mesh_fault hide(store_fsm *fsm, change *c)
 {
     put_ref_count(fsm, c);
@@ -220,7 +222,8 @@ static mesh_fault find(store_fsm *fsm, change *c)
         fsm->error = MESH_CORRUPT;
         return FAULT_UNAVAILABLE;
     }
-    if (err == MESH_OK) { /* only a real member can delete a message for themselves */
+    /* Deleting a message for oneself requires the user's own membership, so that lookup ignores admin access. */
+    if (err == MESH_OK) {
         c->by = c->request->op == MESH__CHANGE_OP__CHANGE_HIDE
                     ? store_subscriber_lookup(fsm, fsm->arena, c->chat, c->request->user)
                     : store_subscriber_lookup_requester(fsm, fsm->arena, c->chat, c->request->user);
@@ -300,7 +303,8 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     uint64_t seq = c.chat->head_seq;
-    /* A reaction in a channel is not an entry, because the log would then grow with the number of subscribers. */
+    /* Append an entry for the change, unless it is a reaction in a channel. An entry for each reaction would make
+     * the channel's log grow with the number of subscribers. */
     if (c.changed && !(c.chat->channel && request->op == MESH__CHANGE_OP__CHANGE_REACT)) {
         store_entry_append(fsm, c.chat, c.entry);
         seq = c.entry->seq;

@@ -98,7 +98,9 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
         }
     }
     if (e->grows && e->n_users > 0 && fsm->n_pending >= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
-        return FAULT_BUSY; /* the request needs two entries */
+        /* The request needs two chat entries: one converts the group, and one adds the bots. This log entry has no
+         * space left for the extra one. */
+        return FAULT_BUSY;
     }
     mesh_fault fault = channel ? check_room(e, store_convert_staff(e->chat), STORE_STAFF_MAX)
                                : check_room(e, e->chat->member_count, MESH_GROUP_MAX);
@@ -129,7 +131,8 @@ static mesh_fault check_remove(store_fsm *fsm, edit *e)
     return FAULT_NONE;
 }
 
-/* Ownership of a channel passes only to its staff, never to an arbitrary subscriber. */
+/* Checks a request to leave. The last member of a channel may not leave while it has subscribers. Ownership passes
+ * only to another member (the staff), so the channel would have no owner. */
 static mesh_fault check_leave(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
@@ -162,7 +165,8 @@ static bool may_edit(const edit *e)
 static mesh_fault check_edit(store_fsm *fsm, edit *e)
 {
     bool direct = e->chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
-    if (direct && changes_only_metadata(e->request)) { /* a direct chat has no roles */
+    /* Either user may change the metadata of a direct chat, because it has no roles. */
+    if (direct && changes_only_metadata(e->request)) {
         e->changes = true;
         return FAULT_NONE;
     }
@@ -346,7 +350,8 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     return entry;
 }
 
-/* Converts a full group. Returns false if that used up the notice budget. The request's retry then adds the users. */
+/* Converts a full group to a channel, so that more users can be added. Returns false if the conversion used up the
+ * notices that this log entry may send. The request then fails with FAULT_BUSY, and its retry adds the users. */
 static bool grow(store_fsm *fsm, const edit *e)
 {
     Mesh__Entry *entry =
@@ -389,12 +394,13 @@ static char *detail_of(const edit *e, mesh_fault fault)
     return fault == FAULT_DENIED && leaves(request) && e->n_users > 0 ? owner : empty;
 }
 
-/* `forced` means that the store itself has decided that the request's sender joins or leaves. */
+/* Applies a chat_edit. With `forced`, the requester joins or leaves without a permission check. The store sets it
+ * for a join that it has already authorized, and for the departure of an erased user. */
 static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
-    /* Removing a member can trigger receipts for other shards, and one log entry may send only a limited number of
-     * those. */
+    /* Reject the request as busy if this log entry has reached its limit on notices to other shards. An edit may
+     * need such notices: removing a member can trigger receipts. */
     if (store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
@@ -402,7 +408,8 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
     Mesh__ChatEdit content = *request;
     content.user_name = empty;
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
-    /* A request to decline a group has no client_msg_id, and repeating it is harmless. */
+    /* Skip the duplicate check for a request to decline a group. It has no client_msg_id, and repeating it is
+     * harmless. */
     bool declines = request->op == MESH__EDIT_OP__EDIT_DECLINE;
     if (!declines &&
         store_entry_dedupe_check(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
@@ -414,7 +421,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    if (err == MESH_OK) { /* only a real member can leave */
+    if (err == MESH_OK) { /* Leaving requires the user's own membership, so that lookup ignores admin access. */
         e.by = leaves(request) ? store_subscriber_lookup(fsm, fsm->arena, e.chat, request->user)
                                : store_subscriber_lookup_requester(fsm, fsm->arena, e.chat, request->user);
     }

@@ -58,7 +58,8 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     answer->sent->members = chat->member_count;
 }
 
-/* Acknowledges a request for a chat that exists with the chat's first entry, or with its head if that has expired. */
+/* Responds to a request to create a chat that already exists. The ack describes the chat's first entry, or its last
+ * entry if the first has expired. If the chat was deleted, the request fails. */
 static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create, Mesh__Msg *answer)
 {
     Mesh__Entry *first;
@@ -162,7 +163,9 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     const Mesh__ChatCreate *create = msg->chat_create;
     Mesh__ChatCreate content = *create;
     content.user_name = empty;
-    content.grow = false; /* a retry may pass through an edge with another setting */
+    /* Leave `grow` out of the dedupe hash. It comes from the edge's settings, and a retry may pass through an edge
+     * with other settings. */
+    content.grow = false;
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
     if (!create->chosen_id &&
         store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {

@@ -82,7 +82,8 @@ static bool changes_pace(const store_chat *chat, const Mesh__Rules *rules)
            (rules->notify != MESH__NOTIFY__NOTIFY_NONE && rules->notify != chat->notify);
 }
 
-/* Only a channel can be read by anyone, and only a group with a shared history can become a channel. */
+/* Returns true if the requested rules are valid for this chat. `read: anyone` requires a channel. `grow` requires a
+ * group whose new members see the whole history. */
 static bool are_valid(const store_chat *chat, const Mesh__Rules *rules)
 {
     return rules->slow_s <= SLOW_S_MAX && (chat->channel || rules->read != MESH__ACCESS__ACCESS_ANYONE) &&
@@ -169,7 +170,7 @@ static void change_role(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *
     }
     store_member *member = store_chat_member(chat, edit->members[0]);
     if (member == NULL) {
-        return; /* the subscriber's row is unreadable; see fsm->error */
+        return; /* the promotion failed because the subscriber's row is unreadable; fsm->error is set */
     }
     member->role = edit->role;
     store_chat_save_member(chat, member, fsm->rows);

@@ -21,7 +21,7 @@
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/chat_quota.h"
 
-#define ORDER_CHECK_ROWS 32 /* entries searched for the message that precedes an imported one */
+#define ORDER_CHECK_ROWS 32 /* maximum entries that is_out_of_order searches for the previous message */
 
 static bool may_not_create(const store_fsm *fsm)
 {
@@ -62,7 +62,8 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
     return FAULT_NONE;
 }
 
-/* Returns true if the first post of a user who is not in the chat subscribes the user. */
+/* Returns true if the chat is an open room: a channel in which anyone may join and post. A user who is not in an
+ * open room is subscribed by their first post. */
 static bool is_open_room(const store_chat *chat)
 {
     return chat->channel && chat->join_access == MESH__ACCESS__ACCESS_ANYONE &&
@@ -73,7 +74,8 @@ static bool is_open_room(const store_chat *chat)
  * effect. */
 static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__Send *send, Mesh__Entry *entry)
 {
-    /* A router cannot tell that this post adds a user, so it has not asked for the check of the user's chat limit. */
+    /* Turn on the check of the user's chat limit. The router normally requests this check, but it cannot tell that
+     * this post adds a user to a chat. */
     if (fsm->quota_check == MESH__ROOM_CHECK__ROOM_NONE) {
         fsm->quota_check = MESH__ROOM_CHECK__ROOM_ASK;
     }
@@ -82,14 +84,17 @@ static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__
     if (fault == FAULT_NONE) {
         store_roster_add(fsm, chat, user, send->user_name, user);
         store_chat_save(chat, fsm->rows);
-        if (entry->mentions != NULL) { /* the post may mention its sender, who is a subscriber only now */
+        /* Compute the mentions again. They include only users in the chat, and the post may mention its sender, who
+         * has just been subscribed. */
+        if (entry->mentions != NULL) {
             store_reply_mention(fsm, chat, send->mentions, send->n_mentions, entry);
         }
     }
     return fault;
 }
 
-/* Sets *enters if the sender may post only by entering an open room. */
+/* Finds the chat, or creates it if it is a new direct chat, and checks that the sender may post. Sets *enters if the
+ * chat is an open room to which the sender must be subscribed first. */
 static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p, bool *enters)
 {
     mesh_err err = store_chats_get(fsm->chats, send->chat, chat_p);

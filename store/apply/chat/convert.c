@@ -37,7 +37,8 @@ static void append_rules(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     store_receipts_change receipts;
-    /* The entry lists the staff. The edge shows it as a removal to the older clients of all other members. */
+    /* List the staff (owner, admins and bots) in the entry. All other members become subscribers. If such a user's
+     * client does not support channels, the edge presents the entry to it as a removal from the chat. */
     entry->users = mesh_arena_alloc(fsm->arena, (chat->member_count + 1) * sizeof *entry->users);
     for (size_t i = 0; i < chat->n_members; i++) {
         if (is_staff(chat->members[i])) {
@@ -46,7 +47,9 @@ void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *ent
     }
     chat->channel = true;
     append_rules(fsm, chat, entry);
-    /* An edge may still have viewers from an earlier time as a channel. Removals from a group are not logged. */
+    /* Log a removal with an empty user, which makes the edges check all viewers again. If the chat was a channel
+     * before, an edge may still have viewers from that time who were removed while it was a group. Removals from a
+     * group are not logged. */
     store_roster_log_removal(fsm, chat, "");
     store_receipts_chat_begin(fsm, chat, NULL, &receipts);
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -90,7 +93,8 @@ static mesh_fault to_group(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     for (size_t i = 0; i < n; i++) {
         store_roster_promote(fsm, chat, users[i], MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1);
     }
-    /* The edge shows the entry as an addition to the older clients of these users. */
+    /* List the former subscribers in the entry. If such a user's client does not support channels, the edge presents
+     * the entry to it as being added to the chat. */
     entry->users = users;
     entry->n_users = n;
     chat->channel = false;
@@ -103,7 +107,8 @@ static mesh_fault to_group(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 
 static mesh_fault to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
-    /* Subscribers read the whole history, so a conversion would reveal messages that the group's rule hides. */
+    /* Reject a group that hides earlier messages from new members. Subscribers can read the whole history, so the
+     * conversion would reveal those messages. */
     if (!store_chat_is_open(chat)) {
         return FAULT_INVALID;
     }
@@ -169,5 +174,7 @@ void store_apply_chat_convert(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     }
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
-    answer->sent->channel = true; /* viewers must also learn at once that the chat has become a group */
+    /* Set `channel` even if the chat has just become a group, so that the channel's viewers are notified of the
+     * conversion at once. */
+    answer->sent->channel = true;
 }

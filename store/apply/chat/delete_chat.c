@@ -9,14 +9,14 @@
 #include "store/apply/model/admin.h"
 #include "store/apply/user/erase_names.h"
 
-#define ROW_WORK 10 /* what a deleted row counts toward STORE_NOTICE_WORK, which limits the steps per log entry */
+#define ROW_WORK 10 /* units of work per deleted row; STORE_NOTICE_WORK limits the total per log entry */
 
 /* The tables whose keys start with a chat ID and a zero byte, in the order of deletion. */
 static const char tables[] = "SmdnrtWRBP";
 
 static char empty[] = "";
 
-/* `at` is the key at which the step starts. */
+/* Queues the notice that runs the next deletion step. That step starts at the key `at`. */
 static void queue_step(store_fsm *fsm, const store_chat *chat, mesh_slice at)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -125,12 +125,15 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     const Mesh__Entry *entry = remove_members(fsm, chat, request);
     close_chat(fsm, chat);
     store_erase_names_schedule_chat(fsm, chat->id, entry->seq);
-    /* Even the first step waits for a later log entry, because an iterator does not see the rows of this one. */
+    /* Queue the first deletion step instead of running it now. A step finds rows with an iterator, which does not
+     * see the rows written by the current log entry. */
     store_key first = prefix_of(chat, tables[0]);
     queue_step(fsm, chat, store_key_slice(&first));
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = (uint32_t)entry->n_users;
-    answer->sent->channel = channel; /* the announcement makes the viewers' edges read the channel again */
+    /* For a channel, this flag makes the edges that have viewers read the channel again, so that they learn of the
+     * deletion. */
+    answer->sent->channel = channel;
 }
 
 /* ---- steps ---- */
@@ -152,7 +155,7 @@ static void notify_subscriber(const step *s, mesh_slice user)
     marks.read_seq = notice.last_seq = s->chat->head_seq;
     marks.read_count = notice.count = s->chat->head_count;
     notice.reason = MESH__NOTICE_REASON__NOTICE_ROSTER;
-    notice.roster_version = UINT64_MAX; /* no notice follows this one */
+    notice.roster_version = UINT64_MAX; /* the highest version, because this is the channel's last notice */
     notice.chat_deleted = true;
     store_notice_enqueue(s->fsm, &marks);
 }
@@ -196,11 +199,13 @@ void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     if (err != MESH_OK || !chat->deleted || marks->purge_step <= chat->purge_steps) {
-        return; /* a notice can be delivered twice */
+        return; /* ignore the notice; its step may have run already, because notices can be delivered twice */
     }
     chat->purge_steps = marks->purge_step;
     store_chat_save(chat, fsm->rows);
-    store_erase_names_schedule_chat(fsm, chat->id, chat->head_seq); /* the chat may have moved to this shard */
+    /* Schedule the removal of names again at each step, because the chat may have moved to this shard since it was
+     * deleted. */
+    store_erase_names_schedule_chat(fsm, chat->id, chat->head_seq);
     step s = { .fsm = fsm, .chat = chat };
     const mesh_slice at = { marks->purge_at.data, marks->purge_at.len };
     const char *first = strchr(tables, at.data[0]);

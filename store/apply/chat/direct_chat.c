@@ -72,7 +72,7 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
     }
 }
 
-/* Clears the member's unread messages and mentions. The read marker stays, so the peer sees no change. */
+/* Clears the member's unread messages and mentions. The read marker does not move, so the peer gets no read receipt. */
 static void clear_unread(store_fsm *fsm, const store_chat *chat, store_member *member)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -190,7 +190,7 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
     if (is_odd(member->request)) {
         set_request(fsm, chat, member, member->request + 1);
     }
-    /* older member rows were written without the `app` flag */
+    /* Set the `app` flag if the user belongs to an API key. Member rows from older releases were written without it. */
     if (!member->app && store_chat_quota_is_app(fsm, user)) {
         store_chat_set_app(chat, member, true);
         store_chat_save_member(chat, member, fsm->rows);
@@ -207,7 +207,9 @@ void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user)
     marks.chat = chat->id;
     marks.left_seq = store_member_end(member, chat->head_seq);
     if (marks.left_seq > 0) {
-        store_notice_enqueue(fsm, &marks); /* queued, because the chat's earlier entries may not be in the inbox yet */
+        /* Queue the notice instead of applying it at once, because the chat's earlier entries may not have reached
+         * the user's inbox yet. */
+        store_notice_enqueue(fsm, &marks);
     }
 }
 
@@ -230,7 +232,9 @@ static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mar
         fsm->error = MESH_CORRUPT;
     } else if (marks->block > row.block) {
         row.block = marks->block;
-        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY); /* the chat may be created later in this log entry */
+        /* The chat does not exist yet, so store the block in a member row of its own. STORE_ROW_ENTRY keeps the row
+         * readable if a later message of this log entry creates the chat. */
+        store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     }
 }
 

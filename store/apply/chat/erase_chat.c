@@ -192,7 +192,8 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     marks.user = user;
     at.by = by;
     at.upto = chat->head_seq;
-    /* Even the first step waits for a later log entry, because an iterator does not see the rows of this one. */
+    /* Queue the first step instead of running it now. A step finds messages with an iterator, which does not see the
+     * rows written by the current log entry. */
     queue_continuation(fsm, &marks, at);
 }
 
@@ -260,12 +261,15 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     Mesh__Erasing at = *marks->erasing;
     fsm->needs_purge = true;
     store_chat *chat;
-    if (!store_fsm_owns_id(fsm, marks->to)) { /* the chat's slot started moving away during this log entry */
+    if (!store_fsm_owns_id(fsm, marks->to)) {
+        /* The chat's slot started moving away during this log entry. Queue the notice again, so that the new shard does
+         * the work. */
         queue_continuation(fsm, marks, at);
         return;
     }
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
-    if (err != MESH_OK) { /* the shard was restored to a time before the chat existed */
+    if (err != MESH_OK) {
+        /* The chat is unreadable, or missing because the shard was restored to a time before it existed. */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         if (at.by[0] == '\0') {
             report_done(fsm, marks);
@@ -276,7 +280,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         (void)delete_messages(fsm, chat, marks, at, left);
         return;
     }
-    /* A channel's log can be far too long to scan for each erased subscriber. */
+    /* For a subscriber of a channel, find the messages through the user's dedupe rows, which serve as an index.
+     * Scanning the channel's whole log for each erased subscriber could take far too long. */
     bool indexed = chat->channel && store_chat_member(chat, marks->user) == NULL;
     if (indexed && at.from > 0) {
         if (delete_messages(fsm, chat, marks, at, left)) {
@@ -292,11 +297,14 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     if (at.from > 0 && store_group_avatar_is_retained(chat, chat->picture_seq)) {
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
     }
-    if (indexed) { /* continue in a later log entry, whose iterators see the posts of this one */
+    if (indexed) {
+        /* Delete the subscriber's messages in a later log entry. An iterator would miss the posts that the current log
+         * entry has written. */
         queue_continuation(fsm, marks, at);
         return;
     }
-    at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0; /* earlier entries have already expired */
+    /* Skip the entries that have already expired. from == 0 means that the user has not left the chat yet. */
+    at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0;
     while (at.from > 0 && at.from <= at.upto && may_continue(fsm, left)) {
         erase_entry(fsm, chat, marks->user, at.from++, left);
     }

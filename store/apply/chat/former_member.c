@@ -29,7 +29,7 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg)
 }
 
 /* Returns the requesting user if this type of request can succeed without creating a chat entry. Returns NULL for
- * other types. Their ack describes the entry that the user just created, so it reveals nothing. */
+ * other types. The ack of such other requests always describes the user's own new entry, so it reveals nothing. */
 static const char *user_of(const Mesh__Msg *msg)
 {
     if (msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE) {
@@ -61,7 +61,8 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     Mesh__Sent *sent = answer->sent;
     const store_member *member = store_subscriber_lookup_requester(fsm, fsm->arena, chat, user);
     uint64_t end = member != NULL ? store_member_end(member, sent->seq) : 0;
-    /* A former subscriber has no membership span that covers their own entries. */
+    /* Keep the ack if the user was still a member at that seq, or created that entry. The second check is for former
+     * subscribers, who have no membership record that would cover their own entries. */
     if (end >= sent->seq || acks_own_entry(fsm, chat, user, sent)) {
         return;
     }

@@ -39,7 +39,9 @@ bool store_group_presence_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg)
            store_presence_is_shared_in_groups(fsm, msg->key);
 }
 
-/* The result lives until the end of the log entry, as a queued notice requires. */
+/* Lists the group's current members, except users of API keys. The list is empty if `is_small` is false or the group
+ * exceeds STORE_GROUP_PRESENCE_MAX. It stays valid until the end of the log entry, so a queued notice may refer to
+ * it. */
 static Mesh__GroupPeers *current_peers(store_fsm *fsm, const store_chat *chat, bool is_small)
 {
     Mesh__GroupPeers *peers = mesh_arena_alloc(fsm->arena, sizeof *peers);
@@ -89,7 +91,8 @@ static void publish(store_fsm *fsm, const store_chat *chat, const store_key *key
     }
 }
 
-/* With `start`, sends the first list of a group that has sent none. Without it, updates the list of one that has. */
+/* Sends the group's member list to its members if it has changed. With `start`, this applies only to a group that
+ * has never sent a list. Without `start`, it applies only to a group that has sent one before. */
 static void refresh(store_fsm *fsm, const char *id, bool start)
 {
     store_key key;
@@ -123,7 +126,8 @@ void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t fi
             refresh(fsm, fsm->pending[i].entry->chat, false);
         }
     }
-    /* If the budget is spent, a later request starts the group. */
+    /* Send the group's first member list if the leader has asked for it. If this log entry may not send more
+     * notices, a later request sends the list. */
     if (msg->group_presence && mesh_qid_chat_valid(msg->key) && !store_notice_budget_spent(fsm)) {
         refresh(fsm, msg->key, true);
     }

@@ -183,7 +183,8 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         }
         changed = true;
         stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
-        /* A cleanup pass deletes the rest of a channel's reaction rows. */
+        /* In a channel, limit the number of per-user reaction rows deleted here. A cleanup pass
+         * (store/apply/channel/cleanup.h) deletes the rest. */
         size_t max = store_cleanup_covers(chat) ? STORE_MESSAGE_RETENTION_REACTIONS - noted : SIZE_MAX;
         noted += drop_notes(fsm, &own, chat->expired_seq, max) + drop_notes(fsm, &all, chat->expired_seq, SIZE_MAX);
         rows++;
@@ -273,7 +274,8 @@ void store_apply_expire(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     fsm->expiring = job;
 }
 
-/* Skips slots that started to move during this log entry, because their rows are frozen. */
+/* Runs the queued expiry jobs. Skips the chats and inboxes whose slot started to move during this log entry, because
+ * the rows of a moving slot must not change. */
 void store_message_retention_settle(store_fsm *fsm)
 {
     for (const store_message_retention_job *job = fsm->expiring; job != NULL && fsm->error == MESH_OK;

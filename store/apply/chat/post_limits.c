@@ -8,7 +8,9 @@
 #include "store/apply/model/permissions.h"
 
 #define SECOND_US 1000000u
-#define DEBT_MAX_US (10 * (uint64_t)SECOND_US) /* a larger debt is ignored, in case the clock has jumped back */
+/* Maximum time by which chat->posts_due_us may be ahead of the clock. A larger lead means that the clock has jumped
+ * back, and is ignored. */
+#define DEBT_MAX_US (10 * (uint64_t)SECOND_US)
 
 static bool is_exempt(const store_chat *chat, const char *user)
 {
@@ -21,7 +23,9 @@ static uint64_t posted_ms(store_fsm *fsm, const store_chat *chat, const char *us
     const Store__SubscriberRow *subscriber = chat->channel ? store_subscriber_get(fsm, fsm->arena, chat, user) : NULL;
     const store_member *member = store_chat_member(chat, user);
     if (chat->channel && subscriber == NULL && (member == NULL || !store_member_present(member))) {
-        return store_roster_cooldown(fsm, chat, user); /* the post enters an open room */
+        /* The user is not in the channel and joins it with this post. If the user was a subscriber before, slow mode
+         * counts from their last post at that time. */
+        return store_roster_cooldown(fsm, chat, user);
     }
     return subscriber != NULL ? subscriber->posted_ms : member != NULL ? member->posted_ms : 0;
 }
@@ -65,7 +69,8 @@ bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t no
     store_chat *chat;
     bool posts = msg->body_case == MESH__MSG__BODY_SEND || msg->body_case == MESH__MSG__BODY_SEND_MORE ||
                  msg->body_case == MESH__MSG__BODY_SEND_JUDGED;
-    /* Requests with admin access are exempt. The log entry handler decides whether the key has it. */
+    /* Requests from admin API keys are exempt from the rate. Whether the key really has admin access to this chat is
+     * checked later, when the log entry is applied. */
     if (!posts || (msg->api_key != NULL && msg->api_key->admin) || mesh_id_is_direct(msg->send->chat) ||
         (chat = store_chats_cached(fsm->chats, msg->send->chat)) == NULL) {
         return false;
@@ -75,7 +80,8 @@ bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t no
         is_exempt(chat, msg->send->user)) {
         return false;
     }
-    /* An outsider must get the usual error, which does not reveal that the channel exists. */
+    /* Apply the rate only if the sender is a subscriber or anyone may join. Other senders must get the usual error,
+     * because a rate limit error would reveal that the channel exists. */
     mesh_arena_reset(fsm->row_arena);
     return chat->join_access == MESH__ACCESS__ACCESS_ANYONE ||
            store_subscriber_get(fsm, fsm->row_arena, chat, msg->send->user) != NULL;

@@ -177,7 +177,9 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const cha
     size_t counted = find_count(fsm, &note, *reaction_p);
     if (as_sent[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_CHANNELS &&
         (counted == note.n_reactions || find_own(fsm, &own, as_sent) < own.n_reactions)) {
-        counted = find_count(fsm, &note, as_sent); /* it may have been stored before edges normalized reactions */
+        /* Look for the reaction as the client sent it. Older edges did not normalize reactions, so it may be stored
+         * in that form. */
+        counted = find_count(fsm, &note, as_sent);
     }
     char *reaction = *reaction_p = counted < note.n_reactions ? note.reactions[counted]->reaction : *reaction_p;
     size_t place = find_own(fsm, &own, reaction);
@@ -236,9 +238,9 @@ mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref at)
     return FAULT_NONE;
 }
 
-/* The iterator misses per-member reaction rows that were written earlier in this log entry, so those remain. That is
- * harmless: they contain no message text and are never read again. In a channel, a cleanup pass deletes them and
- * the rows beyond STORE_REACTIONS_CLEARED. */
+/* The iterator below does not see the per-member reaction rows that were written earlier in this log entry, so those
+ * rows remain. That is harmless: they contain no message text and are never read again. In a channel, at most
+ * STORE_REACTIONS_CLEARED rows are deleted here, and a cleanup pass later deletes all that remain. */
 void store_reactions_clear(store_fsm *fsm, store_message_ref at)
 {
     Store__NoteRow note;

@@ -21,7 +21,9 @@ static bool is_silent(const store_member *member)
     return member == NULL || !store_member_present(member) || member->request % 2 == 1;
 }
 
-/* An app in a group receives the receipts of the others, but its own position does not hold back theirs. */
+/* Returns true if the member's position is left out when the chat's lowest positions are computed. Besides members
+ * who send no receipts, this applies to the user of an API key in a group. That user receives receipts, but does not
+ * delay the receipts of other members. */
 static bool is_ignored(const store_chat *chat, const store_member *member)
 {
     return is_silent(member) || (chat->lowest_ignores_apps && !store_chat_counts_member(chat, member));

@@ -80,7 +80,8 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
     entry->mention_all = send->mention_all;
     if (send->forwarded != NULL) {
         entry->forwarded = mesh_arena_alloc(fsm->arena, sizeof *entry->forwarded);
-        mesh__forwarded__init(entry->forwarded); /* omits the source chat, which the recipients must not learn */
+        /* Copy only the original sender and time. The recipients must not learn which chat the message came from. */
+        mesh__forwarded__init(entry->forwarded);
         entry->forwarded->sender = send->forwarded->sender;
         entry->forwarded->sender_name = send->forwarded->sender_name;
         entry->forwarded->ts_ms = send->forwarded->ts_ms;

@@ -92,7 +92,8 @@ static void remove_ended(store_fsm *fsm, store_chat *chat)
             store_rows_remove(fsm->rows, &key);
             chat->n_bans--;
         }
-        fsm->notice_work++; /* limits the number of these scans in one log entry */
+        /* count the row toward this log entry's work limit, which bounds the number of these scans */
+        fsm->notice_work++;
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
     store_kv_iter_destroy(&it);

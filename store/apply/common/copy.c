@@ -199,8 +199,8 @@ void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__
     bool was_changed = from != NULL && (from->deleted || from->edited_seq > 0);
     if (!c.exists && refs == 0 && !store_fsm_has_legacy_inboxes(fsm)) {
         if (was_changed) {
-            /* A deleted copy with the old text may still be in a LevelDB file. Deleting the key again includes it in
-             * the next purge from disk. */
+            /* No copy exists, but an earlier one with the text from before this edit or deletion may still be in a
+             * LevelDB file. save() deletes the key again, which includes it in the next purge from disk. */
             save(&c);
         }
         return;
@@ -242,7 +242,8 @@ size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, con
     }
     size_t size = mesh_wire_size(entry);
     if (user[0] == '\0') {
-        store_retention_rules_tombstone(entry); /* wins the merge with a delivery that arrives late */
+        /* Mark the copy as deleted. A deletion wins every merge, so a late delivery cannot restore the content. */
+        store_retention_rules_tombstone(entry);
     }
     if (user[0] == '\0' || store_entry_resolve_erase_user(entry, user, fsm->level)) {
         fsm->needs_purge = true;

@@ -71,7 +71,8 @@ static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other)
     return learns || erases;
 }
 
-/* Returns false if the copy's text comes from a quote or was withheld. */
+/* Returns true if the copy's list of mentions is reliable. It is not if the copy's text comes from a quote, or was
+ * withheld from the delivery. */
 static bool knows_mentions(const Mesh__Entry *copy)
 {
     if (copy->edited_seq == 0) {
@@ -89,7 +90,8 @@ static bool mentions(const Mesh__Entry *copy, const char *user)
     return i < copy->n_mentions;
 }
 
-/* Keeps the mentions that both copies of one version have. Only an erasure makes them differ. */
+/* Removes from `copy` the mentions that `other` lacks, and returns true if it removed any. Both hold the same
+ * version of the message, so a mention can be missing only because that user was erased. */
 static bool merge_mentions(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other)
 {
     size_t n = 0, before = copy->n_mentions;
@@ -118,13 +120,16 @@ static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry
     return true;
 }
 
-/* Returns true if the partial copy comes from an entry that is older than the message, so it describes another one. */
+/* Returns true if `part` was built from a reply, edit or deletion that is older than the message `whole`. It then
+ * describes a different message that had the same seq, which was lost when a damaged database was salvaged. */
 static bool predates(const Mesh__Entry *part, const Mesh__Entry *whole)
 {
     return is_partial(part) && !is_partial(whole) && part->id != 0 && part->id < whole->id;
 }
 
-/* The ID follows the text, so that an outdated text does not get the ID of a later entry. */
+/* Merges two partial copies. The ID of a partial copy is that of the entry from which its text came. `copy`
+ * therefore takes the later ID of `other` only if the text of `other` is at least as good. Otherwise an outdated
+ * text would appear to come from a later entry. */
 static bool merge_parts(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
 {
     bool later = level >= STORE_GROUP_LEVEL_CHANNELS && other->id > copy->id && !has_better_text(copy, other);

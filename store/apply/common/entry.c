@@ -107,8 +107,9 @@ void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user,
 
 /* ---- chat entries ---- */
 
-/* Distinguishes a missing row from a missing database file. Danger: LevelDB's get reports the keys of a missing file as
- * not found, and only an iterator reports the error. */
+/* Call after a lookup has found no row. Returns MESH_NOT_FOUND if the row really does not exist, and MESH_CORRUPT if
+ * a database file is missing. Danger: LevelDB's get reports the keys of a missing file as not found, and only an
+ * iterator reports the error. */
 static mesh_err confirm_absent(store_fsm *fsm, const store_key *key)
 {
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(key));

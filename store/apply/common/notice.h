@@ -23,8 +23,8 @@
 /* Maximum inbox entries to read in order to send the delivery receipts for one ack. If an ack covers more entries,
  * the receipts are derived from a scan of the user's chats instead. */
 #define STORE_RECEIPTS_INBOX 1024
-#define STORE_SCAN_CHATS 100   /* chats notified per scan step */
-#define STORE_SCAN_ROWS 2000   /* chats examined per scan step */
+#define STORE_SCAN_CHATS 100   /* maximum chats to which one step of a scan of a user's chats sends a notice */
+#define STORE_SCAN_ROWS 2000   /* maximum chats that one step of such a scan examines */
 #define STORE_MENTIONS_MAX 100 /* maximum unread mentions counted per user and chat */
 
 /* Returns true if the current log entry has used up its notice budget. */

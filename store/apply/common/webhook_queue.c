@@ -283,7 +283,9 @@ static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
         event_key(&key, fsm, done->chat, done->hook, done->news[i]);
         err = store_webhook_queue_row(fsm, &key, &row);
         const Mesh__HookNews *sent = done->news[i];
-        /* A subscriber can join and leave several times at the same seq. */
+        /* Keep a `joined` or `left` row if its kind or time differs from the acknowledged event, because it is then
+         * a newer event. Comparing seqs is not enough: a subscriber can join and leave several times at the same
+         * seq. */
         bool replaced =
             row != NULL && store_webhook_queue_is_roster(row) && (row->kind != sent->kind || row->ts_ms != sent->ts_ms);
         if (err == MESH_OK && row != NULL && row->seq <= sent->seq && !replaced) {

@@ -72,7 +72,7 @@ const store_webhook *store_webhook_queue_find(const store_fsm *fsm, const char *
 /* Returns true if the event reports that a subscriber has joined or left a channel. */
 bool store_webhook_queue_is_roster(const Mesh__HookNews *news);
 
-/* Returns true for a live message that is not deleted. Imported messages have a count of 0 and are excluded. */
+/* Returns true for a regular message that is not deleted. Imported messages have a count of 0 and are excluded. */
 bool store_webhook_queue_is_new_message(const Mesh__Entry *entry);
 
 store_fsm_handler store_apply_webhooks;

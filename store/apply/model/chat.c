@@ -15,7 +15,7 @@ struct store_chats {
     mesh_table *table; /* least recently used first */
     mesh_arena *arena; /* scratch space for loading one chat */
     mesh_buf value;
-    size_t members; /* total over all cached chats */
+    size_t members; /* sum of cache_weight over all cached chats */
 };
 
 store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key)

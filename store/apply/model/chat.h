@@ -72,7 +72,7 @@ typedef struct store_chat {
     char *name, *creator;
     char *metadata;        /* JSON text; NULL if there is none */
     uint32_t member_count; /* current members only */
-    uint32_t app_count;    /* the current members that store_chat_counts_member excludes */
+    uint32_t app_count;    /* number of current members that are users of API keys; 0 in a direct chat */
     uint64_t created_ms;
     uint64_t head_seq, head_count, head_id, head_ts; /* fields of the last entry; 0 if there is none */
     uint64_t preview_seq; /* last entry that is not an edit, reaction or other change; previewed in the chat list */
@@ -89,7 +89,7 @@ typedef struct store_chat {
     uint64_t expired_count; /* number of the chat's messages up to expired_seq */
     uint64_t picture_seq;   /* the entry that set the group's avatar; 0 if there is none */
     char *picture;          /* file ref of the avatar; NULL if there is none */
-    bool deleted;           /* see store/apply/chat/delete_chat.h */
+    bool deleted;           /* the chat was deleted; see store/apply/chat/delete_chat.h */
     uint64_t purge_steps;
     /* Channels; see ChatRow in proto/store.proto. */
     bool channel;
@@ -100,9 +100,10 @@ typedef struct store_chat {
     Mesh__Switch grow;
     uint32_t slow_s;
     Mesh__Notify notify;
-    uint32_t n_bans; /* rows of store/apply/common/bans.h */
-    /* The time, in Unix microseconds, at which the channel's recent posts are paid for at the channel post rate. It is
-     * not stored and never affects how a log entry is applied (store/apply/chat/post_limits.h). */
+    uint32_t n_bans; /* number of stored bans and mutes; see store/apply/common/bans.h */
+    /* Rate limiter state for a channel's posts, as a Unix time in microseconds. Each post advances it by one second
+     * divided by `store.channel_posts`. The leader rejects posts while it is a second or more ahead of the clock. It
+     * is not stored and never affects how a log entry is applied (store/apply/chat/post_limits.h). */
     uint64_t posts_due_us;
     /* Seq and author of the last message (last_by is NULL if the author is not a member). Loading a chat initializes
      * both from its last entry, even if that entry is not a message. The next message updates them. */
@@ -111,11 +112,13 @@ typedef struct store_chat {
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
     size_t cache_weight;    /* the amount that this chat counts toward STORE_CHATS_MEMBERS_MAX */
-    /* the cached lowest positions `delivered` and `read` are up to date; see store/apply/chat/receipts_chat.c */
+    /* True if `delivered` and `read` below, which cache the members' lowest receipt positions, are up to date. See
+     * store/apply/chat/receipts_chat.c. */
     bool lowest_known;
-    bool lowest_ignores_apps; /* they were computed without the users of API keys */
+    bool lowest_ignores_apps; /* `delivered` and `read` were computed without the users of API keys */
     store_lowest delivered, read;
-    uint64_t cleanup_ms, cleanup_steps; /* see ChatRow in proto/store.proto */
+    /* Start time of the next cleanup pass, and number of cleanup steps so far. See ChatRow in proto/store.proto. */
+    uint64_t cleanup_ms, cleanup_steps;
     mesh_buf cleanup_at;
 } store_chat;
 

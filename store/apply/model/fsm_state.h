@@ -120,30 +120,35 @@ typedef struct store_fsm {
     /* random ID of the history of this shard's inboxes; 0 until the first log entry (genesis) is applied */
     uint64_t era;
     uint64_t applied, term, last_id;
-    uint64_t inbox_rewrites; /* counts changes of existing inbox rows; see store/apply/user/inbox_tail.h */
+    uint64_t inbox_rewrites; /* number of changes to existing inbox rows; see store/apply/user/inbox_tail.h */
     store_retention_clock retention_clock;
     uint64_t purge_index; /* index of the last log entry that deleted text, or 0; see store/purge.h */
     uint32_t level;       /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
-    store_slot *slots;  /* indexed by slot */
-    bool any_slot_left; /* a slot is or was leaving; until then, store_slot_leaving need not search */
-    /* per slot: the `era` that its inboxes brought from another shard; 0 to use this shard's */
+    store_slot *slots; /* indexed by slot */
+    /* True once any slot has started to move away. While it is false, store_slot_leaving skips its search. */
+    bool any_slot_left;
+    /* For each slot that moved here, the `era` that its inboxes had on the previous shard. 0 means that this shard's
+     * `era` applies. */
     uint64_t eras[MESH_SLOTS];
     store_webhook hooks[MESH_HOOKS_MAX];
     size_t n_hooks;
     bool sharded; /* the cluster has several shards; otherwise every slot is stored here */
     mesh_ring *ring;
-    /* true if copies of chat entries may exist; false saves looking them up (store/apply/common/copy.h) */
+    /* True if this shard may hold copies of chat entries (store/apply/common/copy.h). While it is false, lookups of
+     * copies are skipped. */
     bool has_copies;
     store_sweep sweep;
     /* State of the log entry being applied. Arena allocations are valid until the next entry. */
     mesh_arena *arena;
     uint64_t stamp;
-    uint64_t trace;              /* trace ID of the current message */
-    const Mesh__ApiKey *api_key; /* the API key of the current message or read; NULL unless it is of the same tenant */
-    Mesh__RoomCheck quota_check; /* how to check the chat limits of users on other shards */
-    bool registered_only;        /* the current message may only add registered users to a chat */
-    const Mesh__Begin *quotas;   /* daily quotas of the current message; NULL if none apply */
+    uint64_t trace; /* trace ID of the current message */
+    /* The API key that authenticated the current message or read. NULL if there is none, or if the key belongs to
+     * another tenant. */
+    const Mesh__ApiKey *api_key;
+    Mesh__RoomCheck quota_check;    /* how to check the chat limits of users on other shards */
+    bool registered_only;           /* the current message may only add registered users to a chat */
+    const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for a quota or a rejected new member, or NULL */
     char **fault_users;             /* users to report in an ask_room error */
     size_t n_fault_users;

@@ -62,8 +62,8 @@ void store_placeholder_user_wake(store_user *user, store_rows *rows)
     if (user->head == 0) {
         return;
     }
-    /* The inbox's position is stored as the key of its last row, so write one row. It is empty, and no device reads
-     * it. */
+    /* Write one empty inbox row at the user's head. Loading a user takes the head from the key of the last inbox
+     * row, so the head would otherwise be lost. No device reads this row. */
     Mesh__Entry last = MESH__ENTRY__INIT;
     store_key key;
     store_key_inbox(&key, user->slot, user->id, user->head);
@@ -80,7 +80,8 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
     store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
     mesh_err err = MESH_OK;
     for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix); /* the key contains user, NUL, chat */
+        /* The rest of the key is the user ID, a NUL and the chat ID. Load each distinct user into the cache. */
+        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix);
         size_t size = strnlen((const char *)rest.data, rest.size);
         store_user *user;
         if (size != strlen(id) || memcmp(id, rest.data, size) != 0) {
@@ -91,6 +92,8 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);
-    store_users_wake(users, slot, rows); /* includes users whose first row is written by this log entry */
+    /* Convert all of the slot's cached placeholders. These include users that the loop missed because their first
+     * row is written by this log entry. */
+    store_users_wake(users, slot, rows);
     return err;
 }

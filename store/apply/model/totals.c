@@ -1,4 +1,4 @@
-/* Keeps each user's sums, and the counts of the chats that contribute to them. */
+/* Caches each user's unread totals, and the per-chat counts that they are the sum of. */
 #include "store/apply/model/totals.h"
 
 #include <stdlib.h>
@@ -18,8 +18,9 @@ typedef struct chat_item {
 } chat_item;
 
 typedef struct user_item {
-    store_totals_sums sums; /* first, so that callers can refer to the user by it */
-    mesh_table *chats;      /* NULL until the first chat is added */
+    /* must be the first field: callers hold a pointer to it, which is cast back to the user_item */
+    store_totals_sums sums;
+    mesh_table *chats; /* NULL until the first chat is added */
     TAILQ_HEAD(chat_list, chat_item) lists[LISTS];
     size_t n_stale;
     mesh_slot slot;
@@ -30,7 +31,8 @@ struct store_totals {
     const mesh_hash_key *hash_key;
     mesh_table *users; /* least recently read first */
     size_t items;
-    uint32_t in_slot[MESH_SLOTS]; /* number of users; lets most writes skip the hash lookup */
+    /* Number of cached users in each slot. A write to a slot without any skips the hash lookup. */
+    uint32_t in_slot[MESH_SLOTS];
 };
 
 store_totals *store_totals_new(const mesh_hash_key *hash_key)
@@ -158,7 +160,8 @@ store_totals_sums *store_totals_get(store_totals *totals, mesh_slot slot, const 
         totals->in_slot[slot]++;
         totals->items++;
     }
-    /* Leave room for stale chats. */
+    /* Evict users until the cache is at most three quarters full. The rest is reserved for the items that later
+     * writes add when they mark chats as stale. */
     while (totals->items > STORE_TOTALS_ITEMS_MAX - STORE_TOTALS_ITEMS_MAX / 4 && mesh_table_size(totals->users) > 1) {
         free_user(totals, mesh_table_take(totals->users));
     }

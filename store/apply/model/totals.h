@@ -16,13 +16,13 @@ typedef struct store_totals store_totals; /* the sums of all users of a store */
 
 typedef struct store_totals_counts {
     uint64_t unread, mentions;
-    bool unsure; /* only the chat's shard knows the exact counts */
+    bool unsure; /* the counts are estimates, because only the chat's shard knows the exact values */
 } store_totals_counts;
 
 typedef struct store_totals_sums {
     uint64_t unread, mentions, chats;
     size_t unsure;                /* number of unsure chats */
-    size_t rows;                  /* number of chats loaded so far */
+    size_t rows;                  /* number of the user's chats loaded so far */
     bool loaded;                  /* loading has ended */
     char after[MESH_QID_MAX + 1]; /* the last chat loaded */
 } store_totals_sums;

@@ -170,8 +170,9 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     return MESH_OK;
 }
 
-/* A user without a user row (`known` is false) rarely has inbox rows, so that is checked first. Stepping backward from
- * an empty inbox would cross all deleted rows of the preceding inboxes, which is slow in LevelDB. */
+/* Sets user->head from the last inbox row. Seeking to the end of an empty inbox is slow, because LevelDB steps
+ * backward over all deleted rows of the preceding inboxes. A user without a user row (`known` is false) rarely has
+ * inbox rows, so in that case a forward seek first checks that one exists. */
 static mesh_err load_head(store_users *users, store_user *user, bool known)
 {
     store_key prefix;

@@ -68,7 +68,7 @@ typedef struct store_revoked {
 
 /* Danger: these values are stored on disk. */
 typedef enum store_standing {
-    /* the row was written before chats had a standing, so the chat counts toward no limit */
+    /* The row was written before this field existed. The chat counts toward no limit. */
     STORE_STANDING_OLD = 0,
     STORE_STANDING_ASKED = 1,
     STORE_STANDING_ANSWERED = 2,

@@ -141,15 +141,18 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     return MESH_OK;
 }
 
-/* Returns the user's record in the chat, or NULL if the response omits the chat. The chat list shows the chats that the
- * user has been in. A client's `heads` covers the channels that the user can read now, including open rooms. */
+/* Returns the user's member record for the chat, or NULL if the response must omit the chat. A chat list includes
+ * every chat that the user is or was in. With `readable_only`, as in a client's `heads` request, a channel is
+ * included only if the user may read it now, even without being a subscriber. */
 static const store_member *head_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                        const Mesh__Heads *heads)
 {
     if (chat->deleted) {
         return store_subscriber_lookup_last(chat, heads->user);
     }
-    if (store_admin_allows(fsm, chat->id, heads->user)) { /* a key that is in the chat gets its own summary */
+    /* If the API key's user is in the chat, use that user's own record, so that the summary shows its role and
+     * unread count. */
+    if (store_admin_allows(fsm, chat->id, heads->user)) {
         const store_member *own = store_subscriber_lookup(fsm, arena, chat, heads->user);
         return own != NULL && store_member_present(own) ? own : store_admin_member(fsm, arena, chat, heads->user);
     }
@@ -170,7 +173,8 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     for (size_t i = 0; i < heads->n_chats; i++) {
         store_chat *chat;
         if (!store_fsm_owns_id(fsm, heads->chats[i]->chat)) {
-            /* Borrowed from the request, which outlives the response. */
+            /* The chat is on another shard, so return the item to the router. It can be borrowed, because the
+             * request outlives the response. */
             list->elsewhere[list->n_elsewhere++] = heads->chats[i];
             continue;
         }

@@ -8,8 +8,8 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read.h"
 
-#define COUNTED_POSTS 20 /* the newest posts, whose reaction counts are included */
-#define COUNTED_ROWS 100 /* entries searched for these posts */
+#define COUNTED_POSTS 20 /* number of newest posts whose reaction counts a response includes */
+#define COUNTED_ROWS 100 /* maximum entries searched for those posts */
 
 static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
@@ -20,7 +20,8 @@ static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, 
 static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
                               Mesh__ChannelPage *page)
 {
-    /* The edge can be ahead of the log after a restore. */
+    /* Make the edge check all its viewers again if the removal log cannot list what it has missed. Either those rows
+     * have been deleted, or the edge is ahead of the log because the shard was restored from a backup. */
     page->recheck = after > chat->removals || chat->removals - after > STORE_REMOVALS_MAX;
     if (page->recheck) {
         return MESH_OK;
@@ -39,7 +40,9 @@ static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_cha
         char *user = err == MESH_OK ? ((Store__RemovalRow *)row)->user : NULL;
         if (user == NULL || user[0] == '\0') {
             page->recheck = true;
-        } else if (!may_read(fsm, arena, chat, user)) { /* the user may have rejoined, or the channel may be open */
+        } else if (!may_read(fsm, arena, chat, user)) {
+            /* Report the user only if they still cannot read the channel. They may have rejoined, or anyone may be
+             * allowed to read it. */
             page->removed[page->n_removed++] = user;
         }
     }

@@ -1,5 +1,6 @@
-/* Serves chat_event: decides whether a user may send a custom event or a typing indicator to a chat. The rule is that
- * of a message, without slow mode. Nothing is stored. The router publishes the event that the response contains. */
+/* Serves chat_event: decides whether a user may send a custom event or a typing indicator to a chat. The user needs
+ * the same permissions as for a message, but slow mode does not apply. Nothing is stored. The router publishes the
+ * event that the response contains. */
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
@@ -37,7 +38,9 @@ void store_read_chat_event(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     answer->body_case = MESH__MSG__BODY_DONE;
     answer->done = mesh_arena_alloc(arena, sizeof *answer->done);
     mesh__done__init(answer->done);
-    /* A user who has not accepted a message request stays unnoticed. A channel has no typing indicators. */
+    /* In two cases, respond with success but without an event to publish. If the sender has not accepted the message
+     * request, the other members must not see any activity. And a typing indicator (an event without a name) is
+     * never published in a channel. */
     if (by->request % 2 == 1 || (chat->channel && event->name[0] == '\0')) {
         return;
     }

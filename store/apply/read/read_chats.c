@@ -186,7 +186,8 @@ static mesh_err has_tag(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats
     return err;
 }
 
-/* Sets *may unless the user's shard knows that the chat does not match the filter. */
+/* Sets *may to whether the chat may match the request's filter, judging by the user's own rows. A chat whose unread
+ * count is uncertain passes the `unread` filter. */
 static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, const char *chat, bool *may)
 {
     const Mesh__ChatFilter *filter = ask->filter;

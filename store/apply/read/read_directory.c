@@ -12,10 +12,11 @@
 #include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
 
-#define VISITS_MAX 2000 /* IDs and empty ranges per step */
+#define VISITS_MAX 2000 /* maximum visits per step; each ID and each skipped range of slots counts as one */
 #define TABLES_MAX 4
 
-/* The tables to scan. Any one of a profile, an account, a device or a chat membership makes an ID a user. */
+/* The tables to scan for each target, one letter each. An ID is a user if it has a profile, an account, a device or
+ * a chat membership. */
 static const char *const tables[] = {
     [MESH__SCAN_TARGET__SCAN_USERS] = "hzvu",
     [MESH__SCAN_TARGET__SCAN_NAMES] = "h",
@@ -114,7 +115,8 @@ static void append_text(store_key *key, const char *text)
     key->size += strlen(text);
 }
 
-/* Moves all iterators past the position. Returns the one with the lowest key, or NULL if all have ended. */
+/* Moves all iterators past the scan's current slot and ID. Returns the one with the lowest key, or NULL if all have
+ * ended. */
 static store_kv_iter *advance(scanner *s)
 {
     store_kv_iter *lowest = NULL;
@@ -124,9 +126,11 @@ static store_kv_iter *advance(scanner *s)
         store_key_slot_rows(&key, tables[s->scan->target][i], (mesh_slot)s->scan->slot);
         append_text(&key, s->scan->tenant);
         append_text(&key, s->scan->after);
-        key.data[key.size++] = 1; /* above the NUL that ends the ID in its other rows, and below any longer ID */
+        /* Append the byte 1 to skip all rows of the current ID. Their keys end after the ID or continue with a NUL,
+         * so they sort below this key. Any longer ID sorts above it. */
+        key.data[key.size++] = 1;
         if (is_before(it, &key)) {
-            store_kv_iter_next(it); /* usually enough, and much cheaper than a seek */
+            store_kv_iter_next(it); /* try one step first: it usually suffices, and is much cheaper than a seek */
         }
         if (s->scan->visited == 0 || is_before(it, &key)) {
             store_kv_iter_seek(it, store_key_slice(&key));
@@ -200,7 +204,9 @@ void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *ms
     scanner s = { fsm, arena, scan, mesh_text_fold(scan->prefix), strlen(tables[scan->target]), { NULL } };
     mesh_err err = MESH_OK;
     if (scan->target == MESH__SCAN_TARGET__SCAN_NAMES && s.prefix[0] == '\0') {
-        scan->slot = MESH_SLOTS; /* a prefix that has only accents matches no name */
+        /* End the scan. The prefix is empty after folding, for example because it had only accents, so it matches no
+         * name. */
+        scan->slot = MESH_SLOTS;
     }
     for (size_t i = 0; i < s.n_tables; i++) {
         s.iters[i] = store_kv_iter_new(fsm->kv, (mesh_slice){ (const uint8_t *)tables[scan->target] + i, 1 });

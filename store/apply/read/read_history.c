@@ -21,7 +21,8 @@
 #include "store/apply/read/search_text.h"
 
 #define DEFAULT_ROWS 50
-/* One search read ends after this many entries or bytes, because messages wait while it runs. */
+/* One search request stops after this many entries or bytes, because the store handles no other messages while it
+ * runs. */
 #define STORE_SEARCH_ENTRIES 128
 #define STORE_SEARCH_BYTES 32768
 
@@ -240,7 +241,8 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
         if (err != MESH_OK) {
             break;
         }
-        /* may exceed the row size, because edited text and quotes are now filled in */
+        /* Check the page limits again with the entry's full size. It may exceed the size of the row, because edited
+         * text and quotes are now filled in. */
         size_t size = mesh_wire_size(entry);
         size_t elements = store_read_elements(entry);
         if (v->bytes > 0 && (v->bytes + size > STORE_PAGE_BYTES || v->elements + elements > STORE_PAGE_ELEMENTS)) {
@@ -311,7 +313,8 @@ static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *
 
 /* ---- search ---- */
 
-/* Adds the size of the folded text to v->bytes, because folding can make a text many times longer. */
+/* Returns true if the message's text or file names match the search. Also counts the size of the folded (normalized)
+ * text in v->bytes, because folding can make a text many times longer. */
 static bool is_match(view *v, store_search_text *search, const Mesh__Entry *entry)
 {
     if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted) {
@@ -372,7 +375,9 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
         if (at == seq) {
             err = search_row(v, search, seq, store_kv_iter_value(it), page);
         }
-        seq = shown_upto(v, at == seq ? seq - 1 : at); /* entries are missing only if the data is damaged */
+        /* Continue below seq. If that entry is missing, which means damaged data, continue at the entry that the
+         * iterator found. */
+        seq = shown_upto(v, at == seq ? seq - 1 : at);
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);
@@ -416,7 +421,9 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    /* A former subscriber has no span that covers their posts. An export is filtered before the user gets it. */
+    /* An export may read the whole chat if it is or was a channel from which users were removed. A former subscriber
+     * has no membership record, so their posts could not be found otherwise. The entries are filtered before the
+     * user gets the export. */
     bool exports_all = err == MESH_OK && history->limit == UINT32_MAX && chat->removals > 0;
     if (member == NULL && !exports_all) {
         store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);

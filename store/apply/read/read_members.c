@@ -11,7 +11,7 @@
 #include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
 
-/* A position in the two sorted lists. */
+/* A position in the chat's sorted member list, and in a sorted page of its subscribers. */
 typedef struct cursor {
     size_t member, subscriber;
     size_t n_subscribers;

@@ -20,7 +20,8 @@ typedef struct relation {
     bool peer;    /* both are in a small group, and the tenant has the policy `group_presence` */
 } relation;
 
-/* Always reads all four rows, so that the response time reveals nothing about the relationship. */
+/* Reads the relationship between the user and the watcher into *r. It always reads all four rows, so that the
+ * response time reveals nothing about the relationship. */
 static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *watcher, relation *r)
 {
     Mesh__StateItem person, contact;
@@ -47,8 +48,8 @@ static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user
 
 #define SHARED_GROUPS_MAX 8 /* groups examined per watcher */
 
-/* Sets r->peer (store/apply/chat/group_presence.h). A group that is a pending message request for the user does not
- * count. */
+/* Sets r->peer if the user and the watcher share a small group (store/apply/chat/group_presence.h). A group that is
+ * a pending message request for the user does not count. */
 static mesh_err find_shared_group(store_fsm *fsm, mesh_arena *arena, const store_user *user, const char *watcher,
                                   relation *r)
 {
@@ -160,7 +161,8 @@ void store_read_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
 
 /* ---- queries by the backend ---- */
 
-/* Completes the router's connection state to what a watcher with full permission sees. */
+/* `now` holds the connection state that the router has reported. Adds the user's stored status and last seen time,
+ * as a watcher with full permission would see them. */
 static mesh_err complete_presence(store_fsm *fsm, mesh_arena *arena, Mesh__PersonNow *now)
 {
     Mesh__Permits stored = MESH__PERMITS__INIT;
@@ -188,8 +190,9 @@ static mesh_err complete_presence(store_fsm *fsm, mesh_arena *arena, Mesh__Perso
     return err;
 }
 
-/* The response borrows from the request, which outlives it. The first user (msg->key) is always on this shard, so every
- * response makes progress. */
+/* Completes the presence of the requested users who are on this shard, and lists the others in `rest`. The first
+ * user (msg->key) is always on this shard, so every response makes progress. The response borrows from the request,
+ * which outlives it. */
 void store_read_presence_query(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__PresenceQuery *ask = msg->presence_query;

@@ -103,7 +103,8 @@ static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
 static mesh_err is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p, size_t *size_p)
 {
     Mesh__Entry copy = *row, *entry = &copy;
-    copy.quote = NULL; /* not needed, and expanding the row would change it */
+    /* Drop the quote. It is not needed here, and expanding the row would modify the quote, which `row` shares. */
+    copy.quote = NULL;
     mesh_arena_reset(fsm->row_arena);
     mesh_err err = row->deleted ? MESH_OK : store_inbox_row_expand(fsm, fsm->row_arena, &entry);
     *gone_p = err == MESH_NOT_FOUND || entry->deleted;
@@ -128,7 +129,8 @@ static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
     return err;
 }
 
-/* A channel notice counts as one message. It has no text, so its notification cannot show a deleted post. */
+/* Records a channel notice as one unseen message. There is no check for a deleted post: a notice has no text, so its
+ * notification cannot show deleted content. */
 static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
 {
     const Mesh__ChannelNotice *notice = row->channel_notice;

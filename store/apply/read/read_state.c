@@ -46,7 +46,7 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     return has;
 }
 
-/* Lists the current members who may see the message, except its author and the apps of a group. */
+/* Lists the current members who may see the message. Omits its author and, in a group, the users of API keys. */
 static void list_who(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *author,
                      const Mesh__Who *ask, Mesh__WhoList *list)
 {

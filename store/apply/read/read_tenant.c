@@ -14,7 +14,7 @@ typedef struct scan {
     char table;
     mesh_slice tenant; /* including the slash */
     size_t limit, steps, bytes;
-    Mesh__TenantPage *page; /* holds the current position */
+    Mesh__TenantPage *page; /* the response; its `slot` and `after` hold the scan's current position */
 } scan;
 
 bool store_read_tenant_validate(const Mesh__Msg *msg)
@@ -49,7 +49,8 @@ static mesh_err add_row(scan *s, mesh_slice value)
                          &row) != MESH_OK) {
         return MESH_CORRUPT;
     }
-    if (report && ((Mesh__ReportItem *)row)->entry != NULL) { /* a chat's counter row has no entry */
+    /* skip the row that counts a chat's reports, which has no entry */
+    if (report && ((Mesh__ReportItem *)row)->entry != NULL) {
         s->page->reports[s->page->n_reports++] = (Mesh__ReportItem *)row;
         s->bytes += value.size;
     } else if (!report && store_user_ban_is_current((Mesh__UserBan *)row, s->fsm->read_ms)) {
@@ -68,7 +69,8 @@ static mesh_err scan_slot(scan *s)
     append(&prefix, s->tenant);
     from = prefix;
     append(&from, (mesh_slice){ s->page->after.data, s->page->after.len });
-    append(&from, (mesh_slice){ (const uint8_t *)"", 1 }); /* the lowest key after the position */
+    /* append a NUL, which gives the lowest key above page->after */
+    append(&from, (mesh_slice){ (const uint8_t *)"", 1 });
     for (store_kv_iter_seek(s->it, store_key_slice(&from));
          err == MESH_OK && store_kv_iter_valid(s->it) && starts_with(store_kv_iter_key(s->it), &prefix);
          store_kv_iter_next(s->it), s->steps++) {

@@ -29,7 +29,9 @@ mesh_err store_read_unread_counts(store_fsm *fsm, mesh_arena *arena, const char 
         counts->unread = row->count > seen ? row->count - seen : 0;
         counts->mentions = counts->unread > 0 ? row->n_mentions : 0;
     }
-    /* A subscriber's shard does not see every post. A row without a standing is older than the field `count`. */
+    /* In two cases, only the chat's shard knows the exact counts. The first is a row from an older release, which
+     * may lack the read position (has_position is false) or even `count` (STORE_STANDING_OLD). The second is a
+     * channel subscriber, whose shard is not notified of every post. */
     bool old = !row->has_position && row->last_seq > 0 && (counts->unread > 0 || row->standing == STORE_STANDING_OLD);
     counts->unsure = old || store_entry_user_is_subscriber(row);
     return MESH_OK;
@@ -53,7 +55,7 @@ static mesh_err load_step(store_fsm *fsm, mesh_arena *arena, const char *user, s
     store_key prefix, key;
     store_key_user_chats(&prefix, fsm->slot, user);
     store_key_user_chat(&key, fsm->slot, user, sums->after);
-    key.data[key.size++] = 0; /* the first possible key after that chat */
+    key.data[key.size++] = 0; /* append a NUL, which gives the lowest key above the last chat loaded */
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
     mesh_err err = MESH_OK;
     store_kv_iter_seek(it, store_key_slice(&key));
@@ -79,7 +81,8 @@ static mesh_err load_step(store_fsm *fsm, mesh_arena *arena, const char *user, s
     return err;
 }
 
-/* Recomputes the stale chats. A stale name may also be another item of the state feed, which has no chat row. */
+/* Recomputes the counts of the chats that are marked as stale. Any write to the state feed marks its key, so a stale
+ * name may not be a chat. Such a name has no chat row and counts as 0. */
 static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, const char *user, store_totals_sums *sums)
 {
     mesh_err err = MESH_OK;

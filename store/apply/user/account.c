@@ -69,7 +69,8 @@ mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_us
 static bool has_activity(store_fsm *fsm, const store_user *user)
 {
     store_key key;
-    mesh_slice row; /* the account row counts as activity, because other users cannot cause it to be written */
+    /* The account row ('z') counts as activity too, because other users cannot cause it to be written. */
+    mesh_slice row;
     store_key_person(&key, user->slot, user->id);
     return store_rows_get(fsm->rows, &key, false, &row) != MESH_NOT_FOUND || user->answered_chats > 0 ||
            user->name[0] != '\0' || user->blocked_ever > 0 || user->contacts_ever > 0;
@@ -300,8 +301,9 @@ void store_account_read_profile(store_fsm *fsm, mesh_arena *arena, const Mesh__M
     }
 }
 
-/* The response borrows from the request's lists, which outlive it. Users whose slot has moved away are returned in
- * `rest`, to be queried again. The first user (msg->key) is always on this shard, so every response makes progress. */
+/* Adds the profiles of the requested users who are on this shard. Users whose slot has moved away are returned in
+ * `rest`, to be queried again. The first user (msg->key) is always on this shard, so every response makes progress.
+ * The response borrows from the request's lists, which outlive it. */
 void store_account_read_profiles(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Cards *ask = msg->cards;

@@ -92,8 +92,8 @@ static bool is_outdated(const store_fsm *fsm, const store_device *device, const 
 }
 
 /* Assigns the device to this session and updates the device's generation, a counter that orders its sessions.
- * Returns NULL if a newer session holds the device. If `once` is set, a repeated hello gets the same generation as
- * the original. */
+ * Returns NULL if a newer session holds the device. If `once` is set, a retry of the same session's first attach
+ * keeps the generation of the original. */
 static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__Attach *attach, bool once)
 {
     store_device *device = store_user_device(user, attach->device);
@@ -120,8 +120,9 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
     return device;
 }
 
-/* Sends the delivery receipts for an attach. After a resync the device fetches the chat list instead of individual
- * inbox entries, so the receipts come from a scan of the chats. */
+/* Sends the delivery receipts for an attach. `had` is the highest inbox cursor of the user's devices before the
+ * attach, and `has` is this device's new cursor. After a resync the device fetches the chat list instead of
+ * individual inbox entries, so the receipts come from a scan of the chats. */
 static void send_delivery_receipts(store_fsm *fsm, store_user *user, uint64_t had, uint64_t has, bool resync)
 {
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
@@ -141,12 +142,15 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     if (!store_user_ban_admits(fsm, fsm->arena, user, fsm->stamp, answer)) {
-        fsm->needs_purge = fsm->needs_purge || user->erasing != NULL; /* as for a revoked token */
+        /* If the user was erased, purge the log from disk, because this attach has written the user's name to it. */
+        fsm->needs_purge = fsm->needs_purge || user->erasing != NULL;
         return;
     }
     if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
         fsm->needs_purge =
-            fsm->needs_purge || user->erasing != NULL; /* the rejected attach wrote an erased user's name to the log */
+            /* If the user was erased, purge the log from disk, because this rejected attach has written the user's
+             * name to it. */
+            fsm->needs_purge || user->erasing != NULL;
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
     }
@@ -227,7 +231,8 @@ void store_apply_attach_once(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- revoke ---- */
 
-/* Push notifications contain message text, so a ban also ends them. */
+/* Sets or lifts the user's ban. A ban also removes all of the user's push registrations, because push notifications
+ * contain message text. */
 static void apply_ban(store_fsm *fsm, store_user *user, const Mesh__UserBan *ban)
 {
     store_user_ban_set(fsm, user, ban);
@@ -237,8 +242,9 @@ static void apply_ban(store_fsm *fsm, store_user *user, const Mesh__UserBan *ban
     }
 }
 
-/* After a revocation, the router that sent it must close the user's sessions. Only the router that currently owns the
- * user can do that, so a request from an outdated router is rejected. */
+/* Revokes tokens, or sets or lifts a ban. Afterwards, the router that sent the request must close the user's
+ * sessions. Only the router that currently owns the user can do that, so a request from an outdated router is
+ * rejected. */
 void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_user *user = find_user(fsm, msg->revoke->user, false, answer);
@@ -266,9 +272,10 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     store_revoked_tokens_add(user, msg->revoke, fsm->stamp);
+    /* Remove the push registrations of the affected devices, unless only a single token is revoked by its ID. */
     if (msg->revoke->device[0] != '\0' || msg->revoke->jti[0] == '\0') {
         store_push_unregister(fsm, user, msg->revoke->device);
-    } /* revoking a single token by its ID leaves push registrations unchanged */
+    }
     store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);
     store_entry_respond_done(fsm->arena, answer);

@@ -260,7 +260,8 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         store_blocks_on_entry(fsm, user, entry, &position);
         store_receipts_user_on_entry(fsm, user, entry, &position);
-        /* a channel notice may have overtaken this entry */
+        /* Record the chat's message total. A channel notice with a higher total may have arrived before this entry,
+         * so in that case keep the higher value. */
         position.count = entry->seq <= position.news_seq ? mesh_max(position.count, entry->count) : entry->count;
     }
     if (user->n_push_devices > 0 && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT &&
@@ -320,7 +321,8 @@ static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Re
         return err;
     }
     result->era = fsm->eras[user->slot];
-    if (!store_fsm_owns(fsm, user->slot)) { /* the sender's slot map differs; it will retry */
+    if (!store_fsm_owns(fsm, user->slot)) {
+        /* This shard does not own the user, so the sender has a different slot map. The sender will retry. */
         result->state = MESH__APPEND_STATE__APPEND_REFUSED;
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
@@ -365,10 +367,12 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
     return user->head;
 }
 
-/* Applies the notices in an append, which has one recipient per notice. Success is reported as DUP, so that the router
- * does not forward the append's entry to sessions. The result of a channel notice has the inbox's head, from which the
- * router learns that the user's sessions must read the inbox. Only the user's current router may therefore deliver a
- * channel notice. Even an outdated router may deliver the other notices. */
+/* Applies the notices in an append, which has one recipient per notice. Success is reported as DUP, so that the
+ * router does not forward the append's entry to sessions.
+ *
+ * The result for a channel notice also contains the inbox's head, from which the router learns that the user's
+ * sessions must read the inbox. A channel notice is therefore accepted only from the user's current router. Other
+ * notices are accepted even from an outdated router. */
 static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t epoch, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {

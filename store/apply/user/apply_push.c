@@ -180,7 +180,8 @@ static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim
     bool same = strcmp(row.user, claim->user) == 0 && strcmp(row.device, claim->device) == 0;
     if (claim->off) {
         if (same && row.number <= claim->number) {
-            /* A later claim in this log entry may still read the deleted row, which is harmless. */
+            /* store_rows_delete leaves the row readable for the rest of this log entry. It is harmless if a later
+             * claim in this entry still finds it. */
             store_rows_delete(fsm->rows, &key);
         }
     } else if (claim->number < row.number) {

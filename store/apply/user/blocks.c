@@ -1,5 +1,5 @@
-/* Blocking and message requests on the user's shard: tracks which chats count toward the user's limits, which are
- * message requests, and whom the user blocks. Changes reach the chats as notices. */
+/* Blocking and message requests on the user's shard. Tracks which chats count toward the user's limits, which chats
+ * are message requests, and which users are blocked. Changes reach the chats as notices. */
 #include "store/apply/user/blocks.h"
 
 #include <string.h>
@@ -33,7 +33,8 @@ bool store_blocks_has_written(const Store__UserChatRow *position)
 static void count(uint32_t *counter, bool was, bool is)
 {
     *counter += is && !was ? 1 : 0;
-    *counter -= was && !is && *counter > 0 ? 1 : 0; /* the count may be too low after a restore */
+    /* Do not decrement below 0. The counter may be too low after a restore from a backup. */
+    *counter -= was && !is && *counter > 0 ? 1 : 0;
 }
 
 static void set_standing(store_fsm *fsm, store_user *user, Store__UserChatRow *position, store_standing standing)
@@ -80,7 +81,9 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
     if (is_odd(position->request)) {
         notify_request(fsm, user, chat, ++position->request);
         if (!mesh_id_is_direct(chat) && store_presence_is_shared_in_groups(fsm, chat)) {
-            store_presence_notify_router(fsm, user->id, true); /* changes no row */
+            /* The group's members may now see the user's presence. This changes no row, so it may depend on the config.
+             */
+            store_presence_notify_router(fsm, user->id, true);
         }
     }
     if (position->standing != (uint32_t)standing) {
@@ -100,7 +103,8 @@ char *store_blocks_direct_chat(const char *user, const char *person, mesh_qid *c
     return chat->s;
 }
 
-/* Returns true if the other user of this direct chat is unknown to the user, or if `direct` is empty. */
+/* Returns true if the other user of the direct chat `direct` is a stranger, which means that this user has neither
+ * written in that chat nor accepted it. Also returns true if `direct` is empty. */
 static bool is_stranger(store_fsm *fsm, const store_user *user, const char *direct)
 {
     Store__UserChatRow row;
@@ -156,7 +160,9 @@ static bool names(const Mesh__Entry *entry, const char *user)
     return i < entry->n_users;
 }
 
-/* Returns true if an entry for this row starts a membership. A subscriber who becomes a member keeps the standing. */
+/* Returns true if the next entry of this chat starts a membership, because the user is new to the chat or has left
+ * the channel. A current subscriber who becomes a member is not new, and the chat stays answered or unanswered as
+ * before. */
 static bool is_new_member(const Store__UserChatRow *position)
 {
     return position->roster_version > 0 ? position->standing == STORE_STANDING_LEFT : position->last_seq == 0;
@@ -176,7 +182,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         notify_name(fsm, user, entry->chat);
     }
     if (entry->seq <= position->news_seq) {
-        return; /* a channel notice overtook this entry and has set a newer standing */
+        /* A later channel notice arrived before this entry and has already set the chat's standing, so keep that. */
+        return;
     }
     if ((entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT && own) ||
         (entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED && names(entry, user->id))) {
@@ -188,7 +195,9 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct),
             entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
     } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
-        notify_request(fsm, user, entry->chat, position->request); /* a chat records requests only for its members */
+        /* A subscriber with a pending message request has just become a member. Send the request counter again,
+         * because the chat stores it only for members. */
+        notify_request(fsm, user, entry->chat, position->request);
     }
 }
 
@@ -203,7 +212,8 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
     if (notice->own) {
         answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
     } else if (joins) {
-        /* adder_chat is empty if a later notice overtook the first one. The sender then counts as unknown. */
+        /* Another user has added this user. adder_chat identifies that user, but only the first notice carries it.
+         * If a later notice arrives first, adder_chat is empty and that user counts as a stranger. */
         ask(fsm, user, chat, notice->adder_chat, notice->assigned, position);
     }
     if (joins) {
@@ -238,7 +248,8 @@ void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Mark
     Store__UserChatRow row;
     store_key key;
     if (find_chat(fsm, user, marks->chat, &key, &row) == MESH_OK && row.last_seq <= marks->left_seq) {
-        answer(fsm, user, marks->chat, &row, STORE_STANDING_LEFT); /* the user has not written again since leaving */
+        /* Mark the chat as left. The check above shows that the user has not rejoined it by writing since then. */
+        answer(fsm, user, marks->chat, &row, STORE_STANDING_LEFT);
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
     }
 }

@@ -7,7 +7,8 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/user/account.h"
 
-/* Returns the FAULT_DETAIL_* keyword of the limit that the user has reached, or NULL. */
+/* Returns the FAULT_DETAIL_* keyword of the chat limit that the user has reached, or NULL if the user has reached
+ * none. */
 static char *limit_reached(const store_fsm *fsm, const store_user *user, const Mesh__Room *ask)
 {
     static char own[] = FAULT_DETAIL_OWN_CHATS, asked[] = FAULT_DETAIL_ASKED, invited[] = FAULT_DETAIL_INVITED;
@@ -28,7 +29,7 @@ static char *limit_reached(const store_fsm *fsm, const store_user *user, const M
 static Mesh__Fault *check_user(store_fsm *fsm, mesh_arena *arena, const char *id, const Mesh__Room *ask)
 {
     store_user *user;
-    bool registered = true; /* the requester has a valid token and so counts as registered */
+    bool registered = true; /* stays true for the requester, whose valid token counts as registration */
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK && ask->known && strcmp(id, ask->by) != 0) {
         err = store_account_is_registered(fsm, arena, user, &registered);

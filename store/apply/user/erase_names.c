@@ -37,12 +37,14 @@ static void put_job(store_fsm *fsm, char *chat, char *user, uint64_t upto)
     job.upto = mesh_max(job.upto, upto);
     store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
     fsm->sweep.has_name_jobs = true;
-    fsm->needs_purge = true; /* a deleted copy with the name may still be in a LevelDB file */
+    /* Request a purge from disk. Even a copy that is already deleted may still be in a LevelDB file, with the name. */
+    fsm->needs_purge = true;
 }
 
 static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
 {
-    /* The copies of a chat on this shard hold only reference counts and no names. */
+    /* Only a chat on another shard needs a job. For a chat on this shard, the copies hold only reference counts and
+     * no names. */
     if (!store_fsm_owns_id(fsm, entry->chat) && mesh_qid_valid(user)) {
         put_job(fsm, entry->chat, user, entry->seq);
     }
@@ -71,12 +73,14 @@ void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Ent
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
 }
 
-/* Returns true if a deleted chat on this shard still has entries that the job must hide. */
+/* For a deleted chat on this shard, returns true if some of its entries are not deleted yet. The job must stay until
+ * they are, because it hides them from inbox reads. */
 static bool awaits_entries(store_fsm *fsm, const Store__EraseNameRow *job, mesh_slot slot)
 {
     store_key key;
     mesh_slice value;
-    store_key_entry(&key, slot, job->chat, job->upto); /* the last one to be deleted */
+    /* Entries are deleted in ascending order, so it is enough to check the last one. */
+    store_key_entry(&key, slot, job->chat, job->upto);
     mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     return err == MESH_OK;
@@ -101,7 +105,9 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
     store_key key;
     mesh_slot slot = mesh_id_slot(fsm->hash_key, job->chat);
     if (fsm->level >= STORE_GROUP_LEVEL_CHANNELS && fsm->slots[slot].state == STORE_SLOT_LEAVING) {
-        return false; /* the copies are about to be filled from rows that may still have the name */
+        /* Wait until the chat's slot has moved away. The move fills the copies from the chat's rows, which may still
+         * contain the name. */
+        return false;
     }
     if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
         return !awaits_entries(fsm, job, slot);

@@ -12,7 +12,8 @@ void store_import_order_on_entry(const store_fsm *fsm, store_user *user, const M
         position->import_ms = entry->ts_ms;
     }
     if (store_import_order_ms(position) != 0) {
-        store_recent_drop(&user->recent); /* the next request rebuilds the list with new numbers */
+        /* Drop the cached chat list. An imported chat changes its numbering, so the next request must rebuild it. */
+        store_recent_drop(&user->recent);
     }
 }
 

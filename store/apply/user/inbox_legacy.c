@@ -93,7 +93,8 @@ static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
         return false;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    bool was_long = entry->deleted || entry->edited_seq > 0; /* the original text may have been long */
+    /* A deleted or edited message is short now, but may have been long when its inbox rows were written. */
+    bool was_long = entry->deleted || entry->edited_seq > 0;
     /* An ENTRY_EDITED is delivered with the message's full text, so it may be long too. */
     return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
 }

@@ -15,7 +15,8 @@ static bool is_newest(const Mesh__ChannelNotice *notice, const Store__UserChatRo
            (notice->roster_version == position->roster_version && notice->last_seq > position->news_seq);
 }
 
-/* A mention notice is created together with its post, so notice->count is the post's count. */
+/* Returns true if the notice reports an unread mention that is not recorded yet. A mention notice is created
+ * together with its post, so notice->count is that post's position among the chat's messages. */
 static bool is_new_mention(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
                            const Store__UserChatRow *position)
 {
@@ -36,7 +37,9 @@ bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Mar
                                const Store__UserChatRow *position)
 {
     if (marks->channel_notice->last_seq < position->last_seq) {
-        return false; /* the user has since become a member, whose inbox receives the entries themselves */
+        /* The notice is outdated: the inbox already has a later entry of the chat, because the user has since become
+         * a member. */
+        return false;
     }
     return is_newest(marks->channel_notice, position) ||
            (position->standing != STORE_STANDING_LEFT && is_new_mention(fsm, user, marks, position));

@@ -78,9 +78,9 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* Record the retention period as covering all inbox rows until the end of the day, so that the user's row is not
- * rewritten for every message. An hour is added before rounding up, because the entry's timestamp may come from a
- * shard whose clock is ahead. */
+/* Records the entry's retention period as covering all inbox rows until the end of the day, so that the user's row
+ * is not rewritten for every message. An hour is added before rounding up, because the entry's timestamp may come
+ * from a shard whose clock is ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;

@@ -44,8 +44,8 @@ void store_inbox_row_link(mesh_buf *row, uint64_t before)
     mesh_put_u32le(at + 4, (uint32_t)(before >> 32));
 }
 
-/* If `entry` is still only a reference, its content could not be found. The references are then counted, but nothing
- * is merged into the copies. */
+/* `entry` may lack its content because that could not be found (`missing` below). In that case the reference counts
+ * are still increased, but nothing is merged into the copies. */
 void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t rows)
 {
     Mesh__Quote quote;
@@ -200,8 +200,9 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
     }
     entry->ref_seq = entry->reference && !store_copy_merge_is_change(entry) ? 0 : entry->ref_seq;
     entry->reference = entry->counted = entry->body_elsewhere = false;
-    /* Without its content, a change or a membership entry would be misread. For example, a deletion for one member
-     * would look like a deletion for all. */
+    /* The entry is missing, so turn the row into a tombstone, unless it is a message that has not expired. Without
+     * its content, a change or a membership entry would be misread. For example, a deletion for one member would
+     * look like a deletion for all. */
     if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || expired) {
         store_retention_rules_tombstone(entry);
     }

@@ -104,8 +104,8 @@ static void save(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
-/* Danger: fsm->sharded cannot be used here. It comes from the config, which differs between replicas while a shard is
- * being added. */
+/* Returns true if the replicated state shows that the cluster has more than one shard. Danger: fsm->sharded cannot
+ * be used here. It comes from the config, which differs between replicas while a shard is being added. */
 static bool log_shows_other_shards(const store_fsm *fsm)
 {
     bool other = fsm->shard != 0;

@@ -10,8 +10,9 @@ typedef struct store_inbox_tail {
     uint64_t from, upto; /* the tail covers the rows after `from` up to `upto` */
     uint64_t seq;        /* chat seq of the row `upto` */
     uint64_t rewrites;   /* fsm->inbox_rewrites when the tail began */
-    uint64_t applied;    /* fsm->applied at the last append */
-    uint64_t committed;  /* `upto` before the log entry of the last append */
+    /* fsm->applied when the last row was appended; identifies the log entry that appended it */
+    uint64_t applied;
+    uint64_t committed; /* value of `upto` before that log entry; the rows up to it are committed */
     /* one bit per row, indexed by inbox_seq: the row is a message from another user */
     uint8_t received[STORE_INBOX_TAIL_ROWS / 8];
     char chat[];
@@ -46,7 +47,9 @@ static void restart(const store_fsm *fsm, store_user *user, const char *chat)
 void store_inbox_tail_append(const store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
-        return; /* edits and erasures rewrite legacy rows */
+        /* Keep no tail at this feature level. Edits and erasures rewrite legacy inbox rows, which would make it
+         * outdated. */
+        return;
     }
     if (!continues(fsm, user, entry)) {
         restart(fsm, user, entry->chat);
@@ -75,7 +78,8 @@ const char *store_inbox_tail_received(const store_fsm *fsm, const store_user *us
     if (tail == NULL || tail->rewrites != fsm->inbox_rewrites || from < tail->from || from < user->trimmed) {
         return NULL;
     }
-    /* A read of the rows does not find those that the current log entry has appended. */
+    /* Give no answer if the range includes rows that the current log entry has appended. A replica without a tail
+     * reads the database, which lacks those rows, and all replicas must get the same result. */
     if (upto > (tail->applied == fsm->applied ? tail->committed : tail->upto)) {
         return NULL;
     }

@@ -42,7 +42,7 @@
 typedef struct store_presence_update {
     struct store_presence_update *next;
     char *user;
-    /* more users may now see the presence and none lost access, so an offline user's update can be skipped */
+    /* True if the change only lets more users see the presence. The update can then be skipped for an offline user. */
     bool only_widened;
 } store_presence_update;
 
@@ -79,7 +79,8 @@ store_fsm_handler store_apply_last_seen;
 /* Reads the block counter for a key from store_key_blocker. It is odd while that person blocks the user. Errors:
  * MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p);
-/* Returns this node's setting `group_presence` for the tenant of the ID. No row may depend on it. */
+/* Returns true if `group_presence` is enabled in this node's config for the tenant of the ID. Configs can differ
+ * between replicas, so the result must not affect any row. */
 bool store_presence_is_shared_in_groups(const store_fsm *fsm, const char *qid);
 /* Sets *hides_p if the user hides their last seen time from everyone. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_hides(store_fsm *fsm, const store_user *user, bool *hides_p);

@@ -33,7 +33,8 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
         return fault;
     }
     if (!on) {
-        user->contacts -= user->contacts > 0 ? 1 : 0; /* the count may be too low after a restore */
+        /* Do not decrement below 0. The counter may be too low after a restore from a backup. */
+        user->contacts -= user->contacts > 0 ? 1 : 0;
         store_user_save(user, fsm->rows);
     }
     static char none[] = "";

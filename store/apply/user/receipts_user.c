@@ -103,8 +103,9 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     set_mentions(item, &position);
 }
 
-/* A placeholder user has no state feed to hold a read receipt. A user who wrote in the chat over HTTP, or through the
- * backend, must still see the receipt on the first device, so that user becomes a regular one. */
+/* Converts a placeholder user who has written in the chat to a regular user. A placeholder has no state feed in
+ * which to store a read receipt. But a user who wrote over HTTP or through the backend must see the receipt when
+ * their first device attaches. */
 static void wake_author(store_fsm *fsm, store_user *user, const char *chat)
 {
     Store__UserChatRow position;
@@ -211,7 +212,8 @@ static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char 
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.hide = item->row.settings->hide;
-        store_notice_enqueue(fsm, &marks); /* deferred until the entry is appended to all inboxes */
+        /* Queue the notice, so that it is applied after the entry has been appended to all inboxes. */
+        store_notice_enqueue(fsm, &marks);
     }
 }
 

@@ -72,7 +72,7 @@ bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState 
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
         return is_unread(row, state, entry->count);
     }
-    /* a shard at an older feature level omits ref_count, so compare seqs instead */
+    /* The entry comes from a shard at an older feature level, which omits ref_count. Compare seqs instead. */
     if (entry->ref_count == 0 && !entry->ref_imported) {
         return entry->ref_seq > (state != NULL ? state->read_seq : 0);
     }
@@ -91,8 +91,8 @@ bool store_unread_advance(Store__UserChatRow *row, uint64_t count)
         row->n_deleted_counts -= passed;
     }
     row->read_count = count;
-    /* deleted_counts lists only the newest deletions, so its length can be too low. In that case the second argument
-     * is higher, and it keeps store_unread_seen from decreasing. */
+    /* Recompute the number of deleted messages after the new position. deleted_counts lists only the newest
+     * deletions, so its length can be too low. Use at least the value that keeps store_unread_seen from decreasing. */
     row->deleted_unread = mesh_max(row->n_deleted_counts, seen - mesh_min(seen, count));
     return true;
 }

@@ -1,4 +1,4 @@
-/* Stores and checks bans from the tenant. */
+/* Stores and checks tenant-wide bans of users. */
 #include "store/apply/user/user_ban.h"
 
 #include "store/apply/common/entry.h"
@@ -64,7 +64,8 @@ void store_user_ban_erase(store_fsm *fsm, const store_user *user)
     store_key key;
     Mesh__UserBan *ban;
     store_key_user_ban(&key, user->slot, user->id);
-    if (store_user_ban_get(fsm, fsm->arena, user, 0, &ban) != MESH_OK) { /* at time 0, no ban has ended */
+    /* pass time 0 to get the row even if the ban has ended */
+    if (store_user_ban_get(fsm, fsm->arena, user, 0, &ban) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (ban != NULL && store_user_ban_is_current(ban, fsm->stamp)) {
         ban->reason = none;
