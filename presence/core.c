@@ -28,8 +28,8 @@ struct presence_core {
     presence_index *users;
     struct user_list changes;
     struct left_list left;
-    /* Per slot: the time until which a user without sessions is unknown rather than offline. MESH_NEVER if this
-     * router does not own the slot. */
+    /* For each slot, the end of the grace period that starts when this router takes over the slot or stalls. Until
+     * then, a user without sessions is not marked as offline. MESH_NEVER if this router does not own the slot. */
     mesh_ms known_at[MESH_SLOTS];
     mesh_ms called_at;
     mesh_ms tick; /* wheel position; all earlier buckets are empty */
@@ -98,9 +98,11 @@ static void start_timer(presence_core *core, presence_user *user, mesh_ms at)
         return;
     }
     mesh_ms tick = mesh_later((at + BUCKET_MS - 1) / BUCKET_MS, core->tick);
-    /* The deadline may lie beyond the wheel's span; the timer then fires early and is rescheduled. */
+    /* Limit the bucket to the wheel's span. A timer with a later deadline fires early, and update_state then
+     * schedules it again. */
     tick = mesh_earlier(tick, core->tick + BUCKETS - 1);
-    forget_leaving(core, user); /* back online, so leave the offline queue */
+    /* A user with a timer is online again, so remove the user from the queue of users who went offline. */
+    forget_leaving(core, user);
     LIST_INSERT_HEAD(&core->wheel[tick % BUCKETS], user, timer);
     user->timed = true;
     core->timed++;
@@ -121,8 +123,9 @@ static void set_state(presence_core *core, presence_user *user, presence_state s
     presence_core_requeue(core, user);
 }
 
-/* Returns the time at which a user without sessions (PRESENCE_GONE) becomes offline: when both the user's grace period
- * and that of the user's slot have ended. */
+/* Returns the time at which a user without sessions (PRESENCE_GONE) becomes offline. Two grace periods must both
+ * have ended: one starts when the user disconnects, and the other when this router takes over the user's slot or
+ * stalls. */
 static mesh_ms offline_at(const presence_core *core, const presence_user *user)
 {
     mesh_ms grace =
@@ -182,7 +185,8 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
 void presence_core_release(presence_core *core, presence_user *user)
 {
     bool owned = presence_core_owns(core, user);
-    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE; /* connected or in the grace period */
+    /* true if the user is connected, or has disconnected but is not offline yet */
+    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE;
     if (user->watched != NULL || user->left || (owned && here)) {
         return;
     }
@@ -251,8 +255,9 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
 
 /* ---- changes ---- */
 
-/* Detects a stall: more than PRESENCE_PAUSE_MS since the previous call. Users may have reconnected during the stall
- * without being processed yet. To avoid reporting them as offline, restarts the grace period of all owned slots. */
+/* Restarts the grace period of all owned slots if the router stalled, that is, if more than PRESENCE_PAUSE_MS has
+ * passed since the previous call. Users may have reconnected during the stall. The router has not processed those
+ * sessions yet, and must not report the users as offline. */
 static void handle_stall(presence_core *core, mesh_ms now)
 {
     for (size_t i = 0; i < MESH_SLOTS && now - core->called_at > PRESENCE_PAUSE_MS; i++) {

@@ -97,12 +97,15 @@ typedef enum presence_waiting {
     PRESENCE_WAITING_SOME,
     PRESENCE_WAITING_URGENT
 } presence_waiting;
-presence_waiting presence_core_waiting(const presence_core *core); /* whether presence_core_take has changes */
+/* reports whether state changes are queued, and whether the first is urgent */
+presence_waiting presence_core_waiting(const presence_core *core);
 /* Dequeues a user whose state has changed, or returns NULL. If `urgent` is set, returns only users marked as urgent by
  * presence_core_queue_urgent. */
 presence_user *presence_core_take(presence_core *core, bool urgent);
 void presence_core_queue_urgent(presence_core *core,
-                                presence_user *user); /* moves the user to the front, even if unchanged */
+                                /* Moves the user to the front of the change queue and marks the user as urgent, even
+                                 * if the state has not changed. */
+                                presence_user *user);
 /* Dequeues a user who went offline, or returns NULL. Each transition to offline is returned at most once. A user is not
  * freed while in this queue. */
 presence_user *presence_core_take_left(presence_core *core);

@@ -42,11 +42,12 @@ static void report(check *c, const char *what, const char *wrong)
 
 static void try_message(check *c, trial *t, const char *app);
 
-/* Returns why the credentials were rejected, or NULL if they work. A rejection of the fake device counts as success. */
+/* Returns why the push service rejected the credentials, or NULL if they work. The check notifies a fake device, so
+ * a response that rejects only the device proves that the credentials work. */
 static const char *credential_error(const trial *t, const push_reply *reply, push_response *response)
 {
-    /* Pretend that the service has recently accepted a notification. Otherwise its rejection of the fake device
-     * would be classified as a configuration error. */
+    /* Classify the response as if the push service had recently accepted a notification. Without accepted_lately,
+     * push_response_read would treat the expected rejection of the fake device as a configuration error. */
     const push_response_context context = { .platform = t->platform,
                                             .credentials = t->access,
                                             .accepted_lately = true,

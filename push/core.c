@@ -94,8 +94,8 @@ static mesh_ms jitter(push_core *core, mesh_ms most)
 }
 
 /* Returns the retry time for a notification whose push service is paused: the end of the pause plus random jitter.
- * The jitter grows with the length of the outage. Otherwise the retries for all devices would recur every few
- * minutes and keep the stores busy. */
+ * The jitter grows with the length of the outage. Without that growth, the stores would resubmit the notifications
+ * for all devices every few minutes throughout a long outage. */
 static mesh_ms after_pause(push_core *core, const push_service *service, mesh_time now)
 {
     mesh_ms down = service->sender.down_at > 0 ? now.mono - service->sender.down_at : 0;
@@ -163,7 +163,7 @@ void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_s
     const char *closed = core->stopping ? "node stops" : core->n_jobs >= PUSH_JOBS_MAX ? "busy" : NULL;
     push_job *job = push_job_new(&core->jobs, from, packed, message->n_devices);
     core->n_jobs++;
-    job->open++; /* hold an extra count, so that the job is not closed before this loop ends */
+    job->open++; /* Count one extra pending result. Otherwise settle could free the job before this loop ends. */
     for (size_t i = 0; i < job->n; i++) {
         if (closed) {
             settle(core, &job->notifications[i], HELD, closed, now.wall + PUSH_BUSY_MS, now, out);
@@ -285,7 +285,8 @@ static void handle_access_response(push_core *core, push_service *service, const
     service->fetch_at =
         now.mono + (response->outcome == PUSH_RETRY ? retry_delay(core, service, response) : PUSH_PAUSE_MS);
     service->sender.failures++;
-    /* Pause the service only if the previous access token has expired too. */
+    /* The token request failed. Pause the service until the next attempt only if the current access token has
+     * expired. Otherwise notifications can still be sent with the current token. */
     if (now.mono >= service->access_ends_at) {
         service->sender.paused_until = service->fetch_at;
     }
@@ -328,7 +329,8 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
     }
     push_sender_record(&service->sender, &response, now.mono);
     if ((response.flags & PUSH_NEW_TOKEN) && reply->token_at >= service->access_received_at) {
-        service->access_ends_at = 0; /* the rejected token is still the current one, so discard it */
+        /* The rejected access token is still the current one, so discard it and fetch a new one immediately. */
+        service->access_ends_at = 0;
         service->fetch_at = 0;
     }
     settle_answered(core, notification, &response, now, out);

@@ -23,10 +23,10 @@
 /* maximum time that a notification stays queued; the store then resubmits the job with fresh content */
 #define PUSH_STALE_MS 5000
 #define PUSH_BUSY_MS 1000 /* retry delay for a notification that was deferred by overload */
-/* After a service pause, each retry is delayed by a random time of up to a quarter of the outage. The upper bound of
- * that delay is at least PUSH_JITTER_MS. */
+/* When a push service is paused, each retry is delayed by a random extra time. The upper bound of that time is a
+ * quarter of the outage so far, but at least PUSH_JITTER_MS and at most PUSH_JITTER_MAX_MS. */
 #define PUSH_JITTER_MS 30000
-#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum of that upper bound */
+#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum random extra delay of a retry */
 #define PUSH_ANSWERS_MAX 200                 /* maximum distinct response reasons that get their own metric label */
 #define PUSH_ACCESS_EARLY_MS (5 * 60 * 1000) /* refresh an access token this long before it expires */
 #define PUSH_PLATFORMS 4                     /* number of PushPlatform values, including PUSH_NONE */
@@ -43,7 +43,8 @@ typedef struct push_core_conf {
 typedef struct push_task { /* one HTTP request to send; valid until the next push_core call */
     void *ticket;          /* opaque handle of the task; pass it to push_core_answered */
     Mesh__PushPlatform platform;
-    const char *sender;             /* service name; the origin for Web Push */
+    /* name of the push service; for Web Push, the origin of the subscription's URL */
+    const char *sender;
     mesh_ms renewed_at;             /* use only connections opened after this time (monotonic); 0 for any */
     const Mesh__PushDevice *device; /* the device to notify; NULL if the task requests an FCM access token */
     push_payload payload;

@@ -68,7 +68,8 @@ mesh_err push_crypt_pair_load(const uint8_t secret[PUSH_SECRET], const uint8_t p
 /* Reads a private key from PEM. Returns NULL if there is none, or if its private and public parts do not match. */
 static EVP_PKEY *read_private_key(mesh_slice pem)
 {
-    static char no_passphrase[] = ""; /* without a passphrase, OpenSSL prompts on the terminal */
+    /* Pass an empty passphrase. With NULL, OpenSSL would prompt on the terminal for an encrypted key. */
+    static char no_passphrase[] = "";
     BIO *file = BIO_new_mem_buf(pem.data, (int)pem.size);
     EVP_PKEY *key = file ? PEM_read_bio_PrivateKey(file, NULL, NULL, no_passphrase) : NULL;
     EVP_PKEY_CTX *context = key ? EVP_PKEY_CTX_new_from_pkey(NULL, key, NULL) : NULL;
@@ -103,7 +104,8 @@ mesh_err push_crypt_pair_read(mesh_slice pem, push_pair **pair_p)
 {
     char group[32] = "";
     push_pair *pair = read_private_key(pem);
-    /* A file may store the public key in compressed form, but push_crypt_pair_point needs both coordinates. */
+    /* Accept only a P-256 key, and convert its public part to uncompressed form. A file may store it compressed, but
+     * push_crypt_pair_point needs both coordinates. */
     if (!pair || EVP_PKEY_get_group_name(pair, group, sizeof group, NULL) != 1 || strcmp(group, "prime256v1") != 0 ||
         EVP_PKEY_set_utf8_string_param(pair, OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT, "uncompressed") != 1) {
         EVP_PKEY_free(pair);
@@ -133,8 +135,8 @@ void push_crypt_pair_point(const push_pair *pair, uint8_t point[PUSH_POINT])
 
 /* ---- encryption ---- */
 
-/* Computes HMAC-SHA-256. It implements both steps of HKDF (extract and expand, RFC 5869), because each derived value
- * fits in one hash block. */
+/* Computes HMAC-SHA-256. One call is enough for each step of HKDF (extract and expand, RFC 5869), because no derived
+ * value is longer than one hash. */
 static void mac(const uint8_t *key, size_t key_size, const void *data, size_t size, uint8_t out[HASH])
 {
     const uint8_t *ok = HMAC(EVP_sha256(), key, (int)key_size, data, size, out, NULL);

@@ -15,7 +15,8 @@
 
 static json_t *parse(mesh_slice text)
 {
-    /* Resource use is bounded: responses have at most PUSH_HTTP_BODY_MAX bytes, and jansson allows 2,048 levels. */
+    /* No further limits are needed: a response has at most PUSH_HTTP_BODY_MAX bytes, and jansson limits nesting to
+     * 2,048 levels. */
     return json_loadb((const char *)text.data, text.size, JSON_REJECT_DUPLICATES, NULL);
 }
 
@@ -49,8 +50,8 @@ static void read_firebase(const json_t *error, push_json_answer *answer)
     }
     const char *status = json_string_value(json_object_get(error, "status"));
     code = code ? code : status;
-    /* FCM often reports a malformed token without naming the field. Only the message then distinguishes it from an
-     * invalid payload, which has the same code. */
+    /* Detect a malformed device token from the error's message text. FCM often omits the field name in this case,
+     * and uses the same code, INVALID_ARGUMENT, as for an invalid payload. */
     const char *message = json_string_value(json_object_get(error, "message"));
     if (!field && code && strcmp(code, "INVALID_ARGUMENT") == 0 && message &&
         strcasestr(message, "registration token")) {

@@ -37,8 +37,9 @@ static void put_text(char *out, size_t max, const char *text, size_t n)
     out[used + fits] = '\0';
 }
 
-/* Returns true if the newest message can be previewed. It must be plain text, not encrypted or structured content. A
- * muted chat gets no preview, because its notification is caused by a mention, which may not be the newest message. */
+/* Returns true if the notification may show a preview of the chat's newest message. The message must be plain text,
+ * not encrypted or structured content. A muted chat gets no preview: it notifies only because of a mention, and the
+ * newest message may be a different one. */
 static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
 {
     const Mesh__Entry *entry = chat->last;

@@ -14,20 +14,22 @@
 
 #include "push/policy.h"
 
-#define PUSH_PAYLOAD_TITLE_MAX 120              /* maximum size of the title, in UTF-8 bytes */
-#define PUSH_PAYLOAD_BODY_MAX 600               /* maximum size of the body, in UTF-8 bytes */
-#define PUSH_PAYLOAD_HASH 32                    /* length of `tag` and `chat`, in hex digits */
-#define PUSH_PAYLOAD_SILENT_MS (60 * 60 * 1000) /* TTL of a silent notification, which is of no use later */
+#define PUSH_PAYLOAD_TITLE_MAX 120 /* maximum size of the title, in UTF-8 bytes */
+#define PUSH_PAYLOAD_BODY_MAX 600  /* maximum size of the body, in UTF-8 bytes */
+#define PUSH_PAYLOAD_HASH 32       /* length of `tag` and `chat`, in hex digits */
+/* TTL of a silent notification; it is short because a late one is useless */
+#define PUSH_PAYLOAD_SILENT_MS (60 * 60 * 1000)
 
 typedef struct push_payload {
     char title[PUSH_PAYLOAD_TITLE_MAX + 1]; /* empty if there is no title */
     char body[PUSH_PAYLOAD_BODY_MAX + 1];
-    char tag[PUSH_PAYLOAD_HASH + 1];  /* collapse key; constant for a user and device */
-    char chat[PUSH_PAYLOAD_HASH + 1]; /* hash of the chat with the newest message; empty for a test */
-    bool silent;                      /* shows nothing; tells the app that the messages were read */
-    bool data_only;                   /* FCM: the Android app displays the notification, not the system */
-    uint32_t badge;                   /* total unread count */
-    mesh_ms ttl;                      /* how long the push service may keep the notification */
+    char tag[PUSH_PAYLOAD_HASH + 1]; /* collapse key; constant for a user and device */
+    /* hash of the ID of the chat with the newest message; empty for a test notification */
+    char chat[PUSH_PAYLOAD_HASH + 1];
+    bool silent;    /* shows nothing; tells the app that the messages were read */
+    bool data_only; /* FCM: the Android app displays the notification, not the system */
+    uint32_t badge; /* total unread count */
+    mesh_ms ttl;    /* how long the push service may keep the notification */
 } push_payload;
 
 void push_payload_build(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,

@@ -65,19 +65,21 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
 {
     mesh_ms at = wall;
     uint32_t minutes;
-    /* One quiet window may begin where another ends, so advance until `at` is outside all windows. The number of
-     * iterations is limited, because the windows may cover the whole week and the loop would then never end. */
+    /* Advance `at` to the end of its quiet window, and repeat, because one window may begin where another ends. The
+     * number of iterations is limited, because windows that cover the whole week would otherwise loop forever. */
     for (size_t i = 0; i <= wishes->n_quiet && (minutes = quiet_minutes(wishes, minute_of_week(zone, at))) > 0; i++) {
         mesh_ms next = at - at % MINUTE + (mesh_ms)minutes * MINUTE;
         int32_t before = push_zone_offset(zone, at / 1000);
-        /* adjust for a daylight saving change */
+        /* If the UTC offset changes before `next` (daylight saving time), shift `next` so that it keeps its local
+         * time. */
         next += (mesh_ms)(before - push_zone_offset(zone, next / 1000)) * 1000;
         at = mesh_later(next, at + MINUTE);
     }
     return at == wall ? 0 : at;
 }
 
-/* Returns the earliest time of the device's next notification. */
+/* Returns the earliest time at which the rate limit allows another notification to the device. The interval is
+ * longer if the user has ignored PUSH_IGNORED notifications in a row. */
 static mesh_ms next_allowed_at(const Mesh__PushDevice *device)
 {
     return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_INTERVAL_MS);
@@ -86,8 +88,8 @@ static mesh_ms next_allowed_at(const Mesh__PushDevice *device)
 push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                                 const push_zone *zone, mesh_ms ttl, mesh_ms wall)
 {
-    /* Never defer a test job, because an operator is waiting for it. Never defer a `clear` job either, because it
-     * only sends a silent notification that the messages were read. */
+    /* Two kinds of job are always sent at once. A `test` job is not deferred because an operator is waiting for it.
+     * A `clear` job is not deferred because it only tells the app, silently, that the messages were read. */
     if (job->test || job->clear) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_SENT, "", 0 };
     }

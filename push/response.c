@@ -19,10 +19,11 @@ typedef enum kind {
     OVER,
     OURS, /* permanent failure caused by our request */
     GONE, /* the registration is no longer valid */
-    /* the registration is invalid, or our config is wrong; treated as GONE if the service recently accepted other
-     * notifications */
+    /* Either the registration is invalid or our config is wrong. Treated as GONE if the service recently accepted
+     * other notifications, because that shows that the config works. */
     MAYBE_GONE,
-    /* this device was rejected; treated as CONFIG unless the service recently accepted other notifications */
+    /* The service rejected this device. If it recently accepted other notifications, the rejection counts against
+     * this registration. Otherwise it is treated as CONFIG. */
     REFUSED,
     CONFIG,        /* configuration error that affects all devices */
     DEVICE_CONFIG, /* configuration error that affects only some devices, such as iOS devices reached through FCM */
@@ -42,7 +43,8 @@ typedef struct rule {
 /* The first matching rule applies. */
 static const rule apns[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_SAME_RATE, 0 },
-    /* APNs also returns BadDeviceToken if a sandbox token is used in production, or the reverse */
+    /* BadDeviceToken is ambiguous: APNs also returns it for a valid token that is sent to the wrong environment
+     * (sandbox or production). */
     { 400, 400, "BadDeviceToken", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 400, 400, "DeviceTokenNotForTopic", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 400, 400, "BadTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
@@ -62,7 +64,8 @@ static const rule apns[] = {
     { 410, 410, NULL, GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 413, 413, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
     { 429, 429, "TooManyProviderTokenUpdates", RETRY, 60, 1200, PUSH_SAME_RATE, 0 },
-    { 429, 429, NULL, RETRY, 60, 900, PUSH_SAME_RATE, 0 }, /* the rate limit applies to this device only */
+    /* this limit applies to one device, so the service's send rate stays the same */
+    { 429, 429, NULL, RETRY, 60, 900, PUSH_SAME_RATE, 0 },
     { 503, 503, "Shutdown", RETRY, 900, 1800, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
     { 500, 599, NULL, RETRY, 900, 1800, PUSH_SAME_RATE, 0 },
     { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_SAME_RATE, 0 },
@@ -72,7 +75,8 @@ static const rule fcm[] = {
     { 400, 400, "message.token", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 400, 400, "message.fid", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 400, 400, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
-    /* Firebase's APNs credentials are invalid */
+    /* Firebase could not deliver to an Apple device, because the APNs credentials in the Firebase project are
+     * invalid */
     { 401, 401, "THIRD_PARTY_AUTH_ERROR", DEVICE_CONFIG, 0, 0, PUSH_SAME_RATE, 0 },
     { 401, 401, NULL, EXPIRED, 0, 0, PUSH_SAME_RATE, 0 },
     { 403, 403, "SENDER_ID_MISMATCH", MAYBE_GONE, 0, 0, PUSH_SAME_RATE, 0 },
@@ -125,7 +129,7 @@ static const rule *find(const push_response_context *context, int status, const 
                     : context->platform == MESH__PUSH_PLATFORM__PUSH_FCM  ? fcm
                                                                           : web;
     while (status < r->low || status > r->high || (r->code && strcmp(r->code, code) != 0)) {
-        r++; /* the last rule of each table matches everything */
+        r++; /* this loop ends, because the last rule of each table matches everything */
     }
     return r;
 }
@@ -236,7 +240,7 @@ static void classify_retry(const rule *r, const push_reply *reply, const push_re
         set_wait(response, r->wait_min * SECOND, r->wait_max * SECOND);
     }
     if (response->wait_min >= context->ttl && !context->credentials) {
-        response->outcome = PUSH_NO_RETRY; /* the notification would expire before the retry */
+        response->outcome = PUSH_NO_RETRY; /* do not retry: the notification would expire first */
     }
 }
 

@@ -16,12 +16,12 @@
 #include "push/http/reply.h"
 
 #define PUSH_REASON_MAX 64   /* maximum length of a result reason */
-#define PUSH_REFUSALS_MAX 10 /* consecutive rejections before a registration is removed */
-/* those rejections must also extend over at least this period */
+#define PUSH_REFUSALS_MAX 10 /* a registration is removed after this many consecutive rejections */
+/* Minimum time from the first of PUSH_REFUSALS_MAX rejections until the registration is removed. */
 #define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000)
 /* If APNs reports an auth token younger than this as expired, our clock is assumed to be wrong. */
 #define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)
-#define PUSH_ACCESS_YOUNG_MS (60 * 1000) /* the same threshold for Google's access tokens */
+#define PUSH_ACCESS_YOUNG_MS (60 * 1000) /* like PUSH_TOKEN_YOUNG_MS, for FCM access tokens */
 #define PUSH_CLOCK_MS (5 * 60 * 1000)    /* clock skew above this is reported as the cause of a failure */
 
 typedef struct push_response_context { /* context needed to classify a response */

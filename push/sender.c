@@ -37,7 +37,7 @@ static void pause_for(push_sender *sender, mesh_ms now, mesh_ms length)
 static void record_failure(push_sender *sender, mesh_ms now)
 {
     if (push_sender_paused(sender, now)) {
-        /* Count no failures during a pause. They come from requests that were sent before the pause began. */
+        /* Ignore failures during a pause. They come from requests that were sent before the pause began. */
         return;
     }
     sender->window = (sender->window + 1) / 2;

@@ -28,11 +28,12 @@ typedef struct push_sender {
     Mesh__PushPlatform platform;
     unsigned window, in_flight; /* allowed and current number of requests in flight */
     unsigned failures;          /* failures since the last accepted notification */
-    mesh_ms paused_until;       /* 0 if not paused; this and the times below are monotonic */
-    mesh_ms down_at;            /* start of the current outage, or 0 */
-    mesh_ms accepted_at;        /* when the service last accepted a notification, or MESH_NEVER */
-    mesh_ms used_at;            /* time of the last request or response */
-    mesh_ms renewed_at;         /* connections opened before this time get no new requests; 0 allows all */
+    /* end of the pause, or 0 if the service is not paused; this and the times below are monotonic */
+    mesh_ms paused_until;
+    mesh_ms down_at;     /* start of the current outage, or 0 */
+    mesh_ms accepted_at; /* when the service last accepted a notification, or MESH_NEVER */
+    mesh_ms used_at;     /* time of the last request or response */
+    mesh_ms renewed_at;  /* connections opened before this time get no new requests; 0 allows all */
 } push_sender;
 
 void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform platform, mesh_ms now);

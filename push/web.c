@@ -24,7 +24,8 @@ struct push_web {
     size_t n_tokens;
 };
 
-/* Push services reject tokens without a contact, and Apple also rejects a contact with localhost. */
+/* Validates push.web_contact, the operator's contact address that goes into each VAPID token. Push services reject a
+ * token without one, and Apple also rejects an address that contains localhost. */
 static bool contact_valid(const char *contact)
 {
     bool mail = strncmp(contact, "mailto:", 7) == 0 && strchr(contact, '@');

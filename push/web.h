@@ -10,9 +10,9 @@
 #include "push/http/http.h"
 #include "push/web_keys.h"
 
-/* smaller of the two sizes to which payloads are padded to hide their length */
+/* A payload is padded to one of two sizes to hide its length. This is the smaller size, in bytes. */
 #define PUSH_WEB_SMALL 512
-#define PUSH_WEB_LARGE 2000                   /* the larger size; a payload that exceeds it is not sent */
+#define PUSH_WEB_LARGE 2000                   /* the larger padded size; a payload that exceeds it is not sent */
 #define PUSH_WEB_TOKEN_MS (6LL * 3600 * 1000) /* how long a VAPID token is reused */
 #define PUSH_WEB_TOKEN_LIFETIME_S (12 * 3600) /* lifetime of a VAPID token; the maximum is 24 hours */
 

@@ -16,7 +16,7 @@
 #include "push/zone_rule.h"
 
 #define HEAD 44                /* size of a block header in bytes */
-#define LINKS_MAX 4            /* longest chain of links that is followed */
+#define LINKS_MAX 4            /* maximum number of zone aliases that are followed in a row */
 #define OFFSET_MAX (26 * 3600) /* largest valid UTC offset in seconds */
 
 struct push_zone {
@@ -40,7 +40,7 @@ static uint32_t get_u32be(const uint8_t *p)
 static bool read_head(mesh_slice rest, block *b)
 {
     if (rest.size < HEAD || memcmp(rest.data, "TZif", 4) != 0 || rest.data[4] < '2') {
-        return false; /* version 1 is obsolete and has only 32-bit times */
+        return false; /* also rejects version 1 files, which have only 32-bit times */
     }
     uint32_t *counts[] = { &b->isut, &b->isstd, &b->leaps, &b->times, &b->types, &b->chars };
     for (size_t i = 0; i < 6; i++) {
@@ -144,7 +144,7 @@ int32_t push_zone_offset(const push_zone *zone, int64_t utc)
     if (!zone) {
         return 0;
     }
-    size_t low = 0, high = zone->n_times; /* times[low - 1] <= utc < times[high] */
+    size_t low = 0, high = zone->n_times; /* binary search until times[low - 1] <= utc < times[high] */
     while (low < high) {
         size_t middle = (low + high) / 2;
         if (zone->times[middle] <= utc) {
@@ -196,7 +196,8 @@ void push_zones_destroy(push_zones **zones_p)
     }
 }
 
-/* Zone names come from users. Dots and a leading slash are rejected to prevent path traversal. */
+/* Validates a zone name before it is used as a file path. The name comes from a user, so dots and a leading slash
+ * are rejected to prevent path traversal. */
 static bool name_valid(const char *name)
 {
     size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_+-/");
@@ -235,8 +236,9 @@ static bool follow_link(const char *dir, char name[PUSH_ZONE_NAME_MAX + 1])
     return found;
 }
 
-/* Loads a zone, following aliases. Browsers report old names such as Asia/Calcutta. Recent distributions install
- * files for these aliases only with the package tzdata-legacy, but tzdata.zi always lists them. */
+/* Loads a zone. If no file has this name, looks the name up as an alias in tzdata.zi. This is needed because
+ * browsers report old names such as Asia/Calcutta, and recent distributions install files for those only with the
+ * package tzdata-legacy. */
 static mesh_err load(const char *dir, const char *name, push_zone **zone_p)
 {
     mesh_buf file = { 0 };

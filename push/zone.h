@@ -15,7 +15,7 @@
 #define PUSH_ZONE_DIR "/usr/share/zoneinfo"
 #define PUSH_ZONE_NAME_MAX 64
 #define PUSH_ZONE_FILE_MAX (64u * 1024)
-#define PUSH_ZONE_INDEX_MAX (1u << 20) /* maximum size of tzdata.zi, which lists the links */
+#define PUSH_ZONE_INDEX_MAX (1u << 20) /* maximum size of tzdata.zi, the file that lists the zone aliases */
 #define PUSH_ZONE_TIMES_MAX 2000       /* transitions per file; the largest zone has about 250 */
 #define PUSH_ZONES_MAX 1000            /* cache capacity; there are about 600 zone names */
 

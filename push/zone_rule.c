@@ -102,7 +102,7 @@ static bool read_number(const char **p, int min, int max, int *out)
     return *out >= min && *out <= max;
 }
 
-/* [+-]hours[:minutes[:seconds]] */
+/* Parses [+-]hours[:minutes[:seconds]] into seconds. */
 static bool read_time(const char **p, int32_t *out)
 {
     int sign = **p == '-' ? -1 : 1;

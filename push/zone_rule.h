@@ -11,7 +11,9 @@
 typedef struct push_zone_day { /* start or end of daylight saving time */
     char form;                 /* 'M': month, week, weekday; 'J': day 1..365 without 29 February; 'n': day 0..365 */
     int month, week, day;
-    int32_t time; /* time of the change, in seconds after local midnight (old offset); may be negative */
+    /* Time of the change, in seconds after local midnight, measured with the UTC offset before the change. It may be
+     * negative. */
+    int32_t time;
 } push_zone_day;
 
 typedef struct push_zone_rule {

@@ -33,14 +33,17 @@ void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s
         s->ack_in_flight = true;
         s->ack_sent = s->acked;
         s->became_active = false;
-    } /* if the ack could not be queued, the device's next ack or the scan in router/inbox_heads.c retries */
+    }
+    /* If the request could not be queued, the ack stays unsent. The router tries again at the device's next ack, or
+     * during the periodic scan of all sessions in router/inbox_heads.c. */
 }
 
 void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__InboxAck *ack = msg->inbox_ack;
     router_session *s = router_registry_find(core->registry, ack->session);
-    /* The edge reports a change of `active` by resending its last ack with the new value. */
+    /* `turns` is true if the session's `active` flag has changed. The edge reports such a change by resending its
+     * last ack with the new value, so the check below must not drop that ack as a duplicate. */
     bool turns = s && s->active != ack->active;
     if (!s || s->state != ROUTER_LIVE || ack->inbox_seq >= s->next || (ack->inbox_seq <= s->acked && !turns)) {
         return; /* ignore stale acks and acks of entries that were never sent */
@@ -61,7 +64,9 @@ void router_ack_done(const mesh_turn *turn, router_core *core, const router_requ
     }
     s->ack_in_flight = false;
     if (response->body_case != MESH__MSG__BODY_DONE) {
-        s->ack_sent = 0; /* mark the ack as unsent; the device's next ack or the inbox head scan resends it */
+        /* The store did not save the ack, so mark it as unsent. The router resends it at the device's next ack, or
+         * during the periodic scan of all sessions in router/inbox_heads.c. */
+        s->ack_sent = 0;
         return;
     }
     router_ack_next(turn, core, s);

@@ -1,6 +1,7 @@
-/* Attaches sessions. The router registers the session, then sends the attach through the log of the user's store, which
- * responds with the inbox position to resume from. Entries that are delivered before that response only raise the
- * session's head. router/session.c sends the entries. */
+/* Attaches client sessions to this router. The router registers the session, then forwards the attach to the user's
+ * store. That store writes it to its log and responds with the inbox position to resume from. If an inbox entry
+ * arrives before that response, the router only records it as the session's `head`, the newest known inbox position.
+ * router/session.c sends the entries to the session afterwards. */
 #include "router/attach.h"
 
 #include "mesh/alloc.h"
@@ -16,7 +17,8 @@ static void replace(const mesh_turn *turn, router_core *core, router_session *s)
     router_session_close(turn, core, s, FAULT_REPLACED);
 }
 
-/* Counts the user's verified or unverified sessions, and finds the one with the oldest socket. */
+/* Counts the user's sessions whose `verified` flag equals the argument. A session is verified once a store has
+ * accepted its token. Sets *oldest_p to the counted session with the oldest socket. */
 static unsigned count_sessions(const router_user *user, bool verified, router_session **oldest_p)
 {
     unsigned n = 0;
@@ -69,19 +71,22 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
     router_session_drop_attach(core, s);
     s->edge = from;
     s->state = ROUTER_ATTACHING;
-    s->pull_corr = 0; /* ignore any pending inbox read, which used the position before this attach */
+    /* The session attaches again, so ignore the response to any pending inbox read. That read used the previous
+     * inbox position. */
+    s->pull_corr = 0;
     return s;
 }
 
 /* ---- ordering two connections of the same device ----
  *
- * A device numbers its hellos (`attempt`), and the connection with the higher number is newer. If a hello has no
- * number, the router compares the ages of the sockets.
+ * A device may have only one session, so the router must decide which of two connections is newer. A client numbers
+ * its hello requests (`attempt`), and the connection with the higher number is newer. If a hello has no number, the
+ * router compares the socket ages that the edges report.
  *
- * Socket ages are imprecise. A socket appears younger by the time that its attach spent in transit, and both attaches
- * may have been queued while this router was stalled. The router therefore trusts the ages only if they differ widely
- * or if both edges have reported them twice. Otherwise it makes both sessions attach again, which their clients do not
- * notice. */
+ * Socket ages are imprecise. A socket appears younger by the time that its attach spent in transit, and both
+ * attaches may have been queued while this router was stalled. The router therefore trusts the ages only if they
+ * differ widely or if both edges have reported them twice. Otherwise it makes both sessions attach again, which
+ * their clients do not notice. */
 
 /* Estimates when the session's client socket was opened, from the socket age that the edge reports. Network delay
  * always makes the estimate too late. If core->ages has an estimate from a previous attach of this session, this
@@ -108,7 +113,8 @@ static bool are_numbered(const router_session *s, const Mesh__Attach *attach)
     return s->attempt > 0 && attach->attempt > 0 && s->attempt != attach->attempt;
 }
 
-/* Checks whether session s sent its hello after the attaching session did. */
+/* Returns true if the client sent the hello of session s after the hello of the session in `attach`. `at` is the
+ * time at which the attaching session's socket was opened. */
 static bool is_later(const router_session *s, const Mesh__Attach *attach, mesh_ms at)
 {
     return are_numbered(s, attach) ? s->attempt > attach->attempt : s->opened_at > at;
@@ -142,13 +148,15 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
     return found;
 }
 
-/* Compares the attach with the device's other sessions. The session with the later hello wins, whichever attach arrives
- * first: a delayed attach must not evict a session that the client opened afterwards. Raises *generation above the
- * generation of every earlier session.
+/* Compares an attach with the other sessions of the same device. The session whose hello was sent later wins,
+ * regardless of which attach arrives first: a delayed attach must not evict a session that the client opened
+ * afterwards. Raises *generation above the generation of every earlier session, so that the store also sees the new
+ * session as the newest.
  *
- * Returns MESH_STALE if the device has a later session whose token a store has accepted. Returns MESH_AGAIN if it has a
- * later session whose token is not verified yet. For a reattach, also returns MESH_AGAIN if an earlier session is still
- * attaching. */
+ * Returns MESH_OK if the attach may proceed. Otherwise returns:
+ * - MESH_STALE if the device has a later session whose token a store has accepted.
+ * - MESH_AGAIN if the device has a later session whose token is not verified yet.
+ * - MESH_AGAIN if this attach is a reattach and an earlier session is still attaching. */
 static mesh_err check_others(const router_core *core, const Mesh__Attach *attach, mesh_ms at, uint64_t *generation)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -167,13 +175,12 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
     return MESH_OK;
 }
 
-/* Enforces one live session per device by closing the device's other sessions, which check_others has found to be
- * older.
- *
- * If `attaching` is true, closes only those that are still attaching, with FAULT_BUSY so that they retry. Such a
- * retry succeeds only if the store rejects the new session, for example because its token was revoked.
- *
- * If `attaching` is false, closes all of them as replaced. This is done once the new session is attached. */
+/* Enforces one live session per device by closing the device's sessions other than `id`. check_others has already
+ * found them to be older. The router calls this function twice for each new session:
+ * - Before it forwards the attach to the store, with `attaching` true. This closes only the sessions that are still
+ * attaching, with FAULT_BUSY so that their edges retry. Such a retry succeeds only if the store rejects the new
+ * session, for example because its token was revoked.
+ * - After the store has accepted the attach, with `attaching` false. This closes the remaining sessions as replaced. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,
                            uint64_t id, bool attaching)
 {
@@ -197,9 +204,9 @@ static void reject(const mesh_turn *turn, router_core *core, mesh_peer from, con
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
-/* If this attach retries one that is still pending at the store, gives the pending request the retry's correlation ID
- * and returns true. The caller must not forward the retry, because that would add load to a slow store and invalidate
- * the first response. */
+/* Merges an edge's retry of an attach with the original attach, if that is still pending at the store. The store's
+ * response will then answer the retry. Returns true if the two were merged. The caller must not forward the retry
+ * then, because that would add load to a slow store and invalidate its response to the original. */
 static bool merge_retry(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
@@ -210,7 +217,7 @@ static bool merge_retry(router_core *core, mesh_peer from, const Mesh__Msg *msg)
     router_request *req = router_requests_find(core->requests, s->attach_corr);
     if (req) {
         req->from_corr = msg->corr;
-        s->active = msg->attach->active; /* may have changed since the first attach */
+        s->active = msg->attach->active; /* the flag may have changed since the original attach */
         router_presence_attached(core, s, msg->attach);
     }
     return req != NULL;
@@ -265,9 +272,10 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     s->wants_state = attach->state;
     router_presence_attached(core, s, attach);
     if (!attach->fresh) {
-        set_verified(turn, core, s); /* a reattach: a store has already accepted its token */
+        set_verified(turn, core, s); /* This is a reattach, so a store has already accepted the session's token. */
     }
-    /* The edge detects earlier lost state updates from the attach response, so the router need not report them. */
+    /* Treat the session's copy of the per-user state (drafts, settings and so on) as current. If updates were lost
+     * before now, the edge detects that from the attach response, so the router need not report them. */
     s->state_synced_at = turn->now.mono;
     send_to_store(turn, core, s, &forward, from);
 }

@@ -1,4 +1,5 @@
-/* Subscriptions of edges to channel heads, and the pacing of the announcements. */
+/* Tracks which edges subscribe to which channels. Announces each channel's head (its last seq) to those edges, at a
+ * limited rate. */
 #include "router/channel_follow.h"
 
 #include <sys/queue.h>
@@ -18,8 +19,10 @@ TAILQ_HEAD(followed_list, followed);
 typedef struct followed {
     TAILQ_HEAD(, follower) followers;
     uint64_t head, announced;
-    struct followed_list *list; /* router_follows.due or .cooling; NULL while the channel is quiet */
-    mesh_ms cool_at;            /* while cooling: the earliest time of the next announcement */
+    /* The list that the channel is in: router_follows.due or router_follows.cooling. NULL if the channel has had no
+     * recent entries. */
+    struct followed_list *list;
+    mesh_ms cool_at; /* while in the `cooling` list: the earliest time of the next announcement */
     TAILQ_ENTRY(followed) link;
     char chat[];
 } followed;
@@ -29,7 +32,7 @@ struct router_follows {
     TAILQ_HEAD(, follower) by_expiry;
     size_t n_followers;
     struct followed_list due;     /* channels to announce now */
-    struct followed_list cooling; /* recently announced channels, ordered by cool_at */
+    struct followed_list cooling; /* channels that were just announced and must wait, ordered by cool_at */
 };
 
 router_follows *router_channel_follow_new(const mesh_conf *conf)
@@ -145,13 +148,15 @@ size_t router_channel_follow_edges(const router_core *core, const char *chat, me
 
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent)
 {
-    /* Sent.channel is not tested, because followers also need the entry that converts a channel to a group. */
+    /* Look up every chat, even if Sent.channel is false. The entry that converts a channel to a group does not have
+     * that flag, but the edges that follow the channel must still learn of it. */
     router_follows *all = core->follows;
     followed *channel = all->n_followers > 0 ? mesh_table_get(all->channels, mesh_table_str(sent->chat)) : NULL;
     if (channel == NULL || sent->seq == channel->head) {
         return;
     }
-    /* An announced head is replaced even by a lower one, because a restore from a backup moves the seq backwards. */
+    /* Record the new head. A lower seq is accepted too if the previous head has already been announced, because
+     * restoring a backup moves the seq backwards. */
     if (sent->seq > channel->head || channel->head == channel->announced) {
         channel->head = sent->seq;
     }

@@ -21,11 +21,14 @@ router_follows *router_channel_follow_new(const mesh_conf *conf);
 void router_channel_follow_free(router_follows **all_p);
 
 void router_channel_follow_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg);
-void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent); /* call for each Sent that is passed on */
+/* Call this for each Sent response that the router relays from a store. It schedules an announcement if the chat has
+ * followers. */
+void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent);
 /* Stores the edges that follow the channel in `edges`, which needs space for every node. Returns their number. */
 size_t router_channel_follow_edges(const router_core *core, const char *chat, mesh_peer *edges);
 
-/* Adds a head to the edge's next hint frame. `head` is valid until the end of the turn. */
+/* Callback that adds a channel's head to the next batch of hints (router/hints.h) for `edge`. `head` is valid until
+ * the end of this event loop iteration. */
 typedef void router_follow_announce(const mesh_turn *turn, router_core *core, mesh_peer edge, Mesh__ChannelHead *head);
 /* Announces the heads that are due, and drops expired subscriptions. Returns when to call it again. */
 mesh_ms router_channel_follow_turn(const mesh_turn *turn, router_core *core, router_follow_announce *announce);

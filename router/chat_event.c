@@ -56,7 +56,8 @@ bool router_chat_event_take(const mesh_turn *turn, router_core *core, const Mesh
     return true;
 }
 
-/* Adds the event to an edge's frame, addressed to n sessions. Drops it if the edge's frames are full. */
+/* Adds the event to the batch of hints for `edge`, addressed to n of its sessions. Drops the event if that edge's
+ * batch is full. */
 static void add(const mesh_turn *turn, router_core *core, mesh_peer edge, const Mesh__ChatEvent *event,
                 uint64_t *sessions, size_t n)
 {
@@ -74,7 +75,8 @@ static void add(const mesh_turn *turn, router_core *core, mesh_peer edge, const 
     item->n_to = n;
 }
 
-/* An edge knows the viewers of a channel itself. */
+/* Sends the event to every edge that follows the channel. No sessions are listed, because each edge knows which of
+ * its clients are viewing the channel. */
 static void publish_to_channel(const mesh_turn *turn, router_core *core, const Mesh__ChatEvent *event)
 {
     mesh_peer *edges = mesh_arena_alloc_uninit(turn->arena, mesh_conf_nodes(core->conf) * sizeof *edges);

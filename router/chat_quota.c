@@ -9,7 +9,7 @@
 #include "router/message_types.h"
 #include "router/upstream.h"
 
-/* Checks whether the request may create a chat or add members to one. */
+/* Returns true if the request may create a chat or add members to one, and so may need quota checks. */
 static bool may_add_members(const Mesh__Msg *msg)
 {
     if (!router_message_types_get(msg)->chat_quota) {
@@ -94,8 +94,9 @@ static void charge_daily_quota(const mesh_turn *turn, router_core *core, mesh_pe
     send_check(turn, core, from, request, open, &msg, spend->user);
 }
 
-/* Sends a chat limit check to one shard. `open` lists the users who are still unchecked. The check covers the first
- * of them and all others on the same shard. The rest are checked after the response arrives. */
+/* Asks one shard whether its users are below their chat limit. `open` lists the users who are still unchecked. This
+ * request covers the first of them and all others on the same shard. The remaining users are checked after the
+ * response arrives. */
 static void check_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                         const Mesh__Room *open)
 {

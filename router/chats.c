@@ -60,7 +60,8 @@ void router_chats_for_session(const mesh_turn *turn, router_core *core, router_s
     ask.trace = attach->trace;
     router_request *req = request_rows(turn, core, &ask, attach->from);
     if (!req) {
-        router_session_release(core, s); /* its edge was sent an error and will attach again */
+        /* the request failed and the session's edge got an error, so the edge will attach again */
+        router_session_release(core, s);
         return;
     }
     req->session = s->id;
@@ -185,7 +186,8 @@ static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList 
     qsort(all, n, sizeof *all, compare_newest);
     list->chats = all;
     list->n_chats = n;
-    /* Each shard's response fits into a message, but the joined list may not. */
+    /* Trim the merged list to the message size limits. Each shard's response fits into one message, but the merged
+     * list may not. */
     mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, mesh_chat_list_fit(list));
 }
 
@@ -224,8 +226,8 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
 
 /* Requests the summaries of the chats in `heads`, with one request per shard.
  *
- * A request that fails immediately can complete and free `list`, but only if no other chats are pending. That is
- * true only for the last request, after which this function no longer uses `list`. */
+ * A request that fails immediately frees `list` if no other chats are pending. This cannot cause a use after free:
+ * chats remain pending until the last request, and this function does not use `list` after that one. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads,
                           Mesh__ApiKey *api_key)
 {
@@ -259,7 +261,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         router_session_not_synced(core, req);
         return;
     }
-    list->bound = true; /* this parent request is never sent, so ring changes must not reroute it */
+    /* `list` only collects responses and is never sent. `bound` stops a ring change from rerouting it to a store. */
+    list->bound = true;
     list->from = req->from;
     list->from_corr = req->from_corr;
     list->trace = req->trace;
@@ -271,14 +274,16 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         s->attach_corr = list->corr;
     }
     save_progress(list, heads, &none);
-    /* Only chats that the client has selected can need admin access. */
+    /* If the client asked for specific chats by ID (readable_only), recover the API key from the original request
+     * and pass it to the stores. An admin key may read chats in which its user is not a member. A user's own chat
+     * list never needs that access. */
     const Mesh__Msg *rows =
         heads->readable_only ? unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size) : NULL;
     request_heads(turn, core, list, heads, rows != NULL ? rows->api_key : NULL);
 }
 
-/* Returns the valid rows of a page: at most MESH_CHAT_LIST_MAX, without duplicates. Other rows are counted as
- * malformed. */
+/* Returns the valid chats from a page of the user's chats: at most MESH_CHAT_LIST_MAX, without duplicates. Other
+ * chats are counted as malformed. */
 static Mesh__Heads rows_of(const mesh_turn *turn, router_core *core, const Mesh__UserChatPage *page)
 {
     Mesh__Heads heads = MESH__HEADS__INIT;
@@ -366,7 +371,7 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
 {
     router_request *list = router_requests_find(core->requests, req->from_corr);
     if (!list) {
-        return; /* the list timed out and was sent without this response */
+        return; /* the chat list has already timed out and was sent without this response */
     }
     const Mesh__Msg *asked = unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size);
     if (response->body_case != MESH__MSG__BODY_CHAT_LIST) {
@@ -375,9 +380,8 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     }
     const Mesh__ChatList *got = response->chat_list;
     Mesh__Heads answered = without(turn->arena, asked->heads, got->elsewhere, got->n_elsewhere);
-    Mesh__Heads again =
-        /* Chats missing from the response have moved to another shard. */
-        without(turn->arena, asked->heads, answered.chats, answered.n_chats);
+    /* The chats that the store listed in `elsewhere` have moved to another shard, so request them again. */
+    Mesh__Heads again = without(turn->arena, asked->heads, answered.chats, answered.n_chats);
     add_summaries(turn, core, list, &answered, filter_requested(turn, core, &answered, got));
     if (again.n_chats > 0) {
         request_heads(turn, core, list, &again, asked->api_key);

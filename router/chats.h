@@ -5,8 +5,8 @@
 #include "router/state.h"
 
 void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
-/* Builds the list for a session whose attach resulted in a resync. The list, or an error, is sent to the edge that
- * requested the attach. */
+/* Builds the chat list for a session that must resync, that is, reload its state because it cannot resume from its
+ * inbox cursor. The list, or an error, is sent to the edge that requested the attach. */
 void router_chats_for_session(const mesh_turn *turn, router_core *core, router_session *s,
                               const router_request *attach);
 

@@ -1,11 +1,11 @@
-/* Collects the Delivered responses for each store. */
+/* Batches the Delivered responses with which the router confirms deliveries to each store. */
 #include "router/confirm.h"
 
 #include "mesh/alloc.h"
 
 typedef struct router_confirmations {
     size_t n;
-    size_t bytes; /* size of the confirmed deliveries */
+    size_t bytes; /* total size of the deliveries whose confirmations are waiting */
     mesh_ms due;
     struct {
         uint64_t item;

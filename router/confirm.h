@@ -1,13 +1,15 @@
-/* Confirms deliveries to the stores. No client waits for a confirmation; it only lets the store delete an outbox row.
- * It therefore waits briefly for another message to the same store, which saves a frame and a wake-up. */
+/* Confirms deliveries to the stores. A store keeps each delivery in its outbox until the router confirms it. No
+ * client waits for the confirmation, so the router holds it briefly and tries to send it together with another
+ * message to the same store. That saves a network frame and a wake-up of the store. */
 #ifndef ROUTER_CONFIRM_H
 #define ROUTER_CONFIRM_H
 
 #include "router/state.h"
 
 #define ROUTER_CONFIRM_DELAY_MS 10 /* maximum time for which a confirmation waits */
-/* The confirmations for one store leave once they reach this number, or once their deliveries reach this size. Both
- * are far below the store's limits on unconfirmed deliveries. */
+/* The router sends a store's waiting confirmations immediately once there are ROUTER_CONFIRM_MAX of them, or once
+ * their deliveries total ROUTER_CONFIRM_BYTES. Both values are far below the store's limits on unconfirmed
+ * deliveries. */
 #define ROUTER_CONFIRM_MAX 64
 #define ROUTER_CONFIRM_BYTES (256u * 1024)
 
@@ -17,7 +19,8 @@ void router_confirm_put(const mesh_turn *turn, router_core *core, mesh_peer stor
                         size_t size);
 /* Drops the confirmations for a store whose link went down. The store repeats those deliveries. */
 void router_confirm_down(router_core *core, mesh_peer store);
-/* Sends the confirmations that are due or can join a frame. Call last in a turn. Returns the next deadline. */
+/* Sends the confirmations that are due, and those for a store that is being sent another message anyway. Call it
+ * last in an event loop iteration. Returns the next deadline. */
 mesh_ms router_confirm_turn(const mesh_turn *turn, router_core *core);
 
 #endif

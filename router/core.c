@@ -36,7 +36,7 @@
 #include "router/upstream.h"
 #include "router/watch.h"
 
-#define MAP_SHARD 0 /* the shard that maintains the ring */
+#define MAP_SHARD 0 /* the shard that maintains the ring, which assigns slots to routers and shards */
 
 static const mesh_stat_info stat_infos[ROUTER_STATS] = {
     [ROUTER_STAT_FORWARDED] = { "parley_router_forwarded_total", "requests forwarded to a store", MESH_COUNTER, NULL },
@@ -353,7 +353,8 @@ void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level)
 {
     mesh_peer_levels_set(&core->levels, peer, level);
     if (mesh_ring_level(core->ring) < mesh_peer_levels_lowest(&core->levels)) {
-        /* Renew the lease at once, because this peer's feature level may allow the cluster level to rise. */
+        /* Renew the lease at once. The renewal reports the lowest feature level among the router's peers, and this
+         * peer's level may now allow the cluster level to rise. */
         core->next_lease = mesh_earlier(core->next_lease, core->now.mono);
     }
 }
@@ -368,7 +369,8 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
     (void)boot;
     mesh_turn turn = begin_turn(core, now, out);
     mesh_role role = mesh_conf_node(core->conf, peer)->role;
-    if (role == MESH_STORE && core->up[peer]) { /* the store restarted and lost its pending requests */
+    /* A second "up" without a "down" means that the store restarted and lost its pending requests. */
+    if (role == MESH_STORE && core->up[peer]) {
         store_down(&turn, core, peer);
     }
     core->up[peer] = true;

@@ -1,20 +1,21 @@
-/* The router core: a pure state machine that receives messages and the time, and produces messages. All of its state is
- * soft; edges and stores resend it after a restart.
+/* The router core: a pure state machine that receives messages and the time, and produces messages. It persists
+ * nothing; edges and stores resend its state after a restart.
  *
  * Chat requests. The router gives a request its own correlation ID (corr), forwards it to the leader of the chat's
  * shard, and returns the response to the edge. A chat list needs two steps (router/chats.c).
  *
- * Delivery. Sessions attach to the router that owns their user. For a Deliver from a store's outbox, the router sends
- * an Append to the recipients' store, unless their inboxes already contain the entry. It then sends the entry to their
- * sessions and acknowledges it to the outbox.
+ * Delivery. Sessions attach to the router that owns their user. For a Deliver from a store's outbox, the router
+ * sends an Append to the recipients' store, unless their inboxes already contain the entry. It then sends the entry
+ * to their sessions and acknowledges it to the outbox.
  *
- * Flow control. A session is only ever sent entry `next`, and only while next - 1 - acked < ROUTER_CREDIT. A newly
- * appended entry is sent from memory; otherwise the session reads pages from the store, one at a time. An entry beyond
- * `next` only raises the session's `head`.
+ * Flow control. Each session gets its inbox entries strictly in order; its field `next` is the position of the next
+ * one. The router pauses while ROUTER_CREDIT entries are unacknowledged. A newly appended entry is sent from memory
+ * if it is the next one. Otherwise the router only records it as the session's `head`, the newest known position,
+ * and catches up by reading pages from the store, one at a time.
  *
  * Failures:
- * - A store is not the leader, is down or is unresponsive: the request is retried at the next store (router/retry.c).
- *   It fails with FAULT_UNAVAILABLE at its deadline, or at once if the shard's only store is down.
+ * - A store is not the leader, is down or is unresponsive: the request is retried at the next store
+ * (router/retry.c). It fails with FAULT_UNAVAILABLE at its deadline, or at once if the shard's only store is down.
  * - The pending requests exceed the count or size limit: FAULT_BUSY.
  * - An edge goes down: its sessions are removed.
  * - This router does not own the user according to its ring: FAULT_NOT_OWNER with the ring's epoch.
@@ -35,8 +36,10 @@
 #define ROUTER_LIST_WAIT_MS 1500 /* chat list timeout, capped at half the requester's remaining time */
 /* Maximum sessions per user; beyond it, a new session replaces the oldest once its token is verified. */
 #define ROUTER_USER_SESSIONS_MAX 20
-#define ROUTER_AGE_ERROR_MS 3000  /* two socket ages must differ by this much to show which session is newer */
-#define ROUTER_AGES 4096          /* size of the socket age cache; an evicted age is requested again */
+#define ROUTER_AGE_ERROR_MS 3000 /* two socket ages must differ by this much to show which session is newer */
+/* Number of sessions whose socket age router/attach.c remembers. If an age is evicted, the session's edge must
+ * report it again. */
+#define ROUTER_AGES 4096
 #define ROUTER_LIVE_TARGETS 1000  /* sessions per Live message; more are split across messages */
 #define ROUTER_CREDIT 256         /* maximum unacknowledged entries per session */
 #define ROUTER_RING_RESEND_MS 500 /* minimum interval for resending the ring to a store that has an old one */

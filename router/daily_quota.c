@@ -24,7 +24,8 @@ static size_t invited_count(const Mesh__Msg *request)
                                                                : 0;
 }
 
-/* Hashes the whole request, so that one with the same client_msg_id but different members is charged separately. */
+/* Returns the hash by which the store recognizes a retry and avoids charging it twice. For a chat creation or edit,
+ * the hash covers the whole request, so that reusing a client_msg_id with different members is charged again. */
 static uint64_t hash_of(const router_core *core, const Mesh__Msg *request)
 {
     const mesh_hash_key *key = mesh_conf_hash_key(core->conf);

@@ -1,6 +1,7 @@
-/* Delivers outbox entries to inboxes and sessions. Recipients on the chat's own shard already have the entry in their
- * inbox; for the others, the router sends an Append to their store. It then offers the entry to the recipients'
- * sessions (router/session.c) and responds to the outbox with Delivered. */
+/* Delivers the entries of a store's outbox to the recipients' inboxes and sessions. Recipients on the chat's own
+ * shard already have the entry in their inbox. For the others, the router sends an Append to their store. It then
+ * passes the entry to the recipients' sessions (router/session.c), and confirms the delivery to the sending store
+ * with Delivered. */
 #include "router/fanout.h"
 
 #include "mesh/alloc.h"
@@ -8,12 +9,15 @@
 #include "router/session.h"
 #include "router/upstream.h"
 
-/* Responds to a Deliver whose packed size is `size`. A failure is reported at once, and a success may wait. */
+/* Responds to a store's Deliver, whose packed size is `size`. A failure is sent at once. A success is queued
+ * briefly, so that it can be batched (router/confirm.h). */
 static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, const Mesh__Deliver *deliver, size_t size,
                       Mesh__Delivered *response)
 {
     if (deliver->item == 0) {
-        return; /* A Deliver with item 0 only resends a missed entry, and the store expects no response. */
+        /* `item` identifies the delivery in the store's outbox. It is 0 if the store is only resending an entry that
+         * a recipient missed, and the store then expects no response. */
+        return;
     }
     if (!response->retry && response->n_gaps == 0) {
         router_confirm_put(turn, core, to, deliver, size);
@@ -55,8 +59,8 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
     if (!entry || deliver->n_users == 0) {
         return false;
     }
-    /* In an entry that carries store-to-store updates (`marks`), `chat` holds their recipient, which may be a user
-     * ID. */
+    /* Validate `chat`. It is normally a chat ID. However, an entry with `marks` carries updates from one store to
+     * another, and its `chat` names the target of those updates, which may be a user ID. */
     if (!(entry->n_marks > 0 ? mesh_qid_valid(entry->chat) : mesh_qid_chat_valid(entry->chat))) {
         return false;
     }
@@ -78,8 +82,8 @@ static void drop_held(router_core *core, router_request *req)
     req->context_size = 0;
 }
 
-/* Checks whether the entry is already in the user's inbox. A store updates the inboxes of its own shard together with
- * the chat. */
+/* Returns true if the entry is already in the inbox of recipient i. That is the case for recipients on the chat's
+ * own shard, because the store writes their inboxes together with the chat. */
 static bool is_appended(const Mesh__Deliver *deliver, size_t i)
 {
     return deliver->era != 0 && deliver->users[i]->inbox_seq != 0;
@@ -112,14 +116,15 @@ static size_t offer_appended(const mesh_turn *turn, router_core *core, const Mes
     return n_rest;
 }
 
-/* Sends the Append to the recipients' store. The Deliver is saved until the response arrives, so that the entry can
- * then be offered to sessions. */
+/* Sends the Append to the recipients' store. Keeps a copy of the Deliver until the response arrives, so that the
+ * router can then send the entry to the recipients' sessions. */
 static void send_append(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg,
                         Mesh__Append *append, mesh_slice packed)
 {
     MESH_MSG(ask, APPEND, append, append);
     ask.trace = msg->trace;
-    ask.key = append->users[0]->user; /* all users of a Deliver are on the same shard */
+    /* Route by the first recipient. All recipients of one Deliver are on the same shard. */
+    ask.key = append->users[0]->user;
     uint32_t shard = mesh_ring_shard_of(core->ring, ask.key);
     if (!router_shard_budget_acquire(core->held_bytes, shard, packed.size)) {
         retry_later(turn, core, from, msg->deliver);
@@ -145,9 +150,9 @@ void router_fanout_deliver(const mesh_turn *turn, router_core *core, mesh_peer f
         return;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_DELIVERS, 1);
-    /* Only the router that owns a user knows the user's sessions. If a recipient has moved to another router, appending
-     * here would not deliver the entry to that user's sessions. Request a retry, so that the store splits the delivery
-     * among the current owners. */
+    /* If any recipient has moved to another router, tell the store to retry; it will then split the delivery among
+     * the current owners. This router cannot deliver to such a recipient, because only the router that owns a user
+     * knows the user's sessions. */
     if (!owns_all(core, deliver)) {
         retry_later(turn, core, from, deliver);
         return;
@@ -197,7 +202,8 @@ static void handle_results(const mesh_turn *turn, router_core *core, const Mesh_
             add_gap(turn, response, user, result->expected);
             mesh_stats_add(core->stats, ROUTER_STAT_GAPS, 1);
             break;
-        /* The store rejected the append because it has a newer ring. Renew the lease now to fetch that ring. */
+        /* The store rejected the append because it has a newer ring. Have the delivery retried, and renew the lease
+         * now, because the lease response contains the current ring. */
         default:
             response->retry = true;
             core->next_lease = turn->now.mono;
@@ -225,7 +231,7 @@ void router_fanout_appended(const mesh_turn *turn, router_core *core, router_req
     ProtobufCMessage *held = NULL;
     mesh_err err =
         mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->context, req->context_size }, turn->arena, &held);
-    assert(err == MESH_OK); /* the same bytes were unpacked on arrival */
+    assert(err == MESH_OK); /* cannot fail: the same bytes were unpacked when the Deliver arrived */
     const Mesh__Deliver *deliver = ((const Mesh__Msg *)held)->deliver;
     Mesh__Delivered result = MESH__DELIVERED__INIT;
     if (response->body_case == MESH__MSG__BODY_APPENDED && response->appended->n_results == count_in_append(deliver)) {

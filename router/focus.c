@@ -75,7 +75,8 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
         (read_by->seq == open_chat->read_seq && read_by->count == open_chat->read_count)) {
         return;
     }
-    /* Clients assume that a new message has a read count of 0, so that count need not be published. */
+    /* Publish the count unless it is a count of 0 for a new message. Clients already assume that a new message
+     * starts at 0. */
     bool news = read_by->count > 0 || read_by->seq == open_chat->read_seq;
     open_chat->read_seq = read_by->seq;
     open_chat->read_count = read_by->count;
@@ -195,7 +196,9 @@ void router_focus_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg
         f = add_focus(core, open_chat != NULL ? open_chat : add_open_chat(core, focus->chat), from, focus);
         router_focus_queue(core, f);
     }
-    f->typing_sent = f->read_sent = 0; /* resend the state: the edge may have missed an update */
+    /* Mark the chat's typing state and read count as unsent to this session, because the edge may have missed an
+     * update. */
+    f->typing_sent = f->read_sent = 0;
     router_focus_changed(core, f->open_chat);
 }
 

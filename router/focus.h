@@ -1,8 +1,10 @@
-/* Tracks focuses. A focus records that one session has one chat open. This is soft state that the edges resend.
+/* Tracks focuses. A focus records that one session has one chat open, so that the session receives the chat's typing
+ * indicators and read counts. The router does not persist focuses; the edges resend them.
  *
- * A focus becomes active only after the store confirms that its user is a member of the chat. The confirmation is valid
- * for ROUTER_FOCUS_VALID_MS. When the router forwards a request to remove members or to leave a chat, it suspends the
- * focuses of the affected users. They resume after the request has completed and membership has been checked again. */
+ * A focus becomes active only after the store confirms that its user is a member of the chat. The confirmation is
+ * valid for ROUTER_FOCUS_VALID_MS. When the router forwards a request to remove members or to leave a chat, it
+ * suspends the focuses of the affected users. They resume after the request has completed and membership has been
+ * checked again. */
 #ifndef ROUTER_FOCUS_H
 #define ROUTER_FOCUS_H
 
@@ -22,7 +24,9 @@ TAILQ_HEAD(router_focus_list, router_focus);
 TAILQ_HEAD(router_open_chat_list, router_open_chat);
 
 typedef enum router_focus_check_state {
-    ROUTER_FOCUS_NONE,   /* no check is needed yet, or a member removal is in flight */
+    /* No check is queued or running. Either membership is confirmed, or the focus is suspended while a request to
+     * remove the user is in flight. */
+    ROUTER_FOCUS_NONE,
     ROUTER_FOCUS_QUEUED, /* waiting for a membership check */
     ROUTER_FOCUS_ASKED
 } router_focus_check_state;
@@ -33,9 +37,12 @@ struct router_focus { /* one chat that is open in one session */
     } key;
     router_open_chat *open_chat;
     mesh_peer edge;
-    bool member;      /* result of the last membership check */
-    bool silent;      /* the chat is an unaccepted message request, so typing is not shared */
-    bool sessionless; /* holds the typing indicator of an HTTP request; has no edge and receives nothing */
+    bool member; /* result of the last membership check */
+    /* the chat is a message request that has not been accepted, so typing indicators are not shared */
+    bool silent;
+    /* This focus only holds a typing indicator that was set through the HTTP API. It has no session or edge, and
+     * receives no updates. */
+    bool sessionless;
     router_focus_check_state check_state;
     unsigned check_index; /* while ROUTER_FOCUS_ASKED: index into router_focuses.checks */
     mesh_ms until;        /* if `member` is set: when membership must be checked again */
@@ -104,9 +111,10 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 router_open_chat *router_focus_find_chat(const router_core *core, const char *chat); /* NULL if not open anywhere */
 /* Returns NULL if the session does not have the chat open. */
 router_focus *router_focus_find(const router_core *core, const router_open_chat *open_chat, uint64_t session);
-/* Returns the focus that holds the typing indicator of a user without a session, creating it if necessary. The store
- * must just have authorized the user. The focus is dropped instead of being checked again. Returns NULL at
- * ROUTER_FOCUS_MAX. */
+/* Returns the focus that holds the typing indicator of a user without a session, such as a bot that uses the HTTP
+ * API. Creates it if necessary. Call this only right after the store has confirmed that the user may type in the
+ * chat. When that confirmation expires, the focus is dropped instead of being checked again. Returns NULL if there
+ * are already ROUTER_FOCUS_MAX focuses. */
 router_focus *router_focus_sessionless(const mesh_turn *turn, router_core *core, char *chat, char *user);
 /* Frees the focus. Also frees its chat if no other session has the chat open. */
 void router_focus_drop(router_core *core, router_focus *f);

@@ -1,8 +1,9 @@
 /* Verifies with the stores that users who have a chat open are members of it. The number of concurrent checks is
  * limited, so that they do not delay messages.
  *
- * - A member is checked again after ROUTER_FOCUS_VALID_MS. The focus of a non-member is dropped.
- * - A user with an unanswered message request is checked again on typing, in case it has been accepted since.
+ * - A member is checked again after ROUTER_FOCUS_VALID_MS.
+ * - If the user is not a member, the router drops its record of the open chat (the focus).
+ * - If the chat is an unaccepted message request, the user is checked again on typing, in case it has been accepted.
  * - A user who is being removed counts as a non-member until the removal completes, and is then checked again. */
 #include "router/focus.h"
 #include "router/message_types.h"
@@ -47,7 +48,8 @@ static void send_check(const mesh_turn *turn, router_core *core, router_focus *f
     Mesh__Members members = MESH__MEMBERS__INIT;
     members.user = f->user;
     members.chat = f->open_chat->chat;
-    members.limit = 1; /* request only one member: the check needs just the success and the member count */
+    /* The check needs only the request's success and the member count, so ask for the shortest list. */
+    members.limit = 1;
     MESH_MSG(msg, MEMBERS, members, &members);
     msg.key = f->open_chat->chat;
     msg.corr = place + 1;
@@ -115,7 +117,8 @@ void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t
         return; /* the session closed the chat, or the check was cancelled, before this response */
     }
     f->check_state = ROUTER_FOCUS_NONE;
-    /* A channel has no typing indicators or read counts, so its focus is dropped like that of a non-member. */
+    /* Accept a member of any chat except a channel. A channel has no typing indicators or read counts, so the router
+     * stops tracking it for this session, as it does for a non-member. */
     if (response->body_case == MESH__MSG__BODY_MEMBER_LIST && !response->member_list->channel) {
         accept(turn, core, f, response->member_list);
     } else if (is_temporary(response)) {
@@ -170,9 +173,9 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 
 void router_focus_edited(router_core *core, const char *chat)
 {
-    /* Check the membership of every user who has the chat open, not only of those being removed when the request was
-     * sent. A user may have opened the chat while the removal was in flight, and passed the membership check just
-     * before being removed. */
+    /* A request to remove members has completed. Check the membership of every user who has the chat open, not only
+     * of the users who were suspended when the request was sent. A user may have opened the chat while the removal
+     * was in flight, and passed the membership check just before being removed. */
     router_open_chat *open_chat = router_focus_find_chat(core, chat);
     for (router_focus *f = open_chat != NULL ? TAILQ_FIRST(&open_chat->focuses) : NULL; f != NULL;
          f = TAILQ_NEXT(f, of_chat)) {

@@ -51,16 +51,17 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
         return NULL;
     }
     const Mesh__Entry *entry = response->page->entries[0];
-    /* The text is withheld if it was edited after the user left the chat. A store below level 6 does not set the
-     * flag, but returns an edited message with no content, which an edit cannot otherwise produce. */
+    /* The store withholds a message's text if it was edited after the user left the chat, and such a message cannot
+     * be forwarded. A store below feature level 6 does not set `withheld`. It returns an edited message with no
+     * content instead, which is unambiguous because a real edit cannot leave a message empty. */
     bool withheld = entry->withheld || (entry->edited_seq > 0 && entry->body.len == 0 && entry->n_attachments == 0);
     bool is_message = entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
     return is_message && !entry->deleted && !withheld ? entry : NULL;
 }
 
-/* If the original message can no longer be read, the client's request is still sent to the store, because it may be
- * a retry of a forward that already succeeded. The store acknowledges such a retry. It rejects any other request
- * that lacks the original's author. */
+/* Sends the client's request to the destination chat's store even if the original message can no longer be read. The
+ * request may be a retry of a forward that already succeeded, and the store then acknowledges it. If it is not a
+ * retry, the store rejects it, because the router has not filled in the original's author. */
 void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     ProtobufCMessage *message;

@@ -17,7 +17,7 @@ typedef struct frame { /* the frame being built for one edge */
 struct router_hints {
     struct edge {
         uint64_t number; /* number of the last frame */
-        uint64_t first;  /* number of the first frame since the link came up */
+        uint64_t first;  /* number of the first frame that was sent after the edge's link came up */
         mesh_ms sent_at;
         frame *frame;    /* the frame being built; NULL if there are no updates to send yet */
         unsigned frames; /* number of full frames already sent in this publishing interval */
@@ -64,7 +64,7 @@ void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__M
     const router_open_chat *open_chat = router_focus_find_chat(core, typing->chat);
     router_focus *f = open_chat != NULL ? router_focus_find(core, open_chat, typing->session) : NULL;
     if (f == NULL || strcmp(f->user, typing->user) != 0) {
-        return; /* the session must have the chat open */
+        return; /* ignore typing from a session that does not have the chat open */
     }
     if (typing->off) {
         router_focus_stop_typing(core, f);
@@ -372,7 +372,8 @@ void router_hints_flush(const mesh_turn *turn, router_core *core)
     }
 }
 
-/* Channel heads delay posts, so they get their own frames and do not wait for a tick. */
+/* Announces new channel posts to the edges at once, in frames of their own. An edge fetches a post only after it
+ * learns of it, so waiting for the next regular batch of hints would delay the post. */
 static mesh_ms send_heads(const mesh_turn *turn, router_core *core)
 {
     mesh_ms next = router_channel_follow_turn(turn, core, add_head);

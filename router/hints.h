@@ -1,10 +1,11 @@
 /* Hints: typing indicators and read counts for the sessions that have a chat open. Hints are never stored and may be
  * lost.
  *
- * On each tick, every edge with updates gets a numbered frame (Hints). An edge with open chats but no updates gets an
- * empty frame every ROUTER_HINTS_BEAT_MS, so that it can detect a lost frame. A frame carries the current state of each
- * chat, not deltas. Chats that do not fit are deferred to the next tick, with their state at that time. When the event
- * loop runs late, the router is overloaded and lengthens the ticks.
+ * The router publishes hints at intervals, called ticks. On each tick, every edge with updates gets a numbered
+ * batch, called a frame (the Hints message). An edge with open chats but no updates gets an empty frame every
+ * ROUTER_HINTS_BEAT_MS, so that it can detect a lost frame. A frame carries the current state of each chat, not
+ * deltas. Chats that do not fit are deferred to the next tick, with their state at that time. When the event loop
+ * runs late, the router is overloaded and lengthens the ticks.
  *
  * A typing indicator ends ROUTER_TYPING_MS after the client last renewed it, when the client clears it, or when the
  * user sends a message to the chat. */
@@ -22,8 +23,8 @@
 #define ROUTER_HINTS_FRAMES 8      /* maximum frames per edge and tick; they are sent together */
 #define ROUTER_HINTS_CHATS 4000    /* maximum chats processed per tick */
 #define ROUTER_HINTS_ELEMENTS 7000 /* maximum submessages and array elements per frame; mesh/wire.h allows 8,192 */
-/* A string counts as one extra element for each multiple of this many bytes. The element limit thus also keeps a
- * frame below MESH_MSG_MAX. */
+/* For the ROUTER_HINTS_ELEMENTS limit, a string counts as one extra element per this many bytes. That limit
+ * therefore also keeps a frame's size below MESH_MSG_MAX. */
 #define ROUTER_HINTS_ELEMENT_BYTES 100
 #define ROUTER_TYPING_MS 5000
 #define ROUTER_TYPING_SHOWN 20 /* maximum typing users listed per chat */
@@ -34,13 +35,15 @@ router_hints *router_hints_new(const mesh_conf *conf, mesh_time now);
 void router_hints_free(router_hints **hints_p);
 void router_hints_edge_up(router_core *core, mesh_peer edge);
 
-/* Returns the batch of updates being built for this edge, after reserving space for `elements` presence items.
- * Returns NULL if the edge has already been given ROUTER_HINTS_FRAMES full batches in this interval. */
+/* Returns the batch of updates being built for this edge, after reserving `elements` of its ROUTER_HINTS_ELEMENTS
+ * elements. If the batch is full, sends it and starts another. Returns NULL if that would exceed ROUTER_HINTS_FRAMES
+ * batches for the edge in this interval. */
 Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t elements);
 
 void router_hints_flush(const mesh_turn *turn, router_core *core); /* sends the batches now, not at the next tick */
 
-/* Skips a frame number. The edge then assumes that a frame was lost and resubscribes. */
+/* Skips one number in the sequence of hint frames for this edge. The edge then assumes that a frame was lost, and
+ * sends its subscriptions again. */
 void router_hints_skip(router_core *core, mesh_peer edge);
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);

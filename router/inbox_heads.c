@@ -1,5 +1,6 @@
-/* Periodically sends the last inbox_seq of each live session to its edge, so that the edge can detect the loss of the
- * newest entry. One scan of all sessions takes ROUTER_HEADS_MS. The scan also retries failed acks and page reads. */
+/* Periodically sends each edge the newest inbox position (inbox_seq) of each of its live sessions. An edge cannot
+ * otherwise notice that the newest entry was lost, because no later entry reveals the gap. One scan of all sessions
+ * takes ROUTER_HEADS_MS. The scan also retries failed acks and inbox reads. */
 #include "router/inbox_heads.h"
 
 #include "router/ack.h"
@@ -57,8 +58,9 @@ static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer ed
     }
 }
 
-/* Returns how long the session has waited for entries that are in its inbox. A session that waits for its own client's
- * acks has no backlog, so that one slow device does not look like a slow cluster. */
+/* Returns how long the session has been waiting for entries that are in its inbox but have not been sent to it.
+ * Returns 0 if sending is paused because the client has not acknowledged earlier entries. Otherwise one slow device
+ * would make the whole cluster look slow. */
 static mesh_ms backlog_age(router_session *s, mesh_ms now)
 {
     if (s->state != ROUTER_LIVE || s->next > s->head || s->next - 1 - s->acked >= ROUTER_CREDIT) {

@@ -19,7 +19,7 @@ static const char *activity_name(const router_session *s)
                                                                 : "inactive";
 }
 
-/* IDs contain no characters that need JSON escaping. */
+/* Writes the IDs into the JSON unescaped, because valid IDs contain no characters that need escaping. */
 void router_inspect_user(const router_core *core, const char *user, mesh_time now, mesh_buf *out)
 {
     const router_user *of = router_registry_user(core->registry, user);

@@ -1,4 +1,5 @@
-/* Tracks the target store and the backoff of each shard, based on events from router/retry.c and router/lease.c. */
+/* Tracks, for each shard, the store that the router sends requests to (the target) and the backoff after a failure.
+ * router/retry.c and router/lease.c report the events that change them. */
 #include "router/leaders.h"
 
 #include <assert.h>

@@ -1,6 +1,9 @@
-/* Renews the router's lease with the leader of shard 0. The response is the current ring, which the router passes on to
- * edges and to the stores of other shards. If a lease request is rejected or gets no response for ROUTER_TRY_MS, it is
- * retried at the next store (router/leaders.h). */
+/* Renews the lease that keeps this router in the cluster. The router sends each renewal to the leader of shard 0.
+ * The response is the current ring, which assigns slots to routers and shards. The router passes the ring on to
+ * edges and to the stores of other shards.
+ *
+ * If a lease request is rejected or gets no response for ROUTER_TRY_MS, it is retried at the next store
+ * (router/leaders.h). */
 #include "router/lease.h"
 
 #include "router/focus.h"
@@ -10,11 +13,12 @@
 #include "router/state_feed.h"
 #include "router/upstream.h"
 
-#define LEASE_CORR 1 /* all lease requests share this ID, so any of their responses is accepted */
+/* All lease requests use this correlation ID, so the router accepts a late response to an earlier one too. */
+#define LEASE_CORR 1
 #define LEASE_SHARD 0
 
-/* Shard 0 maintains the ring and sends it only to routers. Edges and the stores of other shards receive it from the
- * routers. */
+/* Returns true if this router must pass the ring on to `peer`. Shard 0 maintains the ring and sends it only to
+ * routers, so edges and the stores of other shards depend on the routers for it. */
 static bool needs_ring(const router_core *core, mesh_peer peer)
 {
     const mesh_node_conf *node = mesh_conf_node(core->conf, peer);
@@ -46,9 +50,11 @@ static bool owns(const router_core *core, mesh_slot slot)
     return mesh_ring_router(core->ring, slot) == core->self;
 }
 
-/* Closes the sessions whose slot has moved to another router, and notifies their edges. An edge normally sees the
- * move in the new ring and reattaches its sessions by itself. However, if a second ring moves the slot back at once,
- * the edge may receive both rings together and see no change. */
+/* Closes the sessions whose slot has moved to another router, and notifies their edges.
+ *
+ * The notification is usually redundant, because an edge sees the move in the new ring and reattaches its sessions
+ * by itself. It is needed if a second ring moves the slot back at once: the edge may then receive both rings
+ * together, see no change, and keep sessions that this router has closed. */
 static void close_moved(const mesh_turn *turn, router_core *core)
 {
     bool member = mesh_ring_boot(core->ring, core->self) == core->boot;
@@ -72,7 +78,8 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         router_upstream_replied(core, from, turn->now);
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
-    if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) { /* the ring is not newer than ours, as is usual */
+    /* the usual case: the received ring is not newer than ours */
+    if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) {
         if (msg->ring->epoch < mesh_ring_epoch(core->ring)) {
             router_lease_push(turn, core, from); /* the store's ring is older than ours, so send it ours */
         }
@@ -127,8 +134,9 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.boot = core->boot;
     lease.leaving = core->leaving;
     lease.level = mesh_peer_levels_lowest(&core->levels);
-    /* The report is incomplete while a store or an edge has not sent its feature level. Edges are not awaited before
-     * the first ring exists, because a new cluster has no edges from before an upgrade. */
+    /* Tell shard 0 if some store or edge has not reported its feature level yet, because `level` may then be too
+     * high. Before the first ring exists (epoch 0), ignore missing edges: the cluster is new, so no edge can be
+     * running an older release. */
     lease.level_incomplete =
         mesh_peer_levels_missing(&core->levels, MESH_STORE, turn->now) ||
         (mesh_ring_epoch(core->ring) > 0 && mesh_peer_levels_missing(&core->levels, MESH_EDGE, turn->now));

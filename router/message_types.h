@@ -9,8 +9,8 @@
 #include "mesh.pb-c.h"
 #include "mesh/conf/conf.h"
 
-/* Selects the function that router/core.c calls. It is an enum rather than a function pointer so that the handlers
- * can read the table without an include cycle. */
+/* Selects the function that router/core.c calls for a message. The table stores this enum instead of a function
+ * pointer, because the handlers read the table, and pointers to them would create an include cycle. */
 typedef enum router_handler {
     ROUTER_HANDLE_NONE,
     ROUTER_HANDLE_FORWARD,      /* sent to the shard that owns Msg.key */
@@ -46,7 +46,7 @@ typedef struct router_message_type {
     router_handler handler;
     router_body body;
     bool keyless;     /* an edge may send it without a valid Msg.key */
-    bool full_ttl;    /* retried for router.ttl_ms even if the sender's ttl_ms is shorter */
+    bool full_ttl;    /* the router retries it for router.ttl_ms, even if the sender's ttl_ms is shorter */
     bool chat_quota;  /* may add users to a chat, so router/chat_quota.h applies */
     bool ends_typing; /* clears the typing indicator of its author */
     bool moderated;   /* carries the decision of the moderation webhook */

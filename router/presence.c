@@ -6,8 +6,10 @@
 
 #include "mesh/alloc.h"
 
-#define SUBSCRIPTIONS_STEP 8  /* subscriptions added per realloc: 16 bytes, the granularity of malloc */
-#define SUBSCRIPTIONS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
+/* The subscription array grows by this many entries, which is 16 bytes, malloc's allocation step. */
+#define SUBSCRIPTIONS_STEP 8
+/* Initial capacity of the subscription array. With it, a router_watched fills its malloc block exactly. */
+#define SUBSCRIPTIONS_FIRST 1
 
 static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
 static_assert((offsetof(router_watched, subscriptions) + SUBSCRIPTIONS_FIRST * sizeof(router_subscription)) % 16 == 8,
@@ -236,8 +238,8 @@ void router_presence_end_statuses(router_core *core)
 
 /* ---- session and cluster events ---- */
 
-/* Recomputes the user's presence from all of the user's verified sessions. If none of them is active or away, the user
- * counts as disconnected since `gone_at`. */
+/* Recomputes the user's presence from the user's sessions whose token a store has accepted. If none of them is
+ * active or away, the user counts as disconnected since `gone_at`. */
 static void recompute(router_core *core, const char *id, mesh_ms gone_at)
 {
     const router_user *user = router_registry_user(core->registry, id);
@@ -294,7 +296,9 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        /* Invalidating makes the edges resubscribe, which fetches the last-seen time from the store. */
+        /* The store now has the user's new last-seen time. The router publishes that time by itself only if it has
+         * loaded the user's status. It has not, so make the edges resubscribe, which fetches the time from the store.
+         */
         router_presence_invalidate(core, user);
     }
 }
@@ -320,9 +324,9 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_subscription next = presence->templates[edge];
     next.link_generation++;
-    /* link_generation is a 4-bit count of the edge's link failures. Incrementing it makes the edge's existing
-     * subscriptions stale. When it wraps around, a stale subscription could look current again, so finish removing the
-     * stale subscriptions before reusing a value. */
+    /* Make the edge's existing subscriptions stale by advancing its link_generation, a 4-bit count of link failures.
+     * The cleanup scan removes stale subscriptions later. If the count has wrapped around since the last completed
+     * scan, old subscriptions would look current again, so finish the scan first. */
     if (next.link_generation == presence->swept[edge].link_generation) {
         while (router_presence_sweep(core)) {
         }
@@ -333,11 +337,11 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     presence->sweeping = true;
 }
 
-/* Called for each user by the cleanup scan. Drops the subscriptions that were made before their edge's last link
- * failure. Drops all subscriptions if the user has moved to another router.
+/* The cleanup scan calls this for each user. If the user has moved to another router, drops all subscriptions to the
+ * user. Otherwise drops those that were made before their edge's last link failure.
  *
- * Also queues delayed updates. An update is delayed if an edge subscribes to a user before this router has received
- * the ring that makes it the user's owner. */
+ * Also queues the user if a subscription still has an unsent update. That happens if an edge subscribes before this
+ * router has received the ring that makes it the user's owner. */
 static void clean(void *arg, presence_user *user)
 {
     router_core *core = arg;

@@ -1,12 +1,12 @@
-/* Presence: sends the online status of watched users to the edges of their watchers. This is soft state: if it is lost,
- * sessions attach again and edges resubscribe.
+/* Presence: sends the online status of watched users to the edges of their watchers. The router does not persist it:
+ * after a restart, sessions attach again and edges resubscribe.
  *
- * presence/core.h decides who is online. This module feeds it session activity and publishes changes in the frames of
- * router/hints.h, every ROUTER_PRESENCE_MS or less often under overload. The initial state for a new subscription goes
- * out with the next frame. router/watch.h handles presence visibility.
+ * presence/core.h decides who is online. This module feeds it session activity and publishes changes in the frames
+ * of router/hints.h, every ROUTER_PRESENCE_MS or less often under overload. The initial state for a new subscription
+ * goes out with the next frame. router/watch.h handles presence visibility.
  *
- * An edge receives only data that at least one of its clients watches and is permitted to see. Updates about a user are
- * suspended:
+ * An edge receives only data that at least one of its clients watches and is permitted to see. Updates about a user
+ * are suspended:
  * - from the start of a change to the user's visibility until the edge has resubscribed;
  * - while the user's state is unknown, which is different from offline.
  *
@@ -49,7 +49,9 @@ typedef struct router_status { /* custom status set by the user */
 TAILQ_HEAD(router_status_list, router_status);
 
 typedef struct router_watched { /* a user with at least one watcher */
-    uint64_t version;           /* version of the cached permissions (presence/permit.h) */
+    /* Version under which presence/permit.h caches what each watcher may see. Changing it invalidates those cache
+     * entries. */
+    uint64_t version;
     /* watchers whose permissions are being fetched from the store; NULL if none */
     struct router_permit_query *query;
     router_status *status;    /* NULL if the user has no status or has_status is false */
@@ -72,7 +74,8 @@ struct router_presence {
     size_t *of_edge; /* by peer: number of users that the edge watches */
     /* Per edge: the initial value of a new subscription. It holds the edge's current link_generation. */
     router_subscription *templates;
-    /* Per edge: the value that `templates` had when the last cleanup scan finished. No older subscriptions remain. */
+    /* Per edge: the value that `templates` had when the last cleanup scan finished. No subscription with an older
+     * link_generation remains. */
     router_subscription *swept;
     size_t sweep;                       /* position of the cleanup scan */
     bool sweeping;                      /* a cleanup scan is in progress, after an edge loss or ring change */

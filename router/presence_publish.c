@@ -135,7 +135,9 @@ static bool publish_user(const mesh_turn *turn, router_core *core, presence_user
         router_presence_notify_all(user);
     }
     if (watched->pending_changes > 0 || !presence_core_owns(core->presence->core, user)) {
-        return true; /* nothing to publish during a visibility change, or if the user has moved */
+        /* Publish nothing while a request that changes who may see the user is pending, or if the user has moved to
+         * another router. */
+        return true;
     }
     bool all = true;
     for (unsigned i = 0; i < watched->n_subscriptions; i++) {
@@ -231,7 +233,8 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
-    /* If this write is lost, the store keeps the last-seen time that the user's last inbox ack recorded. */
+    /* A failed write is not repeated. The store then keeps the earlier last-seen time that it recorded with the
+     * user's last inbox ack. */
     if (req != NULL) {
         req->context = (uint8_t *)mesh_strdup(user->id);
     }

@@ -1,6 +1,6 @@
-/* Answers a store's query for users who have no active session. The response omits users that another router owns,
- * and is empty right after a ring change. For an omitted user, the store waits longer before it sends push
- * notifications. */
+/* Before a store sends push notifications, it asks which of the recipients have no active session. This module
+ * answers that query. It omits users that another router owns, and sends no answer right after a ring change. For a
+ * user who is not in the answer, the store waits longer before it sends the notification. */
 #include "router/push_activity.h"
 
 static bool has_active(const router_core *core, const char *qid)

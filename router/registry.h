@@ -9,8 +9,8 @@
 
 typedef enum router_session_state {
     ROUTER_ATTACHING, /* waiting for the store to supply the inbox position; nothing is sent */
-    ROUTER_SYNCING,   /* resync: nothing is sent until the chat list is ready */
-    ROUTER_LIVE       /* inbox entries are sent in order, subject to ROUTER_CREDIT */
+    ROUTER_SYNCING,   /* the session is resyncing; nothing is sent until its chat list is ready */
+    ROUTER_LIVE       /* inbox entries are sent in order, while fewer than ROUTER_CREDIT are unacknowledged */
 } router_session_state;
 
 typedef struct router_user router_user;
@@ -29,12 +29,13 @@ typedef struct router_session {
     uint64_t attempt;      /* the device's sequence number for its hello; 0 if none */
     uint64_t generation;
     uint64_t era;
-    uint64_t next;         /* next inbox_seq to send */
-    uint64_t acked;        /* highest inbox_seq acknowledged by the device */
-    uint64_t head;         /* highest inbox_seq known to exist */
-    uint64_t ack_sent;     /* highest ack sent to the store */
-    uint64_t pull_corr;    /* correlation ID of the pending inbox read; 0 if none */
-    uint64_t backlog_head; /* `head` when a scan first found the session behind; 0 if it is not behind */
+    uint64_t next;      /* next inbox_seq to send */
+    uint64_t acked;     /* highest inbox_seq acknowledged by the device */
+    uint64_t head;      /* highest inbox_seq known to exist */
+    uint64_t ack_sent;  /* highest ack sent to the store */
+    uint64_t pull_corr; /* correlation ID of the pending inbox read; 0 if none */
+    /* For the backlog metric: the value of `head` when the periodic scan found unsent entries; 0 if there are none. */
+    uint64_t backlog_head;
     mesh_ms backlog_since; /* time of that scan */
     bool ack_in_flight;    /* an ack is in flight to the store */
     bool receipts;         /* the user shares delivery receipts, as of the last ack or attach */
@@ -47,8 +48,10 @@ typedef struct router_session {
     Mesh__ActivityState activity;
     mesh_ms active_at;    /* while away: time of last activity; PRESENCE_LONG_AGO if none */
     bool hides_last_seen; /* from the attach response; kept until the chat list is ready */
-    uint64_t state_head;  /* highest known position in the user's state feed */
-    /* If state feed updates were lost before this time, the edge already knows and is reading them from the store. */
+    /* highest known position in the user's state feed, the log of changes to drafts, settings and similar state */
+    uint64_t state_head;
+    /* The last time at which the edge was told to catch up on the user's state feed, or at which the session
+     * attached. The router need not report updates that were lost before this time. */
     mesh_ms state_synced_at;
     char *name; /* display name, saved while syncing; NULL otherwise */
 } router_session;

@@ -17,7 +17,7 @@ typedef enum router_request_kind {
     ROUTER_ATTACH,
     ROUTER_REVOKE,
     ROUTER_ACK,
-    ROUTER_CHATS_ROWS, /* this and the next two build a chat list (router/chats.c) */
+    ROUTER_CHATS_ROWS, /* this and the next two kinds are the steps of building a chat list (router/chats.c) */
     ROUTER_CHATS_LIST,
     ROUTER_CHATS_HEADS,
     ROUTER_APPEND,
@@ -52,12 +52,12 @@ typedef struct router_request {
     uint64_t session;   /* session served by an attach, ack, inbox read or resync; otherwise 0 */
     bool has_more;      /* for a chat list: the user has more chats than this page holds */
     uint64_t next_page; /* for a filtered chat list: the position of the next page */
-    /* Context for the response handler, freed with the request:
+    /* Context for the response handler, freed with the request. It depends on `kind`:
      * - APPEND: the packed Deliver.
      * - FORWARD_READ, CHAT_QUOTA: the packed original request.
-     * - CHATS_ROWS: the user's ID.
+     * - CHATS_ROWS, REVOKE, LAST_SEEN: the user's ID.
      * - CHATS_LIST: the partial list.
-     * - FORWARD: the chat that loses members, or the user whose presence visibility changes. */
+     * - FORWARD: the ID of the chat that loses members, or of the user whose presence visibility changes. */
     uint8_t *context;
     size_t context_size;
     struct router_request *older, *newer;
@@ -70,8 +70,8 @@ typedef struct router_request {
 
 typedef struct router_requests router_requests;
 
-/* Correlation IDs are derived from `boot`, so that responses to requests from before a restart match nothing. conf is
- * borrowed for the table's lifetime. */
+/* Creates the table. Its correlation IDs start from a value derived from `boot`, the random ID of this process run,
+ * so that a response to a request from before a restart matches nothing. conf is borrowed for the table's lifetime. */
 router_requests *router_requests_new(const mesh_conf *conf, uint64_t boot);
 void router_requests_destroy(router_requests **requests_p);
 /* Adds a request to the list of requests that wait for a store (ROUTER_PARKED). Sets its correlation ID, kind, shard
@@ -82,7 +82,7 @@ router_request *router_requests_add(router_requests *requests, router_request_ki
 /* Gives the request a new correlation ID, so that a response to the old one is ignored. */
 void router_requests_new_corr(router_requests *requests, router_request *req);
 router_request *router_requests_find(const router_requests *requests, uint64_t corr); /* NULL if absent */
-void router_requests_remove(router_requests *requests, router_request *req);          /* also frees req->held */
+void router_requests_remove(router_requests *requests, router_request *req);          /* also frees req->context */
 router_request *router_requests_oldest(const router_requests *requests);              /* earliest deadline */
 size_t router_requests_count(const router_requests *requests);
 

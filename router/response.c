@@ -34,7 +34,8 @@ static void continue_quota_check(const mesh_turn *turn, router_core *core, const
     }
 }
 
-/* Publishes the event that the store has authorized, and responds without it. */
+/* Handles a store's response that authorizes a custom event or typing indicator and contains that event. Publishes
+ * the event to the chat's viewers, and sends the requester a plain Done. */
 static void publish_event(const mesh_turn *turn, router_core *core, const router_request *req,
                           const Mesh__Msg *response)
 {
@@ -139,7 +140,7 @@ void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
-    /* send the ring to the new leader, which ignored rings while it was a follower */
+    /* Send the ring to the new leader. It ignored any ring that it received while it was a follower. */
     router_lease_push(turn, core, from);
     if (leading->term > router_leaders_term(core->leaders, leading->shard)) {
         router_state_feed_mark_loss(core, leading->shard, turn->now);
@@ -158,7 +159,9 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
                                                msg->fault->code == FAULT_NOT_LEADER &&
                                                    strcmp(msg->fault->detail, FAULT_DETAIL_DISK_FULL) == 0);
     if (full && req && req->to == from) {
-        router_response_fail(turn, core, req, FAULT_DISK_FULL); /* retries cannot succeed until disk space is freed */
+        /* A majority of the shard's stores have full disks. Fail the request now, because no retry can succeed until
+         * space is freed. */
+        router_response_fail(turn, core, req, FAULT_DISK_FULL);
         req = NULL;
     }
     if (refused) {
@@ -171,7 +174,8 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            /* Any response other than DISK_FULL shows that the store is the leader. */
+            /* Record that the store is the leader, because it handled the request. A DISK_FULL error does not prove
+             * that. */
             router_upstream_replied(core, from, turn->now);
         }
         finish(turn, core, req, msg);

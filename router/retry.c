@@ -125,7 +125,7 @@ void router_retry_refused(const mesh_turn *turn, router_core *core, mesh_peer st
         router_leaders_refused(core->leaders, store, mesh_conf_find(core->conf, fault->leader), turn->now);
     }
     if (!req || req->list != ROUTER_TRIED || req->to != store) {
-        return; /* the rejection is for an earlier try; the latest one is still pending */
+        return; /* Nothing to retry: the request has completed, or this rejection is for an earlier try. */
     }
     if (fault->code == FAULT_NOT_LEADER) {
         router_retry_send(turn, core, req);

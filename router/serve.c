@@ -182,7 +182,7 @@ static mesh_err start(serve *s)
         return err;
     }
     for (mesh_peer peer = 0; peer < mesh_conf_nodes(s->conf); peer++) {
-        if (is_inproc(s)) { /* every node runs in this process */
+        if (is_inproc(s)) { /* All nodes run in this process, so every peer has this binary's feature level. */
             router_core_peer_level(s->core, peer, STORE_GROUP_LEVEL);
         }
         if (mesh_conf_node(s->conf, peer)->role == MESH_STORE) {

@@ -110,7 +110,9 @@ size_t router_session_offer(router_core *core, const char *user_qid, uint64_t er
     router_user *user = router_registry_user(core->registry, user_qid);
     for (router_session *s = user ? user->sessions : NULL; s; s = s->sibling) {
         if (s->state == ROUTER_LIVE && s->era != era) {
-            /* The inbox history ID (era) has changed. Force a page read, which detects this and closes the session. */
+            /* The session's position belongs to another version of the inbox history (era), so it is no longer
+             * valid. Pretend that the session is behind, which triggers an inbox read. router_session_page then sees
+             * the new era and closes the session for a resync. */
             raise_head(s, s->next);
             continue;
         }
@@ -140,7 +142,9 @@ void router_session_pull(const mesh_turn *turn, router_core *core, router_sessio
         req->session = s->id;
         s->pull_corr = req->corr;
         mesh_stats_add(core->stats, ROUTER_STAT_PULLS, 1);
-    } /* if the read could not be queued, the next new entry or the scan in router/inbox_heads.c retries */
+    }
+    /* If the read could not be queued, the router tries again at the next new entry, or during the periodic scan of
+     * all sessions in router/inbox_heads.c. */
 }
 
 void router_session_pull_user(const mesh_turn *turn, router_core *core, const char *user_qid)
@@ -159,7 +163,7 @@ void router_session_page(const mesh_turn *turn, router_core *core, const router_
     }
     s->pull_corr = 0;
     if (response->body_case != MESH__MSG__BODY_INBOX_PAGE) {
-        return; /* the store is slow or down; the next scan in router/inbox_heads.c retries */
+        return; /* The read failed. The periodic scan of all sessions in router/inbox_heads.c will retry it. */
     }
     const Mesh__InboxPage *page = response->inbox_page;
     bool hole = page->n_entries > 0 && page->entries[0]->inbox_seq > s->next;

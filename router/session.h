@@ -30,7 +30,7 @@ void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *
  * entries. router_session_page handles the response. */
 void router_session_pull(const mesh_turn *turn, router_core *core, router_session *s);
 void router_session_pull_user(const mesh_turn *turn, router_core *core,
-                              const char *user_qid); /* pulls for all sessions of the user */
+                              const char *user_qid); /* calls router_session_pull for each session of the user */
 void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req,
                          const Mesh__Msg *response);
 

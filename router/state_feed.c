@@ -1,11 +1,12 @@
-/* Forwards per-user state updates to edges. Records per shard when updates may have been lost, for
- * router/inbox_heads.c. */
+/* Forwards updates of per-user state, such as drafts and settings, from stores to edges. Also records when a shard's
+ * updates may have been lost, so that router/inbox_heads.c can tell the edges to read them from the store. */
 #include "router/state_feed.h"
 
 #include "router/session.h"
 
-/* Returns true if the update must be sent even for sessions that do not subscribe to the state feed. The edge needs
- * two facts for every session: whether the user hides their last-seen time, and whom the user has blocked. */
+/* Returns true if the update must also be sent for sessions that do not subscribe to state updates. That applies to
+ * changes of the user's privacy settings and of blocked users: for every session, the edge must know whether the
+ * user hides their last-seen time and which users are blocked. */
 static bool is_for_all(const Mesh__StateNews *news)
 {
     size_t i = 0;

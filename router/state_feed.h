@@ -1,11 +1,13 @@
-/* Forwards per-user state updates from stores to edges, and recovers from lost updates.
+/* Forwards updates of per-user state, such as drafts and settings, from stores to edges, and recovers from lost
+ * updates.
  *
- * A store sends each state update once, without acknowledgement. An update can be lost if
- * - the store crashes or loses its link after the commit, which shows as a new leader or a reconnect;
- * - the store has a stale ring and sends the update to the user's previous router.
- * ROUTER_STATE_SETTLE_MS after either event, the inbox head scan sets Target.state_unsure for each session of the
- * shard's users, which causes the edge to read the missed updates. A scan takes ROUTER_HEADS_MS, which spreads out the
- * reads. */
+ * A store sends each update once, without acknowledgement. An update can be lost in two ways:
+ * - The store crashes or loses its link after the commit. The router then sees a new leader or a reconnect.
+ * - The store has a stale ring and sends the update to the user's previous router.
+ *
+ * After either event, the router waits ROUTER_STATE_SETTLE_MS. Its periodic scan of sessions (router/inbox_heads.c)
+ * then sets Target.state_unsure for each session of the shard's users, which makes the edge read the missed updates
+ * from the store. A scan takes ROUTER_HEADS_MS, which spreads out those reads. */
 #ifndef ROUTER_STATE_FEED_H
 #define ROUTER_STATE_FEED_H
 

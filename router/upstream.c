@@ -28,16 +28,16 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
 }
 
 /* Returns how long the router keeps retrying a request: the sender's ttl_ms, capped at core->ttl_ms. An attach
- * always gets the full core->ttl_ms, because it stays useful after the edge times out: the edge retries, and the
- * response to the original attach answers the retry. */
+ * always gets the full core->ttl_ms. If the edge times out, it sends the attach again, and the router can then
+ * answer that retry with the store's response to the original. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
     bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;
     return theirs ? (mesh_ms)msg->ttl_ms : core->ttl_ms;
 }
 
-/* Checks whether the shard has a single store and that store is down. A replicated shard fails over soon, so its
- * requests wait instead. */
+/* Returns true if the shard has a single store and that store is down; its requests then fail at once. A replicated
+ * shard never counts as down, because it fails over soon and its requests can wait for that. */
 static bool is_shard_down(const router_core *core, uint32_t shard)
 {
     return router_leaders_stores(core->leaders, shard) < 2 &&

@@ -1,8 +1,9 @@
-/* Handles presence subscriptions (Watch) from edges. router/watch_permits.c queries the stores for permissions, and the
- * results go out in the frames of router/hints.c.
+/* Handles Watch requests, with which an edge subscribes to the presence of users on behalf of one client (the
+ * watcher). For each listed user, the router must find out what the watcher may see. router/watch_permits.c asks the
+ * stores, and the results go to the edge in the frames of router/hints.c.
  *
- * A Watch is kept as a `router_viewer` until the permissions for all of its users are known. For each permission that
- * is not cached, a `router_pair` is added to the watched user's list of pending lookups. */
+ * A Watch is kept as a `router_viewer` until the permissions for all of its users are known. For each permission
+ * that is not cached, a `router_pair` is added to the watched user's list of pending lookups. */
 #include "router/watch.h"
 
 #include "mesh/alloc.h"
@@ -156,7 +157,8 @@ static void handle_subscribe(const mesh_turn *turn, router_core *core, mesh_peer
     const Mesh__Watch *watch = msg->watch;
     size_t n = watch->n_users + 1;
     if (core->presence->watches->waiting + n > ROUTER_WATCH_WAITING) {
-        /* Too many lookups are pending. Skip a frame number, so that the edge assumes a loss and subscribes again. */
+        /* Too many permission lookups are pending, so drop this Watch. Skip a number in the edge's sequence of hint
+         * frames, so that the edge assumes a lost frame and sends the Watch again. */
         router_hints_skip(core, from);
         return;
     }
@@ -219,7 +221,8 @@ void router_watch_edge_down(router_core *core, mesh_peer edge)
         if (viewer->edge != edge) {
             continue;
         }
-        /* Keep the Watch request (viewer) until its pending permission queries finish. */
+        /* Mark the Watch request (viewer) as having no edge. It cannot be freed yet if pending permission lookups
+         * still point to it. */
         viewer->edge = MESH_NO_PEER;
         if (viewer->ready) {
             TAILQ_REMOVE(&all->ready, viewer, due);

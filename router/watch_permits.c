@@ -218,9 +218,10 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* A non-empty `watchers` means that visibility only increased, so the cached permissions are still safe. In that
-     * case, if the user is offline, keep them until the user comes online. This avoids load from bots that write
-     * through the HTTP API: such a bot is never online but may have many watchers. */
+    /* Invalidate the cached permissions now, unless the user is offline and `watchers` is not empty. A non-empty
+     * `watchers` means that watchers only gained access, so the cached permissions reveal nothing that they should
+     * not, and the invalidation can wait until the user comes online. This saves load for a bot that writes through
+     * the HTTP API: it is never online, but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

@@ -61,7 +61,7 @@ struct router_watches {
 /* Records that the watcher of this Watch request may see `may` of the user, and queues the result for the edge.
  * `place` is the user's position in the client's watch list. */
 void router_watch_resolve(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may);
-/* Frees one completed permission lookup. Also frees its Watch request if that has nothing else pending. */
+/* Counts one permission lookup as completed. Frees its Watch request if that has nothing else pending. */
 void router_watch_pair_done(router_core *core, router_pair *pair);
 
 /* ---- router/watch_permits.c ---- */

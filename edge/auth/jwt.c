@@ -231,9 +231,10 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* Decide whether the application itself signed the token. A JWK Set may contain a secret that has the format of
-     * a token.key file. That secret is either the application's previous key or a key of an identity provider. The
-     * iss claim distinguishes the two cases, because only a provider's tokens have it. */
+    /* Decide whether the application itself signed the token. That is certain if a token.key verified it. The local
+     * JWK Set file may also contain a secret in the format of a token.key, which is either the application's
+     * previous key or an identity provider's key. A token signed with such a secret counts as the application's if
+     * it has no iss claim, because providers always set that claim. */
     *app_signed = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
                   (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {
@@ -384,9 +385,9 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
                                        const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
     bool app_signed = provider == NULL;
-    /* Decide whether to enforce the claims with which the application restricts its own tokens. They also apply to a
-     * token signed with an HS256 key from the local JWK Set file, because that key may be the application's previous
-     * token.key. */
+    /* `restricts` is true if the claims `rights` and `device` are enforced. The application uses these claims to
+     * restrict its own tokens. They are also enforced for a token signed with an HS256 key from the local JWK Set
+     * file, because that key may be the application's previous token.key. */
     bool restricts = app_signed || (provider->secret && provider->set.local);
     char digits[DIGITS_SIZE];
     const char *user = read_user(json_object_get(claims, app_signed ? "sub" : rules->user_claim), digits);

@@ -51,7 +51,7 @@ typedef struct edge_jwt_rules { /* validation settings; all pointers are borrowe
 
 typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in edge/auth/jwt.c */
                                EDGE_JWT_GOOD,
-                               /* edge_jwt_check never returns this reason, EDGE_JWT_TENANT_UNKNOWN or
+                               /* edge_jwt_check never returns EDGE_JWT_ABSENT, EDGE_JWT_TENANT_UNKNOWN or
                                 * EDGE_JWT_OTHER_USER. Its caller detects these three cases. */
                                EDGE_JWT_ABSENT,
                                EDGE_JWT_API_KEY, /* an API key was sent instead of a token */
@@ -79,7 +79,8 @@ typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in e
                                EDGE_JWT_OTHER_DEVICE,
                                /* Set by the caller: the token names a user ID that is reserved for an API key. */
                                EDGE_JWT_APP,
-                               EDGE_JWT_REVOKED, /* reported by the user's store */
+                               /* set when the store that holds the user's data reports that the token is revoked */
+                               EDGE_JWT_REVOKED,
                                EDGE_JWT_REASONS
 } edge_jwt_reason;
 
@@ -98,7 +99,8 @@ bool edge_jwt_lacks_key(edge_jwt_reason reason);
  * *reason and leaves *out unchanged. */
 MESH_MUST mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms, edge_jwt_claims *out,
                                   edge_jwt_reason *reason);
-/* Returns true if no key verifies the token and no key has its kid. A token with a known kid is not verified. */
+/* Returns true if the token may be signed with a key that the server has not loaded: its key ID (kid) is unknown or
+ * absent, and every current key fails to verify it. If the kid is known, returns false without verifying the token. */
 bool edge_jwt_needs_new_key(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms);
 
 /* ---- edge/auth/jwt_sign.c ---- */

@@ -72,8 +72,9 @@ static mesh_err read_previous(const char *path, edge_jwt_keys *keys)
     return err;
 }
 
-/* Returns true if the operator has set edge.token_audience to a value that is not empty. Only then can tokens be
- * required to have an audience, because other installations may rely on tokens without one. */
+/* Returns true if the operator has explicitly set edge.token_audience to a non-empty value. Tokens signed with a JWK
+ * Set key must then have an audience. Without the setting the audience is optional, because existing installations
+ * may rely on tokens that have none. */
 static bool has_audience(const mesh_conf *conf)
 {
     return mesh_conf_is_explicit(conf, "edge.token_audience") && mesh_conf_str(conf, "edge.token_audience")[0] != '\0';

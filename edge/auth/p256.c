@@ -19,7 +19,8 @@ bool edge_p256_is_point(mesh_slice bytes)
     bool valid = EC_POINT_oct2point(group, point, bytes.data, bytes.size, NULL) == 1; /* checks the curve equation */
     EC_POINT_free(point);
     EC_GROUP_free(group);
-    /* Clear OpenSSL's error queue, or TLS code on this thread would mistake a leftover error for its own. */
+    /* Clear OpenSSL's per-thread error queue. Otherwise a later TLS call on this thread would report an error from
+     * the check above as its own. */
     ERR_clear_error();
     return valid;
 }

@@ -1,9 +1,10 @@
 /* Runs password jobs in a worker thread and reports their completion to the event loop.
  *
  * The thread has idle priority, so that message delivery gets the CPU first. The kernel can therefore suspend the
- * thread at any point and for any length of time, and the event loop must never wait for it. This is why there is
- * one permanent thread, and not one per job, which the loop would have to join. It is also why the thread signals
- * through an eventfd: with uv_async_send, libuv's loop waits for the sender to finish. */
+ * thread at any point and for any length of time, and the event loop must never wait for it. For this reason the
+ * thread is permanent: with one thread per job, the loop would block while joining it. For the same reason the
+ * thread signals through an eventfd: with uv_async_send, libuv's loop would wait for the sending thread to finish
+ * that call. */
 #include "edge/auth/password_worker.h"
 
 #include <assert.h>

@@ -23,7 +23,8 @@ typedef enum edge_right {
     EDGE_RIGHT_ACCOUNT = 1 << 9 /* change the password, log out, delete the account; API keys get it with `users` */
 } edge_right;
 
-/* For request types that need both permissions. `admin` alone neither reveals messages nor changes anything. */
+/* Combined permissions for request types that need `admin` together with `read` or `manage`. A key that has only
+ * `admin` can neither read messages nor change anything. */
 #define EDGE_RIGHT_ADMIN_READ ((edge_right)(EDGE_RIGHT_ADMIN | EDGE_RIGHT_READ))
 #define EDGE_RIGHT_ADMIN_MANAGE ((edge_right)(EDGE_RIGHT_ADMIN | EDGE_RIGHT_MANAGE))
 

@@ -20,8 +20,9 @@ typedef enum edge_request_flag {
     EDGE_REQUEST_ID_OPTIONAL = 1 << 0,
     /* Over HTTP, the request needs no token. */
     EDGE_REQUEST_PUBLIC = 1 << 1,
-    /* When an API key acts as its own user, the audit log records successful writes but not successful reads. The next
-     * two flags override that rule. Every request of a key with the `admin` permission is logged. */
+    /* The next two flags control the audit log. By default, when an API key acts as its own user, a successful write
+     * is logged and a successful read is not. If the key has the `admin` permission, every request is logged
+     * regardless of these flags. */
     EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2,  /* this read is logged even if it succeeds */
     EDGE_REQUEST_AUDIT_AS_READ = 1 << 3, /* this write is not logged if it succeeds */
     /* This read carries a secret that must stay out of URLs, so GET is rejected. */

@@ -40,8 +40,8 @@ static void write_call_reply(edge_http_conn *c, edge_reply *reply)
     edge_http_conn_write(c);
 }
 
-/* Rejects a request without passing it to the core. Closes the connection afterwards, because more of the body may
- * still arrive. */
+/* Rejects a request without passing it to the edge core. Closes the connection afterwards, because the rest of the
+ * request body may still arrive and must not be parsed as the next request. */
 static void refuse_call(edge_http_conn *c, uint32_t fault, const char *detail)
 {
     edge_reply reply;
@@ -78,7 +78,7 @@ static void submit_request(edge_http_conn *c, const edge_http_head *head, mesh_s
         return;
     }
     edge_http_conn_set_state(c, EDGE_HTTP_WAITING, 0);
-    c->deadline = MESH_NEVER; /* the core enforces the timeout */
+    c->deadline = MESH_NEVER; /* no timeout here: the edge core times out the request itself */
     mesh_table_put(set->callers, mesh_table_u64(&c->call->caller), c);
     edge_http_conn_watch(c, UV_DISCONNECT);
 }
@@ -170,7 +170,8 @@ void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_sli
     edge_http_body_open(&c->call->body, head->length, max);
     edge_http_conn_set_state(c, EDGE_HTTP_BODY, EDGE_HTTP_CONN_BODY_MS);
     if (head->awaits_continue && rest.size == 0) {
-        /* if this fails, the client sends the body anyway */
+        /* Ask the client to send the body. A failed send is ignored, because the client sends the body anyway after
+         * a short wait. */
         (void)send(c->fd, continue_100, sizeof continue_100 - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     }
     mesh_buf first = { 0 };

@@ -251,8 +251,8 @@ static void hand_over_file(edge_http_conn *c, const edge_http_head *head, mesh_s
     mesh_buf_fini(&request);
 }
 
-/* Logs why an upgrade was rejected, because browsers do not show the reason. Omits the query, which may contain a
- * token. */
+/* Logs why a WebSocket upgrade was rejected, because browsers do not show the reason. Omits the query string, which
+ * may contain a token. */
 static void log_refusal(const edge_http_head *head, unsigned status)
 {
     mesh_log(MESH_INFO, "websocket_refused", "status=%u origin=%.*s host=%.*s forwarded_host=%.*s reason=%s", status,
@@ -413,7 +413,8 @@ static void on_event(uv_poll_t *poll, int status, int events)
         read_head(c);
     } else if (c->state == EDGE_HTTP_BODY) {
         edge_http_api_read(c);
-    } else if (c->state == EDGE_HTTP_WAITING && !c->call->polls) { /* the client has half-closed or disconnected */
+    } else if (c->state == EDGE_HTTP_WAITING && !c->call->polls) {
+        /* The client stopped sending. Keep the socket open, because the client may still read the response. */
         uv_poll_stop(poll);
     } else if (c->state == EDGE_HTTP_WAITING) {
         edge_http_conn_close(c);

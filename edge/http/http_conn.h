@@ -42,8 +42,9 @@ typedef struct edge_http_conn_handler {
     /* Creates a session for a valid WebSocket upgrade. If it returns MESH_FULL, the client gets status 503. */
     mesh_err (*open)(void *arg, const edge_http_head *head, edge_session_id *session_p);
     /* Hands the socket of an upgraded connection to the WebSocket server, which takes ownership of it. When that
-     * server closes fd, it must pass `address` to edge_listener_release. `request` is a minimal handshake, followed
-     * by any data that the client sent after its own handshake. `request` is valid only during the call. */
+     * server closes fd, it must pass `address` to edge_listener_release. `request` holds a minimal handshake request
+     * that the edge built, followed by any data that the client sent after its original handshake. `request` is
+     * valid only during the call. */
     void (*adopt)(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                   mesh_slice request);
     /* Takes ownership of the socket of a file upload or download, like adopt. `request` holds all bytes received so far

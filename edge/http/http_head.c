@@ -273,13 +273,15 @@ static int on_end(llhttp_t *parser)
     if ((parser->flags & (F_TRANSFER_ENCODING | F_CHUNKED)) == F_TRANSFER_ENCODING) {
         return HPE_USER; /* Transfer-Encoding without chunked leaves the end of the body undefined */
     }
-    /* The last transfer coding is known to be chunked. Any coding before it is unsupported. */
+    /* The check above ensures that the last transfer coding is chunked. No other coding is supported, so a list of
+     * more than one is flagged and later rejected. */
     r->head.unknown_coding = r->codings > 1;
     r->head.method = method_of(parser);
     r->head.http10 = parser->http_minor == 0;
     r->head.length = parser->content_length;
     r->head.body = (parser->flags & F_TRANSFER_ENCODING) != 0 || parser->content_length > 0;
-    /* An HTTP/1.0 proxy may not understand chunked encoding, so do not reuse the connection (RFC 9112, 6.1). */
+    /* Do not reuse the connection after a chunked HTTP/1.0 request. An HTTP/1.0 proxy may not understand chunked
+     * encoding, and so may disagree about where the next request starts (RFC 9112, 6.1). */
     r->head.keep_alive = llhttp_should_keep_alive(parser) != 0 && !(r->head.http10 && (parser->flags & F_CHUNKED) != 0);
     r->head.upgrade = edge_http_head_is(r->upgrade, "websocket") && r->connection;
     if (r->head.host.data == NULL) {
@@ -308,7 +310,9 @@ static mesh_err find_end(mesh_slice bytes, size_t *size_p)
         if (bare || line[0] == ' ' || line[0] == '\t') {
             return MESH_MALFORMED;
         }
-        if (lf != NULL && size == 1 && start > 0) { /* one empty line may precede the request (RFC 9112, 2.2) */
+        /* An empty line ends the head, unless it is the first line: one empty line may precede the request (RFC
+         * 9112, 2.2). */
+        if (lf != NULL && size == 1 && start > 0) {
             *size_p = start + 2;
             return MESH_OK;
         }
@@ -523,7 +527,8 @@ bool edge_http_head_has_etag(const edge_http_head *head, const char *etag)
     mesh_slice list = head->if_none_match;
     mesh_slice tag;
     while (next_piece(&list, ',', &tag)) {
-        if (starts(tag, "W/")) { /* proxies that compress a response make its ETag weak */
+        /* Ignore the prefix that marks a weak ETag. A proxy adds it when it compresses the response. */
+        if (starts(tag, "W/")) {
             tag = slice(tag.data + 2, tag.data + tag.size);
         }
         if (edge_http_head_is(tag, etag) || edge_http_head_is(tag, "*")) {

@@ -32,7 +32,7 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     mesh_slice token;        /* from the subprotocol entry token.<jwt> or from Authorization: Bearer */
     mesh_slice content_type; /* Content-Type */
     mesh_slice last_event;   /* Last-Event-ID */
-    mesh_slice range;        /* Range and If-Range apply to file downloads */
+    mesh_slice range;        /* the Range header; it and If-Range apply to file downloads */
     mesh_slice if_range;
     bool upgrade; /* Upgrade: websocket and Connection: upgrade */
     bool version13;

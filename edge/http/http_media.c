@@ -42,7 +42,9 @@ typedef struct transfer {
     mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */
     mesh_buf request;    /* `head` points into this buffer */
     edge_http_head head;
-    uint64_t check; /* correlation ID of the ban check that the upload waits for until `deadline`; 0 if none */
+    /* ID of the pending query that asks the store whether the uploader is banned; 0 if none. The upload waits for
+     * the response until `deadline`. */
+    uint64_t check;
 } transfer;
 
 TAILQ_HEAD(transfer_list, transfer);
@@ -167,7 +169,9 @@ static void begin_upload(transfer *t)
     static const char continue_100[] = "HTTP/1.1 100 Continue\r\n\r\n";
     if (t->head.awaits_continue && t->m.early.size == 0) {
         (void)send(t->m.fd, continue_100, sizeof continue_100 - 1,
-                   MSG_NOSIGNAL | MSG_DONTWAIT); /* if this fails, the client sends the body anyway */
+                   /* Ask the client to send the body. A failed send is ignored, because the client sends the body
+                    * anyway after a short wait. */
+                   MSG_NOSIGNAL | MSG_DONTWAIT);
     }
     t->m.span = (edge_media_span){ 0, t->m.link.size };
     if (t->m.chunked) {
@@ -280,7 +284,8 @@ static unsigned count_uploads(const edge_media_conns *set, const char *id)
     return n;
 }
 
-/* Returns true if the upload must wait for the response. */
+/* Asks the store whether the user in the signed URL is banned. Returns true if the query was sent; the upload must
+ * then wait for the response. */
 static bool begin_check(transfer *t)
 {
     const edge_media_conns_conf *conf = &t->set->conf;
@@ -356,7 +361,7 @@ void edge_media_conns_add(edge_media_conns *set, int fd, edge_conn_limit *addres
     set->count++;
     size_t size;
     mesh_err err = edge_http_head_parse(mesh_buf_slice(&t->request), &t->head, &size);
-    assert(err == MESH_OK); /* edge/http/http_conn.c has already parsed these bytes */
+    assert(err == MESH_OK); /* parsing cannot fail: edge/http/http_conn.c has already parsed these bytes */
     t->m.early = (mesh_slice){ t->request.data + size, t->request.size - size };
     t->m.chunked = t->head.body && t->head.length == 0;
     validate_request(t);

@@ -22,8 +22,8 @@
 #define EDGE_MEDIA_UPLOADS_PER_URL 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */
 #define EDGE_MEDIA_IDLE_MS 30000
 #define EDGE_MEDIA_LINGER_MS 5000
-/* Time that an upload waits for the ban check. Without a response it proceeds, because a banned user cannot send a
- * message with the file. */
+/* Maximum time that an upload waits for the store to report whether the uploader is banned. After this time the
+ * upload proceeds. That is safe, because a banned user still cannot attach the file to a message. */
 #define EDGE_MEDIA_BAN_CHECK_MS 2000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */
 
@@ -34,8 +34,8 @@ typedef struct edge_media_conns_conf {
     const edge_media *media;                              /* must use directory storage */
     void (*release)(void *arg, edge_conn_limit *address); /* called after a socket is closed */
     void *release_arg;
-    /* Asks the user's store whether the user of an upload is banned, and returns the correlation ID of that request.
-     * Returns 0 if it cannot ask. It gets release_arg, and may be NULL. */
+    /* Asks the store whether `user`, who is starting an upload, is banned. Returns the correlation ID of that
+     * request, or 0 if the request cannot be sent. `arg` is release_arg. This callback may be NULL. */
     uint64_t (*check_user)(void *arg, const char *user);
 } edge_media_conns_conf;
 
@@ -47,7 +47,8 @@ void edge_media_conns_destroy(edge_media_conns **conns_p);
 void edge_media_conns_add(edge_media_conns *conns, int fd, edge_conn_limit *address, mesh_slice request);
 /* Returns the number of transfers in progress. Here and in the functions below, conns may be NULL. */
 size_t edge_media_conns_count(const edge_media_conns *conns);
-/* Returns true if msg is the response to a request of check_user, and then starts or rejects that upload. */
+/* Handles a store's response to a ban check that the check_user callback sent, and starts or rejects the waiting
+ * upload. Returns false if msg is not such a response. */
 bool edge_media_conns_on_response(edge_media_conns *conns, const Mesh__Msg *msg);
 mesh_ms edge_media_conns_tick(edge_media_conns *conns, mesh_ms now);
 void edge_media_conns_print_stats(edge_media_conns *conns, const char *node, mesh_buf *out);

@@ -9,8 +9,9 @@
 #include "mesh/num.h"
 
 #define BUFFER ((size_t)64 * 1024) /* bytes per socket read */
-/* A chunked upload may send at most this many bytes per byte of file content. This bounds chunk extensions and
- * trailers. The worst case without them is one-byte chunks, which take 6 bytes each. */
+/* A chunked upload may send at most this many bytes per byte of file content. The limit stops a client from sending
+ * endless chunk extensions or trailers. An upload without those always fits: its worst case is one-byte chunks,
+ * which take 6 bytes each. */
 #define CHUNKED_FACTOR 8
 
 static edge_media_end fail(edge_http_media_io *m, mesh_err err)
@@ -119,7 +120,7 @@ static edge_media_end send_piece(edge_http_media_io *m)
         off_t from = (off_t)m->span.from;
         size_t want = mesh_min(EDGE_MEDIA_PIECE - done, (size_t)(m->span.to - m->span.from));
         ssize_t n = sendfile(m->fd, m->file, &from, want);
-        if (n <= 0) { /* 0 means that the file was truncated */
+        if (n <= 0) { /* sendfile returns 0 if the file is shorter than expected */
             return of_socket(n);
         }
         m->span.from += (uint64_t)n;

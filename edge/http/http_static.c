@@ -334,7 +334,7 @@ void edge_http_static_respond_api(edge_reply *from, const char *origin, bool kee
     if (from->status == 401) {
         mesh_buf_puts(out, STATUSES[row].header);
     }
-    /* The core returned 405 Method Not Allowed, so the response must list the allowed methods. */
+    /* A 405 Method Not Allowed response must list the allowed methods in an Allow header. */
     if (from->status == 405) {
         mesh_buf_printf(out, "Allow: %s\r\n", from->allow != NULL ? from->allow : "POST, OPTIONS");
     }
@@ -394,7 +394,8 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
         mesh_buf_printf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n%s", file->type, body->size,
                         gzipped ? "Content-Encoding: gzip\r\n" : "");
     }
-    if (file == &http->schemas[0] || file == &http->schemas[1]) { /* for API viewers on other origins */
+    /* let API documentation viewers on any origin read these two documents */
+    if (file == &http->schemas[0] || file == &http->schemas[1]) {
         mesh_buf_puts(out, "Access-Control-Allow-Origin: *\r\n");
     }
     put_security(out, http->storage);
@@ -444,7 +445,7 @@ void edge_http_static_respond(const edge_http_static *http, const edge_http_head
         answer_preflight(head, &reply->head);
     } else if (status != 200) {
         answer_text(&reply->head, status, head ? head->why : NULL, with_body);
-        /* HAProxy's health check uses OPTIONS */
+        /* Treat every OPTIONS request as a health check, because HAProxy's health check uses that method. */
         /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): head is NULL only with an error status */
     } else if (edge_http_head_is(head->path, "/healthz") || head->method == EDGE_OPTIONS) {
         answer_text(&reply->head, asker->ready ? 200 : 503, NULL, with_body);

@@ -1,12 +1,12 @@
 /* Static HTTP responses: the web app's files, /healthz and /metrics.
  *
- * A local reverse proxy can forward public requests without marking them, so a loopback address is not enough to access
- * /metrics. The page is served only to processes of the edge's own OS user (edge/net/peer_uid.h). Other local clients
- * are redirected to the admin port on loopback, which the proxy's remote clients cannot reach.
+ * /metrics is served only to local processes that run as the edge's own OS user (edge/net/peer_uid.h). A loopback
+ * address alone is not enough, because a local reverse proxy can forward public requests without marking them. Other
+ * local clients are redirected to the admin port on loopback, which the proxy's remote clients cannot reach.
  *
  * Files are loaded into memory at startup and looked up by exact name. Requests never reach the file system, so path
- * traversal is impossible. Browsers get the files with gzip and keep-alive, because the web app has about 80 of them.
- * All other responses close the connection. Every response has the security headers. */
+ * traversal is impossible. Browsers get the files with gzip and keep-alive, because the web app has about 80 of
+ * them. All other responses close the connection. Every response has the security headers. */
 #ifndef EDGE_HTTP_STATIC_H
 #define EDGE_HTTP_STATIC_H
 

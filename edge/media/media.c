@@ -33,7 +33,7 @@ struct edge_media {
     bool has_ref_key;
     const char *key_file; /* media.s3_key_file; borrowed from the config */
     mesh_file_stamp key_stamp;
-    bool key_changed; /* the last check saw a change to key_file, which is not loaded yet */
+    bool key_changed; /* the last check saw a change to key_file, and the new contents are not loaded yet */
     mesh_ms check_at;
 };
 
@@ -180,7 +180,8 @@ mesh_ms edge_media_tick(edge_media *media, mesh_ms now)
         return MESH_NEVER;
     }
     if (now >= media->check_at) {
-        /* Wait until the file has stayed the same for one interval, so that a partly written file is not loaded. */
+        /* Reload the credentials if the previous check saw the file change and this check did not. Waiting for one
+         * unchanged interval avoids loading a partly written file. */
         bool changed = mesh_file_changed(media->key_file, &media->key_stamp);
         if (media->key_changed && !changed && read_credentials(media) == MESH_OK) {
             edge_media_s3_gc_set_credentials(media->bucket, &media->s3);
@@ -260,7 +261,8 @@ bool edge_media_is_inline(const char *type)
         return false;
     }
     for (const char *p = type + 6; p < type + n; p++) {
-        if (!isalnum((unsigned char)*p) && *p != '-' && *p != '.') { /* rejects "+", as in svg+xml */
+        /* this rejects "+", and with it XML types such as image/svg+xml */
+        if (!isalnum((unsigned char)*p) && *p != '-' && *p != '.') {
             return false;
         }
     }
@@ -304,8 +306,8 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
     mesh_buf_printf(out, "%s; filename=\"", edge_media_is_inline(type) ? "inline" : "attachment");
     for (const char *p = shown; *p != '\0'; p++) {
         bool plain = isalnum((unsigned char)*p) || (*p != '\0' && strchr("._- ", *p) != NULL);
-        /* Skip UTF-8 continuation bytes, so that a non-ASCII character becomes a single "_". This keeps the response
-         * head within the 4 KiB that proxies allow. */
+        /* In the ASCII file name, replace each non-ASCII character with one "_", not one per byte, by skipping UTF-8
+         * continuation bytes. The shorter name keeps the response head within the 4 KiB that proxies allow. */
         bool continues = (*p & 0xc0) == 0x80;
         mesh_buf_put(out, plain ? p : "_", continues ? 0 : 1);
     }

@@ -27,7 +27,8 @@ const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL unles
 edge_media_s3_gc *edge_media_get_bucket(const edge_media *media);  /* NULL unless the backend is a bucket */
 /* true for a bucket with garbage collection (`media.s3_clean`) */
 bool edge_media_is_cleaned(const edge_media *media);
-/* Returns true if the messages that reference this file must be recorded for garbage collection. */
+/* Returns true if the edge must record which messages reference the file `id`. Garbage collection uses these records
+ * to find unused files. */
 bool edge_media_is_tracked(const edge_media *media, const char *id);
 
 /* Validates the type and size of an upload. Returns an error message for the client, or NULL if it is allowed. */
@@ -37,7 +38,8 @@ void edge_media_put_limits(const edge_media *media, Client__Limits *limits);
 /* Returns the key that signs attachment references (edge/media/media_ref.h) and the URLs of the directory backend. */
 mesh_slice edge_media_key(const edge_media *media);
 
-/* Whether clients must send `If-None-Match: *` to an upload URL. */
+/* Returns true if clients must send `If-None-Match: *` with an upload, which stops it from replacing an existing
+ * file. */
 bool edge_media_is_write_once(const edge_media *media);
 /* These functions append an upload or download URL, which may be relative to the edge's URL. They return its expiry as
  * wall-clock time. */

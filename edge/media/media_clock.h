@@ -23,8 +23,10 @@
 #define EDGE_MEDIA_CLOCK_DISTRUST_MS ((mesh_ms)72 * 3600 * 1000)
 
 typedef struct edge_media_clock {
-    mesh_ms now;              /* 0 if the clock has not been initialized */
-    mesh_ms distrusted_since; /* when the system clock started to disagree; 0 while it is trusted */
+    mesh_ms now; /* 0 if the clock has not been initialized */
+    /* retention clock time at which the system clock started to disagree with it; 0 while the system clock is
+     * trusted */
+    mesh_ms distrusted_since;
 } edge_media_clock;
 
 /* Returns the next state of the retention clock c, given the system time `wall`. Does no I/O. `own` is this edge's

@@ -12,7 +12,8 @@
 static const char START[] = MESH_CONTENT_REF;
 #define START_SIZE (sizeof START - 1)
 #define PROOF_BYTES 16
-#define CLEANED_AT 8 /* offset of the EDGE_MEDIA_CLEANED marker in an ID */
+/* offset of the EDGE_MEDIA_CLEANED character, which marks a garbage-collected file, in a file ID */
+#define CLEANED_AT 8
 
 static bool is_hex(const char *text, size_t n)
 {

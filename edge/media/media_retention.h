@@ -32,9 +32,9 @@ typedef struct edge_media_use {
 typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize it */
     char id[EDGE_MEDIA_ID + 1];
     bool exists;
-    bool is_unreadable; /* some metadata is unreadable */
-    /* Number of messages with this file whose outcome was never recorded. Only records from earlier releases affect
-     * it: it is the number of "sent" records minus the number of "rejected" records. */
+    bool is_unreadable; /* some metadata could not be read or parsed, so the file is treated as referenced */
+    /* Number of messages that were sent with this file and were never recorded as stored or rejected. It is the
+     * number of "sent" records minus the number of "rejected" records. Only earlier releases wrote such records. */
     int n_in_flight;
     /* Wall time at which a check found that no message references the file any more, or 0. */
     mesh_ms unreferenced_at;
@@ -42,7 +42,7 @@ typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize
     edge_media_use uses[EDGE_MEDIA_USES];
 } edge_media_metadata;
 
-/* Returns true if a message references the file, or if that is unknown. */
+/* Returns true if a message references the file, or if the metadata cannot rule that out. */
 bool edge_media_retention_is_referenced(const edge_media_metadata *file);
 
 typedef enum edge_media_retention {
@@ -52,11 +52,12 @@ typedef enum edge_media_retention {
 } edge_media_retention;
 edge_media_retention edge_media_retention_classify(const edge_media_metadata *file, mesh_ms keep_ms, mesh_ms wall);
 
-typedef enum edge_media_found { /* action to take after checking a file's messages */
-                                EDGE_MEDIA_UNCHANGED,
-                                EDGE_MEDIA_NOTE_GONE,
-                                EDGE_MEDIA_FORGET_GONE,
-                                EDGE_MEDIA_DELETE
+/* action to take after asking the stores whether any message still references a file */
+typedef enum edge_media_found {
+    EDGE_MEDIA_UNCHANGED,
+    EDGE_MEDIA_NOTE_GONE,
+    EDGE_MEDIA_FORGET_GONE,
+    EDGE_MEDIA_DELETE
 } edge_media_found;
 edge_media_found edge_media_retention_decide(mesh_ms gone, bool is_used, mesh_ms wall);
 

@@ -55,7 +55,7 @@ static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t 
 {
     push_curl_request requests[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     CURL *easy[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
-    /* suppresses libcurl's default form content type */
+    /* An empty Content-Type header stops libcurl from adding its default, which is the type of an HTML form. */
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:");
     int running = 1;
     for (size_t i = 0; i < n; i++) {

@@ -1,7 +1,7 @@
-/* Garbage collection for an S3-compatible bucket.
- *
- * A sweep reads the stored cursor, lists the next objects, deletes expired and unreferenced files, collects the
- * references to check, and saves the cursor. */
+/* Garbage collection for an S3-compatible bucket. Each sweep handles one part of the bucket. It reads a cursor that
+ * is stored in the bucket, lists the objects after it, and deletes expired and unreferenced files. It also collects
+ * the messages that reference the remaining files, so that the caller can check whether they still exist. It then
+ * saves the cursor. */
 #include "edge/media/media_s3_gc.h"
 
 #include <assert.h>
@@ -157,8 +157,8 @@ static edge_media_retention decide_retention(const edge_media_s3_gc *b, const ed
     return is_noted ? edge_media_retention_classify(file, b->keep_ms, wall) : EDGE_MEDIA_RETENTION_KEEP;
 }
 
-/* Reads one file's metadata from the object names in a listing. Stops after one batch of references from messages.
- * Returns false if the listing fails. */
+/* Fills in one file's metadata from the object names in a listing. Stops after EDGE_MEDIA_USES references from
+ * messages. Returns false if the listing fails. */
 static bool read_file(edge_media_s3_gc *b, listing *l, edge_media_metadata *file)
 {
     *file = (edge_media_metadata){ 0 };
@@ -176,8 +176,8 @@ static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_metadata *
     return read_file(b, &l, file) && file->id[0] != '\0';
 }
 
-/* Deletes the objects of the file `id` whose names start with the ID followed by `note`. An empty `note` deletes the
- * file and then all its marker objects. */
+/* Deletes the objects whose names start with the file ID `id` followed by the suffix `note`. If `note` is empty,
+ * deletes the file itself and then all marker objects that hold its metadata. */
 static bool drop_all(edge_media_s3_gc *b, const char *id, const char *note)
 {
     char prefix[EDGE_MEDIA_ID + 8];
@@ -220,7 +220,8 @@ bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, 
     edge_media_metadata file;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     bool deleted = false;
-    /* if the file is missing, another edge is deleting it */
+    /* Change nothing if the listing fails or the file is missing. A missing file means that another edge is deleting
+     * it. */
     bool known = list_file(b, id, &file) && file.exists;
     edge_media_found found =
         known ? edge_media_retention_decide(file.unreferenced_at, is_used, wall) : EDGE_MEDIA_UNCHANGED;
@@ -268,8 +269,9 @@ static void save_cursor(const sweep *s)
     (void)put(s->b, EDGE_MEDIA_S3_GC_CURSOR, text);
 }
 
-/* Applies the retention rules to one scanned file. Returns false if the file's references must be checked but do not
- * fit in this sweep's batch. The next sweep then processes the file. */
+/* Applies the retention rules to one scanned file: deletes it, keeps it, or adds the messages that reference it to
+ * s->uses, so that the caller can check whether they still exist. Returns false if those messages do not fit in
+ * s->uses. The next sweep then processes the file. */
 static bool scan_file(sweep *s, const edge_media_metadata *file)
 {
     edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_RETENTION_KEEP;
@@ -286,10 +288,12 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
     return true;
 }
 
-/* Continues the scan of the bucket from the saved cursor. Each file has several objects: its content and its
- * metadata markers. A file is processed once all of those objects, or a full batch of its references, have been
- * listed. The cursor always stops between two files. Returns false if the listing failed before the first file. The
- * cursor is then empty and must not be saved, because an empty cursor means that the scan is complete. */
+/* Continues the scan of the bucket from the cursor s->after, and advances the cursor. Each file has several objects:
+ * its content and its metadata markers. A file is processed once all of those objects, or EDGE_MEDIA_USES of its
+ * references, have been listed. The cursor always stops between two files.
+ *
+ * Returns false if the listing failed while the cursor was still empty. The caller must not save that cursor,
+ * because an empty saved cursor means that the scan is complete. */
 static bool scan(sweep *s)
 {
     listing l = { .prefix = "" };
@@ -299,7 +303,9 @@ static bool scan(sweep *s)
     memcpy(l.name, s->after, sizeof l.name);
     memcpy(last, s->after, sizeof last);
     for (size_t n = 0; !stopped && next_object(s->b, &l); n++) {
-        if (!edge_media_s3_list_add(&file, l.name)) { /* the object belongs to the next file, or to none */
+        /* The object does not belong to `file`, so all objects of that file have been listed. Process the file, then
+         * start the next one. */
+        if (!edge_media_s3_list_add(&file, l.name)) {
             bool scanned = scan_file(s, &file);
             if (scanned) {
                 memcpy(s->after, last, sizeof last);

@@ -20,8 +20,10 @@
 #include "edge/media/media_usage.h"
 
 #define EDGE_MEDIA_S3_GC_CURSOR "parley.sweep"
-#define EDGE_MEDIA_S3_GC_OBJECTS 8000 /* objects per sweep, enough for 11 million a day */
-#define EDGE_MEDIA_S3_GC_PAGES 1000   /* requests per listing; a longer listing counts as failed */
+/* approximate maximum number of objects that one sweep lists; all sweeps of a day cover 11 million */
+#define EDGE_MEDIA_S3_GC_OBJECTS 8000
+/* maximum pages that one listing fetches; a longer listing counts as failed */
+#define EDGE_MEDIA_S3_GC_PAGES 1000
 
 typedef struct edge_media_s3_gc edge_media_s3_gc;
 

@@ -62,7 +62,8 @@ static bool read_element(mesh_slice *xml, const char *begin, const char *end, ch
         return false;
     }
     char *put = text;
-    while (from < to && (size_t)(put - text) < size - 4) { /* a character has up to 4 bytes */
+    /* leave room for one more character, which has up to 4 bytes */
+    while (from < to && (size_t)(put - text) < size - 4) {
         size_t n = *from == '&' ? decode(from + 1, (size_t)(to - from) - 1, &put) : 0;
         if (n == 0) {
             *put++ = *from;
@@ -74,8 +75,8 @@ static bool read_element(mesh_slice *xml, const char *begin, const char *end, ch
     return true;
 }
 
-/* Even the names of objects that parley does not own must be decoded exactly, because any name can become the cursor of
- * a scan. */
+/* Decodes each name exactly, even if the object belongs to another application. Any name can become the cursor from
+ * which the next listing continues. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     return read_element(xml, "<Key>", "</Key>", name, EDGE_MEDIA_OBJECT_SIZE);
@@ -90,7 +91,8 @@ void edge_media_s3_list_token(mesh_slice xml, char token[EDGE_MEDIA_S3_LIST_TOKE
 
 bool edge_media_s3_list_is_complete(mesh_slice xml)
 {
-    return find(xml, "</ListBucket") != NULL; /* the root is ListBucketResult, or ListBucketV2Result in some services */
+    /* this prefix matches the closing root tag: ListBucketResult, or ListBucketV2Result in some services */
+    return find(xml, "</ListBucket") != NULL;
 }
 
 bool edge_media_s3_list_is_truncated(mesh_slice xml)
@@ -100,11 +102,14 @@ bool edge_media_s3_list_is_truncated(mesh_slice xml)
 
 /* ---- object names ---- */
 
-#define SEGMENT_MAX 255 /* bytes between two slashes; MinIO and SeaweedFS reject longer segments */
-#define FOLD "~/~"      /* an earlier release cannot parse a marker with this in it, and therefore keeps the file */
+#define SEGMENT_MAX 255 /* maximum bytes between two slashes in an object name; MinIO and SeaweedFS reject more */
+/* Separator that splits a long object name into path segments. Earlier releases cannot parse a marker name that
+ * contains it, so they keep the file instead of deleting it. */
+#define FOLD "~/~"
 #define FOLD_SIZE (sizeof FOLD - 1)
 
-/* Inserts FOLD wherever a path segment would be too long. The longest name has 1,002 bytes and needs 3 folds. */
+/* Inserts FOLD into an object name wherever a path segment would exceed SEGMENT_MAX bytes. The result always fits:
+ * the longest name has 1,002 bytes and needs 3 separators. */
 static void fold(char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     for (char *segment = name; strlen(segment) > SEGMENT_MAX; segment += SEGMENT_MAX + 1) {
@@ -144,7 +149,7 @@ void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_
         snprintf(name + n, EDGE_MEDIA_OBJECT_SIZE - (size_t)n, "~%s~%s", sender, use->client_msg_id);
     }
     for (char *p = name; (p = strchr(p, '/')) != NULL;) {
-        *p = '~'; /* some services treat a slash as a folder separator */
+        *p = '~'; /* replace each slash, because some services treat it as a folder separator */
     }
     fold(name);
 }

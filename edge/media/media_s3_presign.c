@@ -152,7 +152,8 @@ static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_r
     mesh_buf_puts(out, "\n");
     if (r->type != NULL) {
         mesh_buf_printf(out, "content-length:%" PRIu64 "\ncontent-type:", r->size);
-        for (const char *p = r->type; *p != '\0'; p++) { /* Signature V4 collapses and trims spaces */
+        /* Signature V4 signs the value without repeated or trailing spaces */
+        for (const char *p = r->type; *p != '\0'; p++) {
             mesh_buf_put(out, p, *p == ' ' && (p[1] == ' ' || p[1] == '\0') ? 0 : 1);
         }
         mesh_buf_puts(out, "\n");
@@ -175,7 +176,7 @@ static void sign(const edge_media_s3 *s3, const signing *s, const mesh_buf *text
     char secret[EDGE_MEDIA_S3_SECRET_MAX + 5];
     uint8_t key[EDGE_MEDIA_MAC];
     int n = snprintf(secret, sizeof secret, "AWS4%s", s3->secret);
-    /* the first 8 characters are the date */
+    /* Derive the signing key, starting from the date, which is the first 8 characters of s->time. */
     edge_media_mac((mesh_slice){ (uint8_t *)secret, (size_t)n }, s->time, 8, key);
     const char *const steps[] = { s3->region, "s3", "aws4_request" };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {

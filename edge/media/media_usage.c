@@ -55,7 +55,8 @@ static bool read_use(char *line, edge_media_use *use)
     return mesh_qid_valid(by) && mesh_id_valid(client_msg_id) && *rest == '\0';
 }
 
-/* Parses complete lines, up to EDGE_MEDIA_USES references. */
+/* Parses the complete lines in `text` into `file`, and stops after EDGE_MEDIA_USES references. `from` is the offset
+ * of `text` in <id>.named. */
 static void read_lines(char *text, size_t size, uint64_t from, edge_media_metadata *file)
 {
     char *end;
@@ -92,8 +93,9 @@ void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t f
     if (size > 0) {
         bool is_whole = text[size - 1] == '\n';
         read_lines(text, (size_t)size, from, file);
-        /* The metadata is unreadable if the file's last line is incomplete, or if the buffer is full and contains no
-         * reference. An incomplete line at the end of a full buffer is normal; the next batch reads it. */
+        /* Mark the metadata as unreadable in two cases. If the read reached the end of the file, an incomplete last
+         * line means that the file is damaged. If the read filled the buffer, an incomplete last line is normal and
+         * the next batch reads it, but the buffer must contain at least one reference. */
         file->is_unreadable = file->is_unreadable || (size < TEXT_MAX ? !is_whole : file->n_uses == 0);
     }
     file->is_unreadable = file->is_unreadable || size < 0;
@@ -111,7 +113,8 @@ static int compare(const void *left, const void *right)
                                           : strcmp(a->id, b->id);
 }
 
-/* Lists the files in a subdirectory that are due for a check. */
+/* Lists the files in a subdirectory that are due for the daily check of whether any message still references them.
+ * The mtime of <id>.named is the time of the last check. */
 static void list_due(const edge_media_dir *dir, unsigned subdir, mesh_ms wall, mesh_buf *files)
 {
     DIR *list = edge_media_dir_list(dir, subdir);

@@ -23,7 +23,8 @@
 #include "edge/media/media_retention.h"
 
 typedef struct edge_media_pending_use { /* a message's reference to a file, waiting to be recorded */
-    uint64_t corr;                      /* correlation ID of the waiting request */
+    /* correlation ID of the request that waits until the reference is recorded */
+    uint64_t corr;
     edge_media_use use;
 } edge_media_pending_use;
 

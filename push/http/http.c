@@ -159,7 +159,8 @@ static void collect(push_http *http)
         curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
         curl_multi_remove_handle(http->multi, easy);
         t->is_whole = is_body_complete(t, code, status);
-        /* The status alone decides the result of a notification, even if the body is too long or incomplete. */
+        /* A request counts as answered once a final HTTP status has arrived, even if the body is too long or
+         * incomplete. The status alone is enough to decide the result of a notification. */
         push_transport_error error = status >= 200 ? PUSH_ANSWERED : transport_error_of(t, code);
         t->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR;
         if (error != PUSH_ANSWERED) {
@@ -260,7 +261,8 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
     return n * size;
 }
 
-/* Sets TCP_USER_TIMEOUT, so that a silently dropped connection fails before its requests time out. */
+/* Sets TCP_USER_TIMEOUT, so that the kernel closes a connection whose peer has stopped acknowledging data. A
+ * silently dropped connection then fails before its requests time out. */
 static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
     unsigned ms = PUSH_HTTP_CONNECT_MS;
@@ -329,7 +331,8 @@ static void start_foreign(transfer *t, const char *url)
     if (!ok) {
         finish(t, PUSH_BAD_ADDRESS, 0);
     } else if (host[0] == '[') {
-        start(t); /* an IPv6 literal needs no DNS lookup; it is checked when the socket is opened */
+        /* An IPv6 literal needs no DNS lookup. The address filter checks it when libcurl opens the socket. */
+        start(t);
     } else {
         push_resolve(t->http->resolver, host, port, on_resolved, t);
     }

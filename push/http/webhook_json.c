@@ -63,7 +63,8 @@ static void put_users(json_t *to, const char *name, char *const *users, size_t n
     put_list(to, name, list);
 }
 
-/* A deletion that lists a user hides the message for that user only, so it is reported as "hidden". */
+/* Returns the name of an entry's kind in webhook payloads. A deletion that lists a user hides the message only for
+ * that user, so it is reported as "hidden". */
 static const char *kind_name(const Mesh__Entry *entry)
 {
     static const char *const names[] = { "unknown", "text",    "created", "added",  "removed", "left", "renamed",
@@ -368,7 +369,8 @@ static json_t *moderation_of_create(const Mesh__ChatCreate *create)
     return payload;
 }
 
-/* A display name or status text belongs to no chat, so the payload has neither `chat` nor its kind. */
+/* Builds the moderation request for a display name or status text. These belong to no chat, so the payload has no
+ * top-level `chat` and `kind` fields. */
 static void put_profile_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
 {
     bool status = msg->body_case == MESH__MSG__BODY_STATE_SET, sign_up = msg->body_case == MESH__MSG__BODY_USER_ADD;
@@ -430,11 +432,12 @@ static size_t skip_string(mesh_slice text, size_t at)
     return at + 1;
 }
 
-/* Returns the rejection reason from a non-empty top-level `refuse` string, or NULL if there is none.
+/* Finds the rejection in a moderation response that jansson could not parse. Returns the reason from a non-empty
+ * top-level `refuse` string, or NULL if there is none.
  *
- * This function scans the text instead of parsing it, so that a sender cannot bypass moderation. jansson rejects a
- * whole document for one duplicate key, huge number, NaN, NUL or unpaired surrogate. If the backend echoes part of
- * the message, the sender could use one of these to make the rejection unparsable. */
+ * jansson rejects a whole document for one duplicate key, huge number, NaN, NUL or unpaired surrogate. If the
+ * backend echoes part of the message, the sender could use one of these to make a rejection unparsable and so bypass
+ * moderation. This function therefore scans the text instead of parsing it. */
 static char *find_rejection(mesh_slice text)
 {
     static const char key[] = "\"refuse\"";
@@ -470,10 +473,12 @@ static bool read_field(const json_t *root, const char *name, char **text_p)
     return value == NULL || json_is_null(value) || json_is_string(value);
 }
 
-/* Returns why the response is invalid, or NULL. */
+/* Reads the backend's moderation response into `verdict`. Returns why the response is invalid, or NULL if it is
+ * valid. */
 static const char *read_verdict(const json_t *root, push_webhook_verdict *verdict)
 {
-    if (!json_is_object(root) && !json_is_null(root)) { /* frameworks send null for a handler that returns nothing */
+    /* accept null, which web frameworks send for a handler that returns nothing */
+    if (!json_is_object(root) && !json_is_null(root)) {
         return "the response is not a valid JSON object with unique keys";
     }
     if (!read_field(root, "refuse", &verdict->refuse)) {

@@ -8,7 +8,8 @@
 #include "mesh/err.h"
 
 void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the request body for a job */
-/* Appends the request body of the moderation webhook. `msg` is a send, change, chat_edit or chat_create. */
+/* Appends the request body of the moderation webhook. `msg` is the request to moderate: a message, an edit, the
+ * creation or renaming of a chat, or a user's display name or status text. */
 void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
 
 typedef struct push_webhook_verdict { /* the caller frees body and refuse; if both are NULL, the message is allowed */
