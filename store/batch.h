@@ -20,7 +20,7 @@ typedef struct store_waiter {
 } store_waiter;
 
 typedef struct store_batch_entry {
-    mesh_buf payload; /* a timestamp followed by a frame */
+    mesh_buf payload; /* the log entry's bytes: a timestamp, then a frame with the packed messages */
     size_t n, cap;
     size_t more;           /* sum of store_waiter.more over all requests in the entry */
     store_waiter *waiters; /* one per message, in the order of the messages in the frame */

@@ -1,4 +1,5 @@
-/* Finds the channels whose notification pass is due, and divides each step among them. */
+/* Schedules the notification passes of channels, which send notices of new posts to subscribers. It finds the
+ * channels whose pass is due, and divides each step's budget of subscribers among them. */
 #include "store/channel_passes.h"
 
 #include <string.h>
@@ -7,7 +8,8 @@
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/model/metrics.h"
 
-/* Returns the time until the pass may start. A longer wait than the interval means that the clock was set back. */
+/* Returns the time until the channel's notification pass may start. `value` is its serialized PassRow. Returns 0 if
+ * the start is more than STORE_NOTICE_PASS_EVERY_MS away, which means that the clock was set back. */
 static mesh_ms wait_of(store_fsm *fsm, mesh_arena *arena, mesh_slice value, mesh_time now)
 {
     ProtobufCMessage *row;
@@ -19,7 +21,7 @@ static mesh_ms wait_of(store_fsm *fsm, mesh_arena *arena, mesh_slice value, mesh
     return start > wall && start - wall <= STORE_NOTICE_PASS_EVERY_MS ? (mesh_ms)(start - wall) : 0;
 }
 
-/* Returns the chat of a key in table 'N', or NULL if this shard does not serve it. */
+/* Returns the chat ID in the key of a PassRow (table 'N'), or NULL if this shard does not serve that chat. */
 static char *chat_of(const store_fsm *fsm, mesh_arena *arena, mesh_slice key)
 {
     size_t size = key.size - mesh_min(key.size, STORE_KEY_SLOT);
@@ -28,14 +30,16 @@ static char *chat_of(const store_fsm *fsm, mesh_arena *arena, mesh_slice key)
     return mesh_qid_chat_valid(chat) && store_fsm_owns_id(fsm, chat) ? chat : NULL;
 }
 
-/* Returns how many of the step's `left` subscribers the channel can use; at least 1. */
+/* Returns how many subscribers of this channel to process in the current step: at least 1, and at most `left`, the
+ * step's remaining budget. */
 static uint32_t share_of(store_fsm *fsm, mesh_arena *arena, const char *chat, uint32_t left)
 {
     const Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, arena, mesh_id_slot(fsm->hash_key, chat), chat);
     return queue->scan ? left : (uint32_t)mesh_min(left, mesh_max(queue->added - queue->taken, 1));
 }
 
-/* Continues the round at `it`. Leaves `it` at the first row that it has not examined. */
+/* Examines the channels with a scheduled pass, starting at `it`, and adds a message to `steps` for each one that is
+ * due. Returns the number of messages. Leaves `it` at the first row that it has not examined. */
 static size_t collect(store_channel_passes *p, store_fsm *fsm, mesh_time now, mesh_arena *arena, store_kv_iter *it,
                       Mesh__ChannelPass *steps)
 {
@@ -105,6 +109,8 @@ void store_channel_passes_applied(store_channel_passes *p)
 
 void store_channel_passes_wake(store_channel_passes *p)
 {
-    p->earliest = 0; /* the current round may already be past the channel */
+    /* Start the next round without delay, because the current round may already have passed the channel that became
+     * due. */
+    p->earliest = 0;
     p->due = mesh_earlier(p->due, p->last + STORE_PASS_STEP_MS);
 }

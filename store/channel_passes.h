@@ -1,7 +1,9 @@
-/* Paces the notification passes of channels (store/apply/channel/notices.h). Runs on the shard leader.
+/* Paces the notification passes of channels. A pass sends notices of new posts to a channel's subscribers
+ * (store/apply/channel/notices.h). Runs on the shard leader.
  *
- * It takes turns among the channels whose pass is due, and logs one small step at a time, so that a pass does not delay
- * other messages. All progress is in the rows. A new leader, or the new shard of a slot, therefore continues a pass. */
+ * The leader visits the channels whose pass is due in rounds. It logs one small step at a time, so that a pass does
+ * not delay other messages. All progress is stored in the rows. A new leader, or the new shard of a slot, therefore
+ * continues a pass. */
 #ifndef STORE_CHANNEL_PASSES_H
 #define STORE_CHANNEL_PASSES_H
 
@@ -12,14 +14,15 @@
 #define STORE_PASS_STEP_ROWS 200   /* due channels examined per step */
 #define STORE_PASS_OUTBOX_MAX 4096 /* passes pause while the outbox has this many items */
 
-/* All zero for a new leader. */
+/* The scheduler's in-memory state. A new leader starts with all fields zero. */
 typedef struct store_channel_passes {
-    store_key next;   /* the current round over the due channels continues at this key; empty at its start */
+    /* The key at which the current round over the due channels continues. Empty at the start of a round. */
+    store_key next;
     uint64_t counted; /* due channels found in this round */
     mesh_ms earliest; /* when the next round must start */
     mesh_ms due;      /* time of the next step */
     mesh_ms last;     /* time of the last step */
-    size_t logged;    /* logged messages that are not applied yet */
+    size_t logged;    /* number of ChannelPass messages that are in the log but not applied yet */
 } store_channel_passes;
 
 /* Runs a step if one is due. Fills `steps` with at most STORE_PASS_STEP_USERS messages, which the caller must append to

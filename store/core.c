@@ -26,7 +26,8 @@
 #include "store/apply/slot_rows.h"
 #include "store/core_state.h"
 
-#define TRIM_EVERY 64         /* try to compact the log whenever this many more entries can be removed */
+/* Try to compact the log each time this many additional entries have become removable. */
+#define TRIM_EVERY 64
 #define HANDOVER_EVERY_MS 500 /* retry interval of the leadership transfer during shutdown */
 
 /* ---- links ---- */
@@ -59,7 +60,9 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
         return;
     }
     if (core->up[peer] != 0) {
-        store_core_down(core, peer, now, out); /* the peer restarted and no longer expects earlier responses */
+        /* The peer was already connected, so it has restarted. Cancel the responses that its previous process was
+         * waiting for. */
+        store_core_down(core, peer, now, out);
     }
     core->up[peer] = boot != 0 ? boot : 1;
     store_group_up(core->group, peer);
@@ -82,8 +85,8 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
 
 /* ---- the turn ---- */
 
-/* Compacts the log. A restart needs only the entries whose rows are not durable yet, but a lagging replica may need
- * more. */
+/* Compacts the Raft log. It keeps the entries whose rows are not durable yet, because a restart must apply them
+ * again. It also keeps the entries that a lagging replica has asked for. */
 static void trim_log(store_core *core)
 {
     if (core->sample_ticket != 0 && store_kv_durable(core->kv) >= core->sample_ticket) {
@@ -94,10 +97,12 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* If the log is already longer than the size kept for lagging replicas, flush the rows now instead of up to a
-     * second later. Only entries with durable rows can be compacted, so during that second other replicas would
-     * compact further than this store. If one of them then became the leader, a snapshot fetched from this store
-     * would end before the leader's log starts. The receiver would need a second snapshot. */
+    /* If the log is longer than the size kept for lagging replicas, flush the rows now instead of up to a second
+     * later, so that the log can be compacted at once. (Only entries whose rows are durable can be compacted.)
+     *
+     * During that second, other replicas would compact further than this store. If one of them then became the
+     * leader, a snapshot fetched from this store would end before the leader's log starts, and the receiver would
+     * need a second snapshot. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_request_flush(core->kv, core->sample_ticket);
     }
@@ -234,8 +239,8 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
 
 /* ---- lifecycle ---- */
 
-/* Starts Raft immediately if this store has data or is the only store of its shard. Otherwise `begin` decides later,
- * based on the status of the other stores. */
+/* Starts Raft immediately if this store has data or is the only store of its shard. Otherwise the function begin()
+ * starts it in a later turn, once the status of the other stores shows whether to create a group or join one. */
 static mesh_err begin_or_wait(store_core *core, char *why, size_t why_size)
 {
     if (store_group_stores(core->group) > 1 && store_consensus_stored_id(core->kv) == 0) {

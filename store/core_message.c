@@ -17,7 +17,8 @@
 #include "store/apply/user/push.h"
 #include "store/core_state.h"
 
-#define REANNOUNCE_MS 100 /* minimum interval between leader announcements to an outdated router */
+/* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
+#define REANNOUNCE_MS 100
 
 /* Returns the highest feature level that all voters are known to support. It is the higher of two values: the lowest
  * level that the voters report now, and the level recorded in the log. A voter that is down therefore cannot lower a
@@ -33,11 +34,14 @@ static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
     const store_message_type *type = store_message_type_of(msg);
     bool sends = type->uses_outbox != NULL && type->uses_outbox(msg);
     if (store_message_type_level(msg) > known_level(core)) {
-        return FAULT_UNAVAILABLE; /* a voter runs an older release or has not reported its level */
+        /* The request needs a feature level that some voter does not support, or has not reported yet. */
+        return FAULT_UNAVAILABLE;
     }
     mesh_wide_value wide = { 0 };
     if (mesh_ring_level(core->fsm->ring) < STORE_GROUP_LEVEL_REFERENCES && mesh_wide_values_find(msg, true, &wide)) {
-        return FAULT_UNAVAILABLE; /* a node runs an older release, or the ring with the new level has not arrived yet */
+        /* The request has a value that only a higher cluster level allows. Either a node still runs an older
+         * release, or this store has not received the ring that raises the level yet. */
+        return FAULT_UNAVAILABLE;
     }
     if (!type->essential && !core->enough_space) {
         return FAULT_DISK_FULL;
@@ -71,9 +75,11 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
 }
 
-/* Returns true if the slot of msg->key belongs to another shard, because the slot is moving or the router has a
- * different slot map. The check is repeated when the request is applied, because an earlier log entry may still
- * change the owner. Appends are checked only at that point, because their users can be in several slots. */
+/* Returns true if the slot of msg->key belongs to another shard. This happens if the slot is moving or the router
+ * has a different slot map.
+ *
+ * The store checks again when it applies the request, because an earlier log entry may still move the slot. An inbox
+ * append is checked only when it is applied, because its recipients can be in several slots. */
 static bool stored_elsewhere(const store_core *core, store_kind kind, const Mesh__Msg *msg)
 {
     return kind != STORE_KIND_OTHER && msg->key[0] != '\0' && msg->body_case != MESH__MSG__BODY_APPEND &&
@@ -102,9 +108,10 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
     }
 }
 
-/* Returns the message in the form in which it is logged. Features of newer versions are enabled only if all voters
- * support them. For example, an attach is converted to the idempotent attach_once. A logged attach also carries the
- * feature level that all voters support, and applying the attach activates that level. */
+/* Returns the packed message to write to the Raft log. The leader first enables the optional features that all
+ * voters support, so that every replica applies the entry in the same way. For example, it converts an attach
+ * request to the idempotent attach_once. It also adds the voters' common feature level to an attach request;
+ * applying the request activates that level. */
 static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     Mesh__Msg form = *msg;
@@ -113,8 +120,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__InboxAck ack;
     Mesh__Begin begin;
     uint32_t level = store_group_level(core->group, core->cons);
-    /* `level` is 0 while any voter is unreachable. So that receipts keep working during that time, also accept the
-     * level recorded in the log, which all voters support. */
+    /* Enable delivery and read receipts (`marks`) if all voters support them. `level` is 0 while any voter is
+     * unreachable, so also check the level recorded in the log. Receipts then keep working during an outage. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
@@ -189,9 +196,9 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     }
 }
 
-/* Returns true if the message carries a ring epoch that is implausibly far ahead of this store's ring. An attach
- * makes its epoch the lowest one that the store accepts for the user's slot. Such an epoch would therefore lock out
- * every legitimate router. */
+/* Returns true if the message carries a ring epoch that is implausibly far ahead of this store's ring. After an
+ * attach request, the store rejects all lower epochs for the user's slot. Accepting a far too high epoch would
+ * therefore lock out every legitimate router. */
 static bool has_implausible_epoch(const store_core *core, const Mesh__Msg *msg)
 {
     const mesh_ring *ring = core->fsm->ring;
@@ -249,7 +256,9 @@ static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
         hook ? store_core_webhooks_response(core, from, msg) : store_core_push_results(core, from, msg);
-    } /* a replica that is not the leader drops the result; the next leader reassigns the job */
+        /* A replica that is not a ready leader ignores the push node's result. The next leader assigns the job again.
+         */
+    }
 }
 
 static mesh_err on_replica(store_core *core, mesh_peer from, const Mesh__Replica *msg)
@@ -297,7 +306,8 @@ static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
     store_reports_read(core->fsm, core->arena, msg->reports_read, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
-    store_leader_check(core); /* the read may have hit unreadable rows */
+    /* The read may have found corrupt rows and failed the database, so check the leader state again. */
+    store_leader_check(core);
 }
 
 static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)

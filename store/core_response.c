@@ -111,7 +111,9 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
     Mesh__Permit permit = MESH__PERMIT__INIT;
     char *user = news->user;
     permit.user = user;
-    permit.watchers = &user; /* a non-empty list tells the router that no watcher lost access */
+    /* If users only gained access to this user's presence, send a non-empty watcher list. That tells the router that
+     * no watcher lost access. */
+    permit.watchers = &user;
     permit.n_watchers = news->only_widened ? 1 : 0;
     MESH_MSG(msg, PERMIT, permit, &permit);
     msg.key = news->user;

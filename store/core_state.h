@@ -45,19 +45,22 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_log_retention *retain;
-    /* a lagging replica's request to keep the log was dropped for exceeding the limit */
+    /* True if a lagging replica asked this store to keep its log, and the request was dropped because the log
+     * exceeded the size limit. */
     bool retain_dropped;
-    store_transfer_counts transfer_counts; /* counters of sent snapshots, as last added to the stats */
+    /* The counters of sent snapshots at the time when they were last added to `stats`. */
+    store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
     store_verdict verdict;
     mesh_rand rand;
-    mesh_arena *arena;     /* scratch memory for one message or turn */
-    uint64_t *up;          /* boot ID by peer; 0 if the link is down */
-    mesh_ms *announced_at; /* by router: when a late request last caused a leader announcement */
+    mesh_arena *arena; /* scratch memory for one message or turn */
+    uint64_t *up;      /* boot ID by peer; 0 if the link is down */
+    /* Indexed by router: when this store last announced its leadership in response to a request for an earlier term. */
+    mesh_ms *announced_at;
     bool enough_space, leaving, lost_logged;
     mesh_ms next_handover;
     /* log compaction */
-    uint64_t safe_applied; /* the rows up to this index are durable */
+    uint64_t safe_applied; /* the rows written by log entries up to this index are on disk */
     /* A pending durability check: once the kv write sample_ticket is durable, so are the rows up to log index
      * sample_applied. */
     uint64_t sample_applied, sample_ticket;
@@ -69,12 +72,14 @@ struct store_core {
     /* leader state; leader.c resets all of it when leadership changes */
     uint64_t leadership; /* the last seen value of store_consensus_leadership */
     bool leads;          /* this replica is the leader */
-    bool opening_sent;   /* the entry that starts this leadership is in the batch or in the log */
-    bool ready;          /* that entry is applied, so requests can be served */
+    bool opening_sent;   /* The leader has added its first entry of this leadership to the batch or the log. */
+    bool ready;          /* The first entry of this leadership is applied, so the leader can serve requests. */
     bool ring_pending;   /* a ring change (RingSet) is in the log but not applied yet */
     /* The time since which a delivered outbox row has been waiting for deletion; MESH_NEVER if none. */
     mesh_ms done_since;
-    mesh_ms sweep_due; /* when to log the next no-op entry that drives background work; 0 if there is none */
+    /* When the leader next logs a no-op entry, whose application advances background work. 0 if no such work is
+     * pending. */
+    mesh_ms sweep_due;
     store_batch *batch;
     store_outbox *outbox;
     store_slot_move *slot_move;
@@ -88,11 +93,14 @@ struct store_core {
     size_t reads_bytes;
     uint32_t hooks_logged; /* the feature level in effect when the webhook configuration was written to the log */
     bool level_logged;     /* the entry that records STORE_GROUP_LEVEL_CONVERSATION is in the batch or log */
-    uint64_t ring_logged;  /* shards other than 0: epoch of the newest ring added to the batch */
-    /* valid only during store_core_message and store_core_turn */
+    /* On shards other than 0: the epoch of the newest ring that the leader has added to the batch. */
+    uint64_t ring_logged;
+    /* The current time and the queue of outgoing messages. Both are valid only during store_core_message and
+     * store_core_turn. */
     mesh_time now;
     mesh_out *out;
-    store_batch_entry *applying; /* the locally submitted entry being applied, with its waiters; or NULL */
+    /* The entry being applied, with the requests that wait for it. NULL unless this replica submitted the entry. */
+    store_batch_entry *applying;
 };
 
 /* ---- core_response.c ---- */
@@ -102,7 +110,7 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* Tells routers that who may see a user's presence has changed because of another user's action
+/* Tells routers that another user's action has changed the set of users who may see a user's presence
  * (store/apply/user/presence.h). It notifies the router `from`, which sent the request, and also the affected user's
  * router if that is a different one. Call it before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
@@ -135,7 +143,8 @@ void store_leader_refuse(store_core *core); /* rejects all waiting requests with
 void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
 /* Adds the store's internal messages to the batch and submits it. Returns the next deadline. */
 mesh_ms store_leader_turn(store_core *core);
-void store_leader_ring(store_core *core, const Mesh__Ring *ring); /* shards other than 0: logs a ring from a router */
+/* On shards other than 0: writes a ring that a router has sent to the Raft log. */
+void store_leader_ring(store_core *core, const Mesh__Ring *ring);
 /* Queues a read until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the queue would
  * exceed STORE_READS_MAX bytes. */
 MESH_MUST mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slice packed);
@@ -146,8 +155,8 @@ mesh_ms store_purge_turn(store_core *core); /* requires core->cons != NULL; retu
 
 /* ---- snapshot.c ---- */
 mesh_ms store_snapshot_turn(store_core *core);
-/* Handles a snapshot transfer or log hold message from another store of the shard. Errors: MESH_MALFORMED if it has
- * another type or invalid fields. */
+/* Handles a message from another store of the shard that belongs to a snapshot transfer or asks this store to keep
+ * its log. Errors: MESH_MALFORMED if the message has another type or invalid fields. */
 MESH_MUST mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Returns the index above which the log must be retained for lagging replicas, or STORE_LOG_RETENTION_NONE. core->cons
  * must not be NULL. */

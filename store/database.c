@@ -22,7 +22,7 @@
 
 #define MIB (1024 * 1024)
 #define WHY_SIZE 1024
-#define BESIDE_MAX 64 /* longest suffix that store/kv/ appends to the path */
+#define BESIDE_MAX 64 /* length of the longest suffix that store/kv/ appends to the database path */
 
 enum { STAT_FREE, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
 
@@ -65,8 +65,8 @@ struct store_database {
 
 /* ---- opening and closing ---- */
 
-/* Rejects all waiting requests before closing. The links stay up, so their senders would otherwise wait until they time
- * out. */
+/* Closes the core and the database. It first rejects all waiting requests: the links to their routers stay up, so
+ * the routers would otherwise wait until the requests time out. */
 static void close_database(store_database *d)
 {
     if (d->core != NULL) {
@@ -216,8 +216,9 @@ static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
     return err;
 }
 
-/* Schedules the next attempt to open the database. It reads the clock again, because the failed attempt may have taken
- * longer than STORE_REOPEN_MS. Attempts would otherwise run back to back, and no requests are answered during them. */
+/* Schedules the next attempt to open the database. It reads the clock again, because the failed attempt may have
+ * taken longer than STORE_REOPEN_MS. With the old time, attempts would run back to back, and the store answers no
+ * requests during an attempt. */
 static void schedule_reopen(store_database *d)
 {
     d->retry_at = mesh_clock_now().mono + STORE_REOPEN_MS;
@@ -276,8 +277,8 @@ static void quarantine_and_reopen(store_database *d, mesh_time now, const char *
     }
 }
 
-/* Stops at a log entry of a type that this version does not support. All earlier entries are applied and no part of
- * this one is, so a later version can still use the data. */
+/* Stops the process because the log has an entry of a type that this version does not support. All earlier entries
+ * are applied and no part of this one is, so a later version can still use the data. */
 static void stop_at_entry(store_database *d)
 {
     mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path,
@@ -286,7 +287,8 @@ static void stop_at_entry(store_database *d)
     fail(d, 2);
 }
 
-/* Describes an unreadable row for the log. why must hold WHY_SIZE bytes. */
+/* Returns the reason to log for corrupt data, with the name of the unreadable file if it is known. why must hold
+ * WHY_SIZE bytes. */
 static const char *describe_corruption(const store_database *d, char *why)
 {
     return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a row cannot be read";
@@ -444,7 +446,8 @@ mesh_ms store_database_turn(store_database *d, mesh_time now)
     check_error(d, now);
     check_verdict(d, now);
     check_lost(d);
-    next = d->opens != before ? now.mono : next; /* run a newly opened core at once */
+    /* If the database was reopened during this turn, schedule the new core's first turn immediately. */
+    next = d->opens != before ? now.mono : next;
     return mesh_earlier(next, d->core != NULL ? d->space_at : d->retry_at);
 }
 

@@ -66,7 +66,8 @@ static const Mesh__Msg *read_message(store_core *core, const store_read_waiting 
     mesh_arena_reset(core->arena);
     mesh_slice packed = { r->packed, r->size };
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, packed, core->arena, &message);
-    return err == MESH_OK ? (const Mesh__Msg *)message : NULL; /* cannot fail: it was unpacked before */
+    /* Unpacking cannot fail, because the same bytes were unpacked when the read arrived. */
+    return err == MESH_OK ? (const Mesh__Msg *)message : NULL;
 }
 
 /* Removes and returns the oldest waiting read. */
@@ -271,7 +272,8 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
 static void applied_own(store_core *core, uint64_t index)
 {
     if (!core->ready) {
-        become_ready(core); /* loads the outbox from its rows, including any row of this entry */
+        /* This also loads the outbox from the database, including any outbox row that this entry wrote. */
+        become_ready(core);
     } else {
         store_outbox_enqueue(core->outbox, index, core->now, core->out);
     }
@@ -403,8 +405,9 @@ static mesh_ms log_passes(store_core *core)
     return store_channel_passes_deadline(&core->passes);
 }
 
-/* Background conversion of inbox rows advances only when a log entry is applied (store/apply/user/inbox_sweep.h).
- * This function logs no-ops while such work remains, so that it also finishes on an idle shard. */
+/* Logs no-op entries while the background conversion of inbox rows (store/apply/user/inbox_sweep.h) has work left.
+ * The conversion advances only when a log entry is applied, so it would otherwise never finish on an idle shard.
+ * Returns the next deadline. */
 static mesh_ms log_sweep(store_core *core)
 {
     if (!store_inbox_sweep_pending(core->fsm) || store_kv_full(core->kv)) {
@@ -470,8 +473,8 @@ static void submit(store_core *core)
         uint64_t index;
         mesh_slice payload = store_batch_submit(core->batch, core->now.wall);
         if (store_consensus_submit(core->cons, payload, core->now, &index) != MESH_OK) {
-            /* Leadership is being transferred. Put the entry back; its requests are rejected when this leadership
-             * ends. */
+            /* Raft rejected the entry because leadership is being transferred. Return the entry to the batch. Its
+             * requests are rejected when this replica stops being the leader. */
             store_batch_recall(core->batch);
             break;
         }

@@ -14,8 +14,8 @@ typedef struct lease {
     bool live;
     uint64_t boot;
     mesh_ms until;
-    /* reported: the router has reported `level`. incomplete: the router was still waiting for some peer's feature
-     * level. */
+    /* reported: the router has reported its feature level, which is stored in `level`. incomplete: when it did so,
+     * the router was still waiting for the feature level of one of its peers. */
     bool reported, incomplete;
     uint32_t level;
 } lease;

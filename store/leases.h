@@ -19,7 +19,8 @@
 
 typedef struct store_leases store_leases;
 
-/* `peers` holds the levels of this store's own peers, or is NULL. All arguments are borrowed. */
+/* `peers` holds the feature levels that the nodes connected to this store have reported, or is NULL. All arguments
+ * are borrowed. */
 store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring, const mesh_peer_levels *peers);
 void store_leases_destroy(store_leases **leases_p);
 

@@ -29,7 +29,8 @@ static mesh_ms renew(store_core *core, mesh_ms step)
         f->merging = true;
         return step;
     }
-    f->asked = false; /* more text was deleted after the no-op, so another one is needed */
+    /* More text was deleted after the leader's no-op entry, so the next attempt must append another no-op. */
+    f->asked = false;
     return RETRY_MS;
 }
 

@@ -25,8 +25,8 @@
 
 #include "mesh/clock.h"
 
-/* store.forget_s is divided into this many intervals, of which a purge needs at most five. It needs five if text is
- * deleted right after step 2 and a lagging replica then delays step 3. */
+/* store.forget_s is divided into this many intervals. A purge needs at most five of them. The worst case is text
+ * that is deleted right after step 2 above, when a lagging replica also delays step 3. */
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {

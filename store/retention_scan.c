@@ -13,8 +13,8 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
-/* The scan moves on after this many consecutive Expire messages for the same data have deleted nothing. It does not
- * give up at once, because other messages in the same log entry can make an Expire ineffective. */
+/* The scan moves on to the next row after this many consecutive Expire messages for the same data have deleted
+ * nothing. One attempt is not enough, because other messages in the same log entry can make an Expire ineffective. */
 #define TRIES 3
 
 static const char tables[] = "chx"; /* key prefixes of chats, users and copied entries, in Mesh__ExpireWhat order */
@@ -125,7 +125,9 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     if (before > 0 && is_expired(f, &key, before)) {
         return true;
     }
-    f->first = row->cleanup_steps; /* changes with each step, as the oldest seq does during expiry */
+    /* For a cleanup, track progress by the number of cleanup steps instead of the oldest seq. should_log compares
+     * this value between attempts. */
+    f->first = row->cleanup_steps;
     return store_cleanup_is_due(row, f->now_ms);
 }
 
@@ -242,7 +244,8 @@ static void tick(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh
 /* Returns the time of the next scan step or tick. */
 static mesh_ms next_deadline(store_retention_scan *e, mesh_time now)
 {
-    mesh_ms latest = now.wall + STORE_RETENTION_SCAN_EVERY_MS; /* the clock may have been set back */
+    /* Cap the deadlines at one scan interval from now, because the wall clock may have been set back. */
+    mesh_ms latest = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
     e->tick_due = mesh_earlier(e->tick_due, latest);
     if (tables[e->table] != '\0') {
         return e->look;
@@ -264,7 +267,8 @@ mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_a
     if (now.mono < next) {
         return next;
     }
-    if (e->tick_due <= now.wall) { /* tick also during a scan, because a scan may take hours */
+    /* Check for a due tick even while a scan is running, because a scan may take hours. */
+    if (e->tick_due <= now.wall) {
         tick(e, now, arena, msg);
         e->logging = true;
         return MESH_NEVER;

@@ -41,8 +41,8 @@ typedef struct serve {
 
 /* ---- between link and core ---- */
 
-/* Handles drain, the only operator command that needs no database. Other commands get here only while the database is
- * closed, and are rejected. */
+/* Handles the operator command `drain`, the only one that needs no database. Other commands reach this function only
+ * while the database is closed, and it rejects them. */
 static void on_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     static char closed[] = "the database is closed";
@@ -119,7 +119,8 @@ static bool is_inproc(const serve *s)
     return strncmp(s->node->endpoint, "inproc://", 9) == 0;
 }
 
-/* In `parley serve`, all nodes stop together. The routers need this store while they drain, so it stops last. */
+/* Advances the shutdown state after a stop signal. In `parley serve`, all nodes receive the signal together. The
+ * store then uses a longer grace period, because the routers need it while they drain. */
 static void check_stop(serve *s, mesh_time now)
 {
     if (s->state == SERVE_RUN && mesh_loop_stopping()) {
@@ -187,7 +188,8 @@ static int start(serve *s)
         .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
     };
     mesh_peer_levels_init(&s->levels, s->conf, mesh_clock_now());
-    if (strncmp(s->node->endpoint, "inproc://", 9) == 0) { /* every node runs in this process */
+    if (strncmp(s->node->endpoint, "inproc://", 9) == 0) {
+        /* All nodes run in this process, so they all have this build's feature level. */
         for (mesh_peer peer = 0; peer < mesh_conf_nodes(s->conf); peer++) {
             mesh_peer_levels_set(&s->levels, peer, STORE_GROUP_LEVEL);
         }

@@ -20,7 +20,7 @@ struct store_slot_move {
     mesh_buf rows;
     /* the outgoing slot */
     mesh_slot slot; /* MESH_SLOTS if none */
-    uint64_t move;  /* how often that slot has moved (store/apply/model/slot_move_state.h) */
+    uint64_t move;  /* The slot's move number: how many times it has moved (store/apply/model/slot_move_state.h). */
     mesh_buf after; /* the target shard has all rows up to this key */
     bool whole;     /* the target shard has all rows */
     uint64_t corr;  /* correlation ID of the pending request; 0 if none */
@@ -28,9 +28,11 @@ struct store_slot_move {
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
-    /* A slot has arrived whose pending deliveries (table 'w') may not all have been moved into the outbox yet. */
+    /* True if a slot that arrived from another shard may still have pending deliveries (table 'w') that must be
+     * moved into the outbox. */
     bool owed;
-    /* periodic check that the slot map assigns the slots received from other shards to this shard */
+    /* The remaining fields drive a periodic check of the slot map. The map must assign to this shard every slot that
+     * the shard has received. */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
     uint64_t map_epoch; /* ring epoch at the last check */
     mesh_slot map_at;   /* the slot at which the next check starts */
@@ -99,7 +101,7 @@ static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
         unsigned slot = key.size > STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
         if (slot < MESH_SLOTS && store_fsm_owns(slot_move->fsm, (mesh_slot)slot)) {
             found = (mesh_slot)slot;
-        } else if (slot + 1 < MESH_SLOTS) { /* skip a slot that is leaving or arriving */
+        } else if (slot + 1 < MESH_SLOTS) { /* This slot is still leaving or arriving, so seek past its rows. */
             store_key next;
             store_key_slot_rows(&next, 'w', (mesh_slot)(slot + 1));
             store_kv_iter_seek(it, store_key_slice(&next));
@@ -248,7 +250,7 @@ static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out
 
 static mesh_ms turn_maps(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out)
 {
-    /* Skip the first check, because an updated slot map may be on its way. */
+    /* On the first call, only schedule the check. This store may be about to receive an updated slot map. */
     bool first = slot_move->map_due == MESH_NEVER;
     uint64_t epoch = mesh_ring_epoch(slot_move->fsm->ring);
     if (first || now.mono >= slot_move->map_due || epoch != slot_move->map_epoch) {

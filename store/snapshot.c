@@ -46,12 +46,15 @@ static void begin(store_core *core)
     if (!store_consensus_needs_snapshot(core->cons, &manifest, &leader)) {
         return;
     }
-    if (core->fsm->applied >= manifest.index) { /* the rows are recent enough; only the log is missing */
+    if (core->fsm->applied >= manifest.index) {
+        /* This replica's rows are already as recent as the offered snapshot, so nothing needs to be fetched. Replace
+         * only its log. */
         store_kv_batch *batch = store_kv_batch_new();
         store_consensus_install_put(core->cons, core->kv, batch);
         mesh_err err = store_kv_wait(core->kv, store_kv_write(core->kv, batch, true));
         store_kv_batch_destroy(&batch);
-        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_CONTINUE; /* on failure, see store_core_error */
+        /* If the write failed, store_core_error reports the error to the caller. */
+        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_CONTINUE;
         return;
     }
     if (core->path == NULL) {
@@ -97,10 +100,13 @@ static uint64_t needed_log(const store_core *core, bool *copies_p)
     *copies_p = false;
     if (core->cons != NULL && store_consensus_needs_snapshot(core->cons, &manifest, &leader)) {
         *copies_p = true;
-        return manifest.index; /* the snapshot is installed at this index, even if its rows are newer */
+        /* The replica needs the log after the offered snapshot's index, even if the fetched rows turn out to be
+         * newer. */
+        return manifest.index;
     }
-    /* Do not check whether this replica is a member: its Raft configuration may come from a snapshot taken before it
-     * joined. The other stores verify that the sender belongs to the shard. */
+    /* Ask for the log until this replica has caught up with its leader. Do not check whether it is a member, because
+     * its Raft configuration may come from a snapshot that was taken before it joined. The other stores verify that
+     * the sender belongs to the shard. */
     bool none = core->cons == NULL || store_consensus_follows(core->cons);
     return none ? 0 : store_consensus_last_index(core->cons);
 }

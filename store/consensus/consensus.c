@@ -1,9 +1,9 @@
-/* Drives the Raft core: submits new entries, reports completed disk writes, compacts the log and exposes the replica's
- * status. The store's core calls it in every turn.
+/* Drives the Raft core (libraft's raft_step): submits new entries, reports completed disk writes, compacts the log
+ * and exposes the replica's status. store/core.c calls this module in every turn.
  *
- * After a kv error the Raft core is no longer stepped, so an entry that is not durable never commits here. It is also
- * not stepped while this replica waits for a snapshot, because it would neither vote nor append until the snapshot is
- * installed. */
+ * libraft receives no more events after a database error, so an entry that is not durable never commits here. It
+ * also receives none while this replica waits for a snapshot, because it would neither vote nor append until the
+ * snapshot is installed. */
 #include "store/consensus/consensus.h"
 
 #include <assert.h>
@@ -96,9 +96,9 @@ static void report_trimmed(store_consensus *cons, mesh_time now)
 
 /* Returns when libraft needs its next timeout event, which may be in the past.
  *
- * A leader gets at most one timeout per heartbeat interval. libraft computes a leader's deadline from all members,
- * including those to which it sends nothing, so the deadline may never advance. Following it would fire timeouts
- * continuously, and slow followers would be treated as unreachable. */
+ * On a leader, the result is at least one heartbeat interval after the previous timeout. libraft computes a leader's
+ * deadline from all members, including those to which it sends nothing, so that deadline may never advance. Without
+ * the minimum interval, timeouts would fire continuously and libraft would treat slow followers as unreachable. */
 static mesh_ms due(const store_consensus *cons)
 {
     bool leads = store_consensus_leader(cons);
@@ -166,12 +166,11 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
     cons->snapshot_ticket = store_kv_write(cons->kv, cons->batch, true);
 }
 
-/* Returns the snapshot index to use for a log compaction. It is `applied`, lowered if necessary so that n log
- * entries remain after it.
+/* Returns the snapshot index to use for a log compaction: `applied`, lowered if necessary so that n log entries
+ * remain after it.
  *
- * libraft requires a higher snapshot index for every compaction. An idle store writes no new entries, so it could
- * run out of indexes and be unable to purge deleted text from its log. The last n indexes are reserved for that
- * purpose. */
+ * libraft requires a higher snapshot index for every compaction, and an idle store writes no new entries. Leaving n
+ * indexes unused lets an idle store compact n more times, which it must do to purge deleted text from its log. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));
@@ -180,7 +179,9 @@ static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now)
 {
     (void)now;
-    applied = spare(cons, 2, applied); /* reserve two snapshot indexes for later purges (store_consensus_cut) */
+    /* Leave the last two indexes unused, so that store_consensus_cut can still compact the log to purge deleted
+     * text. */
+    applied = spare(cons, 2, applied);
     if (!may_cut(cons, applied)) {
         return;
     }
@@ -211,11 +212,11 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
     if (first <= cons->log.first) {
         return true;
     }
-    /* Keep the snapshot index below the last entry, so that one more compaction is possible without a new entry. It
-     * may be needed because the entries after `first` can also contain deleted text.
+    /* Keep the snapshot index below the last entry, so that one more compaction is possible without a new entry.
+     * That compaction may be needed because the entries after `first` can also contain deleted text.
      *
-     * If the last entry is a membership change, the snapshot must include it. The next compaction then waits for a
-     * new entry, which is written within an hour. */
+     * If the last entry is a membership change, the snapshot must include it, so `applied` is used unchanged. The
+     * next compaction then has to wait for a new entry, which is written within an hour. */
     uint64_t spared = first < cons->log.last ? spare(cons, 1, applied) : applied;
     applied = may_cut(cons, spared) ? spared : applied;
     if (first > applied || !may_cut(cons, applied)) {

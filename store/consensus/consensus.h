@@ -27,15 +27,17 @@
 #include "mesh/clock.h"
 #include "store/kv/kv.h"
 
-#define STORE_PIPELINE 4      /* maximum uncommitted entries; the owner batches further writes meanwhile */
+/* Maximum number of uncommitted entries. At this limit, the leader collects further writes in its next batch. */
+#define STORE_PIPELINE 4
 #define STORE_ELECTION_MS 300 /* election timeout, randomized between one and two times this value */
-/* Limit on the bytes of committed entries delivered to the owner per turn. Applying entries takes time, and a replica
- * that stays silent for too long is presumed dead. */
+/* Limit on the bytes of committed entries that are passed to the state machine per event loop turn. Applying entries
+ * blocks the event loop, and the other replicas treat a replica that stays silent for too long as dead. */
 #define STORE_DELIVER_MAX (64u * 1024)
-#define STORE_HEARTBEAT_MS 50        /* heartbeat interval of the leader */
-#define STORE_MEMBERS_MAX 16         /* maximum members of a group, including non-voters */
-#define STORE_CONFIRMED_SAVE_MS 1000 /* minimum interval between disk writes of the store_confirmed list */
-#define STORE_ADDRESS_SIZE 256       /* buffer size for a replica's address, including the NUL */
+#define STORE_HEARTBEAT_MS 50 /* heartbeat interval of the leader */
+#define STORE_MEMBERS_MAX 16  /* maximum members of a group, including non-voters */
+/* Minimum interval between disk writes of the replicas' confirmed indexes (see store_confirmed). */
+#define STORE_CONFIRMED_SAVE_MS 1000
+#define STORE_ADDRESS_SIZE 256 /* buffer size for a replica's address, including the NUL */
 /* Maximum payload size. A message with one such entry still fits in MESH_MSG_MAX. */
 #define STORE_LOG_ENTRY_MAX (1020u * 1024)
 #define STORE_APPEND_SOFT_MAX (256u * 1024) /* entry bytes per message; a larger entry is sent alone */
@@ -67,9 +69,9 @@ typedef struct store_replica_role {
  * but must not block or call store_consensus_*. */
 typedef void store_send(void *arg, uint64_t to, const char *to_address, const Mesh__Raft *msg);
 
-/* Delivers a committed entry. payload is valid only during the call. own is true if this replica submitted the entry
- * during its current leadership. The only mutating function of this module that the callback may call is
- * store_consensus_submit. */
+/* Callback that passes a committed entry to the state machine. payload is valid only during the call. own is true if
+ * this replica submitted the entry during its current leadership. The callback may call store_consensus_submit, but
+ * no other function that modifies the store_consensus. */
 typedef void store_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
 
 typedef struct store_consensus_conf {
@@ -112,7 +114,8 @@ MESH_MUST mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payl
  * call committed. Errors: MESH_MALFORMED if no correct replica would send the message; MESH_STALE if it is outdated,
  * addressed to another replica, or this replica currently accepts no messages; the error that failed the kv. */
 MESH_MUST mesh_err store_consensus_receive(store_consensus *cons, const Mesh__Raft *msg, mesh_time now);
-/* Advances Raft. Call it when the kv has made progress and at the deadline. May call committed. */
+/* Processes completed disk writes and timeouts, and passes newly committed entries to the `committed` callback. Call
+ * it when the database has completed a write, and at the time that store_consensus_deadline returns. */
 void store_consensus_step(store_consensus *cons, mesh_time now);
 mesh_ms store_consensus_deadline(const store_consensus *cons);
 /* Compacts the log, but not beyond the index `applied`, whose rows must be durable. It keeps at least
@@ -160,16 +163,18 @@ uint64_t store_consensus_min_catch_up_index(const store_consensus *cons);
 /* Returns the approximate size in bytes of the log entries after index. The error is at most
  * store_consensus_conf.trail / STORE_LOG_MARKS. */
 uint64_t store_consensus_log_bytes(const store_consensus *cons, uint64_t index);
-uint64_t store_consensus_log_written(const store_consensus *cons); /* total bytes of all entries since the open */
+/* Returns the total size in bytes of the entries that were loaded or appended since store_consensus_open. */
+uint64_t store_consensus_log_written(const store_consensus *cons);
 /* Returns true if the entries after index exceed the size that is kept for lagging replicas
  * (store_consensus_conf.trail). Compaction would then delete the oldest of them, unless a replica has asked to keep
  * them. */
 bool store_consensus_log_is_long(const store_consensus *cons, uint64_t index);
-/* Returns true if this replica is the leader, or has caught up with its leader's commit index at least once since the
- * open. */
+/* Returns true if this replica is the leader, or has caught up with its leader's commit index at least once since
+ * store_consensus_open. */
 bool store_consensus_follows(const store_consensus *cons);
-/* Returns the index up to which all entries have been processed: delivered to the owner or, like membership changes,
- * handled internally. It equals the commit index when nothing is left to apply. */
+/* Returns the index up to which all entries have been processed. An entry is processed once it was passed to the
+ * state machine or, like a membership change, handled by this module. The result equals the commit index when
+ * nothing is left to apply. */
 uint64_t store_consensus_done(const store_consensus *cons);
 /* Returns the match index of a replica: the last entry of this leader's log that it has acknowledged. Returns 0 if it
  * is unknown or this replica is not the leader. */
@@ -274,7 +279,8 @@ typedef struct store_raft_summary {
     uint64_t last;          /* the higher of its last log index and its applied index */
     /* highest index known to be committed; the status of later entries is unknown */
     uint64_t proven;
-    unsigned voters;                  /* voters in the last configuration of the log; 0 if there is none */
+    /* number of voters in the log's last configuration; 0 if the log has no configuration */
+    unsigned voters;
     bool alone;                       /* the replica is the only voter, so all its entries are committed */
     char address[STORE_ADDRESS_SIZE]; /* its address in the last configuration; "" if it is not a member */
 } store_raft_summary;

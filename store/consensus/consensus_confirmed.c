@@ -58,7 +58,8 @@ static store_confirmed *add(store_consensus *cons)
             cons->confirmed[kept++] = cons->confirmed[i];
         }
     }
-    assert(kept < STORE_MEMBERS_MAX); /* the replica being added is a member but is not listed yet */
+    /* There is room for one more item, because the replica being added is a member that is not listed yet. */
+    assert(kept < STORE_MEMBERS_MAX);
     cons->n_confirmed = kept + 1;
     return &cons->confirmed[kept];
 }
@@ -82,8 +83,8 @@ void store_consensus_update_confirmed(store_consensus *cons)
     uint64_t commit = raft_commit_index(&cons->raft);
     for (unsigned i = 0; i < cons->raft.configuration.n; i++) {
         uint64_t id = cons->raft.configuration.servers[i].id;
-        /* For the leader itself, use its last durable index: followers can commit an entry before it is on the leader's
-         * disk. */
+        /* For the leader itself, use the last index that is on its own disk. The commit index can be higher, because
+         * the followers alone can form the majority that commits an entry. */
         uint64_t index = id == cons->raft.id ? cons->raft.last_stored : store_consensus_match(cons, id);
         store_consensus_learn(cons, id, mesh_min(index, commit));
     }

@@ -375,7 +375,8 @@ void consensus_log_clear(store_kv *kv, store_kv_batch *batch)
         store_kv_batch_delete(batch, store_kv_iter_key(it));
     }
     mesh_err err = store_kv_iter_status(it);
-    (void)err; /* if an unreadable entry remains, the next start rejects the database */
+    /* Ignoring a read error is safe: if an unreadable entry stays in the log, the next start rejects the database. */
+    (void)err;
     store_kv_iter_destroy(&it);
 }
 

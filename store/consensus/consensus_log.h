@@ -35,7 +35,7 @@ typedef struct consensus_entry {
     mesh_slice payload;
 } consensus_entry;
 
-typedef struct consensus_note { /* metadata about the entry at index */
+typedef struct consensus_note { /* one item of in-memory metadata about a log entry */
     uint64_t index;
     /* In the lists `terms` and `changes`: the entry's term. In `marks`: the value of consensus_log.bytes before the
      * entry. */

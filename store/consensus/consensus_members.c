@@ -53,7 +53,8 @@ bool consensus_conf_check(mesh_slice bytes)
         rest = (mesh_slice){ rest.data + size, rest.size - size };
     }
     struct raft_buffer buf = { (void *)(uintptr_t)bytes.data, bytes.size };
-    if (!ok || !is_padding(rest) || raft_configuration_decode(&buf, &c) != 0) { /* rejects duplicate members */
+    /* libraft's decoder rejects duplicate members. */
+    if (!ok || !is_padding(rest) || raft_configuration_decode(&buf, &c) != 0) {
         return false;
     }
     unsigned voters = 0;
@@ -93,7 +94,8 @@ struct raft_buffer consensus_conf_first(const store_consensus_conf *conf)
     assert(conf->n_group <= STORE_MEMBERS_MAX);
     uint64_t last = 0;
     bool has_own = false;
-    for (size_t i = 0; i < conf->n_group; i++) { /* sort by Raft ID: all replicas must produce identical bytes */
+    /* Add the members in Raft ID order, because all replicas must encode identical bytes. */
+    for (size_t i = 0; i < conf->n_group; i++) {
         const store_replica *next = NULL;
         for (size_t j = 0; j < conf->n_group; j++) {
             const store_replica *r = &conf->group[j];
@@ -206,8 +208,8 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             differ++;
         }
     }
-    /* If only one voter remains, it must be the current leader. Any other sole voter would elect itself without
-     * starting a new term. */
+    /* If the change leaves only one voter, allow it only if that voter is the current leader. Any other replica that
+     * became the sole voter would elect itself without starting a new term. */
     const store_replica_role *own = find(list, n, cons->raft.id);
     bool stays = voters > 1 || (own != NULL && own->role == STORE_VOTER);
     return differ <= 1 && stays ? differ : SIZE_MAX;
@@ -220,7 +222,8 @@ static mesh_err submit_own(store_consensus *cons, enum raft_entry_type type, str
     event.submit.entries = &entry;
     event.submit.n = 1;
     mesh_err err = consensus_step(cons, &event, now);
-    raft_free(buf.base); /* the entry was copied to the log or rejected */
+    /* Raft has either copied the entry to the log or rejected it, so the buffer is no longer needed. */
+    raft_free(buf.base);
     return err;
 }
 
@@ -277,7 +280,9 @@ mesh_err store_consensus_change(store_consensus *cons, const store_replica_role 
     if (err != MESH_OK || differ == 0) {
         return err;
     }
-    struct raft_configuration c; /* keep the order of members, because libraft addresses them by position */
+    /* Build the new configuration with the existing members in their current order, because libraft refers to
+     * members by position. */
+    struct raft_configuration c;
     raft_configuration_init(&c);
     for (unsigned i = 0; i < cons->raft.configuration.n; i++) {
         const struct raft_server *s = &cons->raft.configuration.servers[i];

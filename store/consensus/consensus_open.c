@@ -84,7 +84,8 @@ static mesh_err start(store_consensus *cons, const consensus_hard *hard, mesh_ti
     event.start.start_index = cons->log.first;
     event.start.entries = start_entries(cons);
     event.start.n_entries = (unsigned)n;
-    /* entry 1 is committed by definition: all members start with it */
+    /* Delivery of committed entries resumes after the snapshot index. Without a snapshot it resumes after entry 1,
+     * the initial configuration, which counts as committed because all members start with it. */
     cons->passed = cons->snapshot.index > 0 ? cons->snapshot.index : cons->log.last > 0 ? 1 : 0;
     mesh_err err = consensus_step(cons, &event, now);
     free_entries(event.start.entries, n);
@@ -95,7 +96,8 @@ static mesh_err start(store_consensus *cons, const consensus_hard *hard, mesh_ti
 static const char *check_loaded(const store_consensus *cons, const consensus_hard *hard, uint64_t applied)
 {
     bool has_log = cons->log.last >= cons->log.first || cons->snapshot.index > 0;
-    /* A replica may lack a log only if it has just joined, so it cannot have voted or applied anything. */
+    /* Only a replica that has just joined its group has no log. If this replica has voted or applied entries, it
+     * must have had a log and lost it. */
     if (!has_log && (hard->voted_for != 0 || applied > 0)) {
         return "the log is missing";
     }
@@ -168,7 +170,8 @@ static mesh_err load_old(store_consensus *cons, consensus_hard *hard, uint64_t a
         err = MESH_CORRUPT;
     }
     err = err == MESH_OK ? check_applied(cons, applied, why, why_size) : err;
-    /* The log files do not exist yet if the database comes from an older version, a restore or a snapshot. */
+    /* Create the Raft log files if the database has none yet. That is the case if it comes from an older version, a
+     * restore or a snapshot. */
     if (err == MESH_OK && !store_kv_log_begun(cons->kv)) {
         err = begin_log(cons, hard);
         snprintf(why, why_size, "cannot write: %s", mesh_err_name(err));
@@ -217,9 +220,10 @@ static void init_core(store_consensus *cons, const store_consensus_conf *conf, u
     raft_seed(&cons->raft, (unsigned)conf->seed);
     raft_set_election_timeout(&cons->raft, (unsigned)election_ms);
     raft_set_heartbeat_timeout(&cons->raft, (unsigned)cons->heartbeat_ms);
-    /* After the leader offers a snapshot to a replica, it ignores that replica until the replica reports the
-     * snapshot as installed or this timeout expires. A replica that comes back with an older snapshot therefore
-     * waits for the timeout. A short timeout is cheap, because an offer contains only the snapshot's metadata. */
+    /* Set a short timeout for snapshot offers. After the leader offers a snapshot to a replica, it ignores that
+     * replica until the replica reports the snapshot as installed or the timeout expires. A replica that restarts
+     * with an older snapshot therefore has to wait for the timeout. Repeating an offer is cheap, because it contains
+     * only the snapshot's metadata. */
     raft_set_install_snapshot_timeout(&cons->raft, (unsigned)(INSTALL_TIMES * election_ms));
     raft_set_max_inflight_entries(&cons->raft, STORE_APPEND_ENTRIES);
     raft_set_pre_vote(&cons->raft, true);

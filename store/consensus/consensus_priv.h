@@ -40,7 +40,8 @@ typedef struct consensus_own { /* a locally submitted entry that has not been de
 
 struct store_consensus {
     struct raft raft;
-    struct raft_update update; /* must outlive each call, because raft_close writes to it */
+    /* The output of the last raft_step call. It cannot be a local variable, because raft_close still writes to it. */
+    struct raft_update update;
     store_kv *kv;
     store_kv_batch *batch;
     char *cluster;
@@ -58,8 +59,10 @@ struct store_consensus {
     uint64_t passed, applied;
     uint64_t snapshot_ticket; /* kv write ticket of the log compaction in progress; 0 if none */
     consensus_snapshot snapshot;
-    bool follows; /* has caught up with the leader's commit index at least once since the open */
-    /* The applied index may exceed the last log index, after a snapshot install. Stored as the row \0I. */
+    /* True if this replica has caught up with the leader's commit index at least once since store_consensus_open. */
+    bool follows;
+    /* True while the applied index may exceed the last log index, as it can after a snapshot install. The flag is
+     * stored on disk as the row \0I. */
     bool ahead;
     bool delivering;  /* consensus_deliver is running */
     size_t delivered; /* bytes of committed entries passed to the state machine since the last step */
@@ -69,8 +72,9 @@ struct store_consensus {
     /* Leader only: the log index that must be delivered before all entries of earlier leaders are known to be
      * applied. */
     uint64_t ready_at;
-    bool led;           /* this replica was the leader after the last event */
-    uint64_t caught_up; /* a member that already had the whole log when its catch-up was requested; 0 if none */
+    bool led; /* this replica was the leader after the last event */
+    /* Raft ID of a member that already had the whole log when its catch-up was requested; 0 if there is none. */
+    uint64_t caught_up;
     bool needs_snapshot;
     consensus_snapshot wanted; /* metadata of the snapshot to install */
     char *wanted_from;         /* the address of the leader that offered it */

@@ -18,7 +18,7 @@
 
 #define TERM_MAX (1ull << 48) /* upper bound for received terms: never reached in practice, and safe from overflow */
 #define INDEX_MAX (1ull << 56)
-#define RESULT_VERSION 2 /* the versions that libraft 0.22.1 writes into its own messages */
+#define RESULT_VERSION 2 /* The message format versions that libraft 0.22.1 writes into its own messages. */
 #define VOTE_VERSION 2
 
 /* ---- stateless validation ---- */
@@ -98,7 +98,8 @@ static mesh_err check_voted(const store_consensus *cons, const Mesh__Raft *msg)
     if (raft_state(consensus_core(cons)) != RAFT_CANDIDATE) {
         return MESH_STALE;
     }
-    /* a candidate requests votes for its current term, or pre-votes for the next one */
+    /* Reject a vote that is granted for a term that this replica cannot have requested. A candidate requests votes
+     * for its current term and pre-votes for the next one. */
     return msg->granted && msg->term > raft_current_term(&cons->raft) + 1 ? MESH_MALFORMED : MESH_OK;
 }
 
@@ -224,7 +225,8 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (batch != NULL && (cons->update.flags & (unsigned)(RAFT_UPDATE_ENTRIES)) != 0) {
-        /* The log has made its own copy of the entries. If libraft rejects the entries, it frees `batch` itself. */
+        /* Free the payloads only if libraft accepted the entries, because the log then has its own copy. If libraft
+         * rejects the entries, it frees `batch` itself. */
         raft_free(batch);
     }
     return err;
@@ -253,7 +255,9 @@ static mesh_err on_append(store_consensus *cons, const Mesh__Raft *msg, mesh_tim
     if (change && from > 0) {
         mesh_err err = commit_pending_configuration(cons, msg, from, now);
         if (err != MESH_OK || consensus_term_of(cons, from) != msg->index_term) {
-            return err; /* libraft rejected the empty message, so it would reject the full one too */
+            /* libraft rejected the AppendEntries without entries that commit_pending_configuration passed to it, so
+             * it would also reject the same message with its entries. */
+            return err;
         }
     }
     mesh_err err = feed_entries(cons, msg, from, now);
@@ -283,7 +287,8 @@ static mesh_err on_appended(store_consensus *cons, const Mesh__Raft *msg, mesh_t
     r->term = msg->term;
     r->rejected = msg->rejected;
     r->last_log_index = msg->index;
-    /* The rejection may be late, and the replica may have acknowledged more entries since sending it. */
+    /* For a rejection, report at least the index that the follower has already acknowledged. The rejection may have
+     * been delayed, and the follower may have acknowledged more entries since sending it. */
     if (msg->rejected > 0) {
         r->last_log_index = mesh_max(msg->index, store_consensus_match(cons, msg->from));
     }
@@ -311,7 +316,8 @@ static mesh_err on_vote(store_consensus *cons, const Mesh__Raft *msg, mesh_time 
         self->role = RAFT_VOTER;
     }
     if (role != RAFT_VOTER && now.mono - cons->leader_sent_at >= cons->raft.election_timeout) {
-        /* The leader has stopped sending. libraft still follows it and would refuse to vote, so override that. */
+        /* The leader has been silent for an election timeout. libraft still follows that leader on a non-voter and
+         * would refuse to vote. Setting disrupt_leader makes it consider the request anyway. */
         v->disrupt_leader = true;
     }
     mesh_err err = feed(cons, msg, &m, now);

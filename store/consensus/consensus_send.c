@@ -24,7 +24,8 @@ static size_t put_entries(store_consensus *cons, Mesh__Raft *msg, uint64_t n, si
     while (k < n && k < STORE_APPEND_ENTRIES) {
         consensus_entry entry;
         if (consensus_entry_get(cons, msg->index + 1 + k, &row, &entry) != MESH_OK) {
-            /* The entry was compacted, so send fewer entries. The response tells libraft how many arrived. */
+            /* The entry is no longer in the log because of a compaction, so send only the entries before it. The
+             * follower's response tells libraft how many arrived. */
             break;
         }
         if (k > 0 && (entry.type == RAFT_CHANGE || bytes + entry.payload.size > STORE_APPEND_SOFT_MAX)) {
@@ -77,7 +78,9 @@ static void send_install(store_consensus *cons, const struct raft_message *m, Me
 {
     const struct raft_install_snapshot *i = &m->install_snapshot;
     if (i->last_index != cons->snapshot.index) {
-        return; /* a newer snapshot is being written; libraft offers it once it is durable */
+        /* Skip this outdated offer. A newer snapshot is being written, and libraft offers that one once it is
+         * durable. */
+        return;
     }
     msg->kind = MESH__RAFT_KIND__RAFT_INSTALL;
     msg->term = i->term;

@@ -35,7 +35,8 @@ static mesh_err save_hard(store_consensus *cons)
 static void save_entries(store_consensus *cons)
 {
     uint64_t index = cons->update.entries.index;
-    bool keep = cons->raft.configuration.n > 1; /* a single member does not replicate, so it needs no cache */
+    /* Cache the entries only if the group has other members to replicate them to. */
+    bool keep = cons->raft.configuration.n > 1;
     consensus_log_cut_tail(&cons->log, index, cons->batch);
     consensus_cache_cut(&cons->cache, index);
     for (unsigned i = 0; i < cons->update.entries.n; i++) {
@@ -46,7 +47,8 @@ static void save_entries(store_consensus *cons)
             consensus_cache_put(&cons->cache, index + i, e->term, (uint8_t)e->type, payload);
         }
     }
-    /* A write in flight may include entries that are replaced now. They must not be reported as durable. */
+    /* Earlier disk writes that are still in progress may contain entries that were just replaced. Lower their last
+     * index, so that their completion does not report the replacing entries as durable. */
     for (consensus_flight *f = cons->flights; f != NULL; f = f->next) {
         f->last = mesh_min(f->last, index - 1);
     }
@@ -95,10 +97,11 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     event->time = (raft_time)cons->now;
     cons->update = (struct raft_update){ 0 };
     int rc = raft_step(&cons->raft, event, &cons->update);
-    /* execute the update even if the event was rejected: the term may have risen */
+    /* Execute the update even if libraft rejected the event, because the event may still have raised the term. */
     mesh_err err = execute_update(cons);
     if (asks(cons, RAFT_UPDATE_ENTRIES) && cons->update.entries.batch == &cons->raft.barrier) {
-        /* Free the barrier entry, which libraft allocated itself. All other entries belong to the callers. */
+        /* Free the barrier entry, which libraft allocated itself. Any other entry is freed by the code that passed
+         * it to libraft. */
         raft_free(cons->raft.barrier.batch);
     }
     note_role(cons);
@@ -180,7 +183,8 @@ static bool deliver_one(store_consensus *cons, uint64_t index)
         own_free(own_take_first(cons));
     }
     if (cons->own != NULL && cons->own->index == index) {
-        consensus_own *own = own_take_first(cons); /* dequeue first: the callback may submit */
+        /* Remove the entry from the list before the callback runs, because the callback may submit new entries. */
+        consensus_own *own = own_take_first(cons);
         cons->applied = index;
         cons->delivered += own->size;
         cons->committed(cons->arg, index, own->term, (mesh_slice){ own->payload, own->size }, true);
@@ -225,7 +229,8 @@ bool store_consensus_is_behind(const store_consensus *cons)
 void consensus_deliver(store_consensus *cons, size_t most)
 {
     if (cons->delivering) {
-        return; /* reentered by a submit inside `committed`; the outer loop continues */
+        /* This is a nested call: the `committed` callback has submitted an entry. The outer call delivers it. */
+        return;
     }
     cons->delivering = true;
     while (store_consensus_is_behind(cons) && cons->delivered < most && !consensus_failed(cons)) {

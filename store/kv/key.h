@@ -70,8 +70,9 @@ void store_key_invites(store_key *key, mesh_slot slot, const char *chat);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_reports(store_key *key);
 void store_key_user_ban(store_key *key, mesh_slot slot, const char *user);
-/* The rows of store/apply/chat/group_presence.h: a group's list of peers, a user's copy of that list, and one row for
- * each peer and group of a user. With an empty `chat`, the last function builds the prefix of one peer's rows. */
+/* These three build the keys that share presence among group members (store/apply/chat/group_presence.h). In order:
+ * a group's list of peers (members who see each other's presence), a user's copy of that list, and one row for each
+ * peer and group of a user. With an empty `chat`, the last function builds the prefix of one peer's rows. */
 void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat);
 void store_key_user_peers(store_key *key, mesh_slot slot, const char *user, const char *chat);
 void store_key_user_peer(store_key *key, mesh_slot slot, const char *user, const char *peer, const char *chat);

@@ -99,7 +99,8 @@ void store_kv_close(store_kv **kv_p)
         return;
     }
     assert(kv->iterators == 0 && kv->views == 0);
-    (void)!store_kv_wait(kv, kv->next_ticket - 1); /* after an error, queued writes are lost, as in a crash */
+    /* Wait for all queued writes. If the database has failed, they are lost, as they would be in a crash. */
+    (void)!store_kv_wait(kv, kv->next_ticket - 1);
     store_kv_stop_threads(kv);
     destroy(kv);
     *kv_p = NULL;
@@ -164,7 +165,8 @@ bool store_kv_full(const store_kv *kv)
 
 mesh_err store_kv_error(const store_kv *kv)
 {
-    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock; /* locking does not change observable state */
+    /* Casting away const is safe: taking the lock does not change the handle's state. */
+    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock;
     pthread_mutex_lock(lock);
     mesh_err err = kv->error;
     pthread_mutex_unlock(lock);

@@ -29,10 +29,11 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-/* queued bytes above which store_kv_full tells callers to stop writing */
+/* store_kv_full tells callers to stop writing when more than this many bytes are queued. */
 #define STORE_KV_QUEUE_MAX (64u * 1024 * 1024)
 #define STORE_KV_HOLD_BYTES (24u * 1024 * 1024) /* buffered bytes that trigger a flush of unsynced rows */
-#define STORE_KV_HOLD_MS 1000                   /* maximum delay before unsynced rows are flushed */
+/* maximum time that rows written without sync stay in memory only */
+#define STORE_KV_HOLD_MS 1000
 
 #define STORE_KV_IN_USE "is open in another process" /* appears in `why` if the database is locked */
 
@@ -116,8 +117,8 @@ void store_kv_log_next_file(store_kv *kv);
 /* Blocks until ticket is durable. Use it only for Raft's term and vote, which must be on disk before any message is
  * sent. Errors: as store_kv_error. */
 MESH_MUST mesh_err store_kv_wait(store_kv *kv, uint64_t ticket);
-/* Reports that about `bytes` bytes of rows with the same key prefix as key were deleted. After a few seconds without
- * further deletions, a background compaction reclaims their disk space. */
+/* Reports that the caller has deleted about `bytes` bytes of rows that have the same table and slot as key. After a
+ * few seconds without further deletions, a background compaction reclaims their disk space. */
 void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes);
 
 /* Overwritten and deleted values remain in LevelDB's files until a compaction, which may never happen in an idle store.

@@ -8,7 +8,8 @@
 
 #include "mesh/alloc.h"
 
-/* Flags in the value size field. Sizes use native byte order, because a batch never leaves the process. */
+/* Special values in a row's value size field: KV_DELETED marks a deletion, and the bit KV_ADDED marks a new key.
+ * Sizes use native byte order, because a batch never leaves the process. */
 #define KV_DELETED UINT32_MAX
 #define KV_ADDED (1u << 31)
 

@@ -138,8 +138,8 @@ void *store_kv_compact_main(void *arg)
             pthread_mutex_unlock(&kv->lock);
             store_kv_purge_compact(kv);
             pthread_mutex_lock(&kv->lock);
-            /* Report completion even after an interruption: the database is then closing, and the record of what to
-             * purge stays on disk. */
+            /* Mark the purge as done even if it was interrupted. An interruption means that the database is closing.
+             * The list of slots to purge stays on disk, so the purge runs again after the next open. */
             kv->merge = KV_MERGE_DONE;
             continue;
         }

@@ -103,7 +103,8 @@ static void read_hex(uintptr_t *number, char c)
 static void take_char(map_line *line, char c)
 {
     if (line->size == 0 && (c == ' ' || (c == '-' && line->field == 0))) {
-        line->field++; /* also counts the padding before the file name */
+        /* Advance to the next field. Each padding space before the file name also counts as a field. */
+        line->field++;
     } else if (line->field == 0) {
         read_hex(&line->from, c);
     } else if (line->field == 1) {
@@ -170,7 +171,9 @@ static void on_sigbus(int number, siginfo_t *info, void *context)
     }
     int was = errno;
     (void)sigaction(number, &before, NULL);
-    if (info->si_code <= 0) { /* the signal was sent by a process, so it will not recur when the handler returns */
+    if (info->si_code <= 0) {
+        /* A process sent the signal, so returning from the handler would not trigger it again. Raise it again for the
+         * previous handler. */
         (void)raise(number);
     }
     errno = was;

@@ -69,7 +69,8 @@ static const char *check_record(const scanner *s, size_t at, size_t *length_p, u
     return has_checksum(s, at, length) ? NULL : "record checksum mismatch";
 }
 
-/* Returns true if the file ends inside the record at `at`. LevelDB accepts this only in a partial last block. */
+/* Returns true if the file ends inside the record at `at`. LevelDB treats that as a normal end of file only if the
+ * last block is shorter than BLOCK, so the result is false otherwise. */
 static bool is_cut(const scanner *s, size_t at, size_t length)
 {
     size_t end = block_end(at, s->file.size);
@@ -77,9 +78,10 @@ static bool is_cut(const scanner *s, size_t at, size_t length)
            (end - at < HEADER || !is_whole(s, at));
 }
 
-/* Returns true if a valid logical record starts at `at`. Every write is synced before the next one starts, so a
- * valid record after a bad one proves that the bad one was once durable. Middle and last fragments of a record do
- * not count, because they may belong to the same torn write as the bad record. */
+/* Returns true if a valid logical record starts at `at`. The caller uses this to tell corruption from a torn write.
+ * Every write is synced before the next one starts, so a valid record after a bad one proves that the bad one was
+ * once durable. Middle and last fragments of a record do not count, because they may belong to the same torn write
+ * as the bad record. */
 static bool begins_record(const scanner *s, size_t at)
 {
     size_t length;
@@ -214,7 +216,8 @@ static bool skip_bytes(mesh_slice *in)
 
 typedef struct table_file { /* a manifest's record of an SSTable */
     uint64_t number, size;  /* size is 0 if the file was deleted */
-    size_t at;              /* position in the manifest; the last record wins */
+    /* Position of this record in the manifest. If a file has several records, the last one applies. */
+    size_t at;
 } table_file;
 
 typedef struct manifest {

@@ -59,7 +59,9 @@ static void seek_entry(store_kv_iter *it, mesh_slice key)
         set_log_cursor(it, it->backward ? 0 : first);
     } else if (store_omap_compare(key, key_of_entry(last, bytes)) > 0) {
         set_log_cursor(it, it->backward ? last : 0);
-    } else { /* key has the log prefix but may be longer or shorter than a log key */
+    } else {
+        /* key lies between the first and last log keys, but may be longer or shorter than a log key. Pad or truncate it
+         * to get an index. Then move one entry further if that index is on the wrong side of key. */
         memset(bytes, 0, sizeof bytes);
         memcpy(bytes, key.data, mesh_min(key.size, sizeof bytes));
         uint64_t index = mesh_get_u64be(bytes + 2);

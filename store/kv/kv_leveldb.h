@@ -24,9 +24,10 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
 
 typedef struct kv_pending { /* one queued batch */
     struct kv_pending *next;
-    mesh_buf rows; /* the batch's encoded rows; the write buffers and the log index point into these bytes */
+    /* The batch's encoded rows. The write buffers and the in-memory log index point into these bytes. */
+    mesh_buf rows;
     uint64_t ticket;
-    /* used only for batches of Raft log entries: */
+    /* The remaining fields are used only for batches of Raft log entries. */
     uint64_t from;        /* index of the first entry written or truncated */
     size_t entries;       /* 0 if the batch only truncates the log */
     bool new_file;        /* start a new log file before writing */
@@ -67,7 +68,7 @@ typedef struct kv_slots {
 typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
 
 struct store_kv {
-    /* used by the loop thread only */
+    /* The fields from here to `fd` are used only by the event loop thread. */
     char *path;
     kv_database base;      /* the open LevelDB database; the flush thread also uses its write options */
     kv_part *filling;      /* the write buffer that receives new rows; reads check it first */
@@ -86,8 +87,8 @@ struct store_kv {
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
     unsigned iterators, views;
-    /* Number of views created so far, and the same number when the purge started. If they differ, a new view may
-     * have kept deleted text alive. */
+    /* `viewed` counts the views (LevelDB snapshots) created so far. `viewed_at_purge_start` is its value when the
+     * running purge started. If they differ, a new view may have kept deleted text on disk. */
     uint64_t viewed, viewed_at_purge_start;
     uint64_t merge_ms; /* time budget of the purge */
     uint64_t next_ticket;
@@ -100,10 +101,11 @@ struct store_kv {
     /* the LevelDB batch being flushed; used by the flush thread, and by the loop thread only while no flush is
      * running */
     leveldb_writebatch_t *group;
-    /* shared by all threads, protected by lock */
+    /* The remaining fields are shared by all threads and protected by `lock`. */
     pthread_mutex_t lock;
-    pthread_cond_t wake;     /* wakes the writer thread: entries are queued */
-    pthread_cond_t flush;    /* wakes the flush thread: rows are queued, or the entries before them are durable */
+    pthread_cond_t wake; /* wakes the writer thread: entries are queued */
+    /* Wakes the flush thread when rows are queued, or when the log entries that precede them have become durable. */
+    pthread_cond_t flush;
     pthread_cond_t progress; /* wakes the loop thread: a sync or flush has completed or failed */
     kv_pending *todo;        /* first batch that the writer thread has not started to write */
     uint64_t synced;         /* ticket of the last batch that the writer thread has synced */

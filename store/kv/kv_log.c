@@ -17,10 +17,10 @@
 struct kv_log {
     char *dir;
     store_kv_crc crc;
-    uint64_t number;  /* the current file, or the next one if none is open */
+    uint64_t number;  /* number of the open file, or of the next file if none is open */
     int fd;           /* -1 if the file is not open yet */
     size_t end;       /* append offset in the file */
-    mesh_buf frame;   /* the frame being built; empty if none */
+    mesh_buf frame;   /* the frame (entries that are synced together) being built; empty if none */
     kv_log_head head; /* header of the frame being built */
 };
 

@@ -118,9 +118,11 @@ mesh_err store_kv_log_begin(store_kv *kv, store_kv_batch *batch)
     conversion m = { .kv = kv };
     uint64_t first = 1;
     assert(kv->log_file == 0 && kv->iterators == 0);
-    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1); /* the other threads are idle after this */
+    /* Wait for all queued writes, so that the background threads are idle during the migration. */
+    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1);
     if (err == MESH_OK) {
-        err = kv_log_delete_before(kv->path, UINT64_MAX); /* leftovers of an interrupted attempt */
+        /* Delete any log files that an interrupted migration left behind. */
+        err = kv_log_delete_before(kv->path, UINT64_MAX);
     }
     leveldb_writebatch_clear(kv->group);
     err = err == MESH_OK ? move_old_entries(&m) : err;

@@ -12,7 +12,7 @@
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_log_priv.h"
 
-#define SLACK 4096 /* unused items allowed at the front before the array is shifted */
+#define SLACK 4096 /* The array is shifted only after more than this many items at its front have become unused. */
 
 struct kv_log_places {
     char *dir;
@@ -91,7 +91,9 @@ void kv_log_places_cut_head(kv_log_places *places, uint64_t first)
     places->gone += cut;
     places->n -= cut;
     places->first = first;
-    close_file(places); /* the file may be deleted, and an open descriptor would pin its disk space */
+    /* Close the file that is open for reading. It may be deleted now, and an open descriptor would keep its disk
+     * space in use. */
+    close_file(places);
     if (places->gone > SLACK && places->gone > places->n) {
         memmove(places->items, places->items + places->gone, places->n * sizeof *places->items);
         places->gone = 0;

@@ -12,9 +12,10 @@
 
 #define KV_BLOOM_BITS 10
 
-/* Returns true if a LevelDB error message of the form "IO error: FILE: REASON" refers to an existing file that the disk
- * cannot read, which counts as corruption. The file is read again to rule out a write error. For a truncated
- * memory-mapped SSTable, REASON is "Invalid argument". */
+/* Returns true if a LevelDB error message of the form "IO error: FILE: REASON" means that the disk cannot read an
+ * existing file, which counts as corruption. A failed write produces the same message, so this function reads the
+ * file to tell the two apart. The REASON "Invalid argument" for an SSTable means that the file was truncated, which
+ * also counts as corruption. */
 static bool cannot_be_read(const char *message)
 {
     static const char begin[] = "IO error: ";

@@ -5,14 +5,15 @@
 static kv_step next_while_moving(const kv_places *places, bool finished)
 {
     if (places->db) {
-        /* The file CURRENT is moved out first and moved in last. It is present, so the move has not begun or is
-         * complete. */
+        /* The file CURRENT is moved out first and moved in last. Since it is present, the move either has not begun
+         * or is complete, and only the marker file remains to be deleted. */
         return KV_STOP_MOVING;
     }
     if (places->moving == KV_ARRIVING) {
         return KV_MOVE_IN;
     }
-    /* If there is no finished incoming database, the interrupted move was a quarantine, which is rolled back. */
+    /* Files were being moved out. With a finished incoming database, the move belongs to a switch, so continue it.
+     * Otherwise it belongs to a quarantine, so roll it back. */
     return finished ? KV_MOVE_OUT : KV_MOVE_BACK;
 }
 
@@ -26,7 +27,8 @@ kv_step store_kv_plan_next(const kv_places *places)
         return KV_DROP_OLD; /* only the cleanup remains */
     }
     if (places->db) {
-        /* the switch never started, and the live database may have newer rows */
+        /* Delete a finished incoming database. The switch to it never started, and the live database may have
+         * received newer rows since. */
         return finished ? KV_DROP_INCOMING : KV_SETTLED;
     }
     if (finished) {

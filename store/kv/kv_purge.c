@@ -24,11 +24,13 @@
 
 /* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-keys.md). */
 #define TEXT_TABLES "HSXYchikmopqxz"
-/* The tables with copies of other shards' entries. They are compacted for all slots, because it is unknown which
- * slots hold deleted copies. A copy is stored in its chat's slot, and trimming an inbox deletes it without
- * requesting a purge. A later batch that moves or expires the inbox no longer touches that slot. */
+/* The tables that hold copies of chat entries from other shards. The purge compacts these tables for all slots,
+ * because it cannot know which slots hold deleted copies. A copy is stored under its chat's slot. Trimming an inbox
+ * deletes the copy without marking that slot for purging, and a later batch that moves or expires the inbox does not
+ * touch the slot either. */
 #define COPY_TABLES "XY"
-/* Key prefix of the outbox table. Its keys have no slot, but start with zero bytes, so they are treated as slot 0. */
+/* Key prefix of the outbox table. Outbox keys contain no slot, but the two bytes after the prefix are zero, so the
+ * purge treats them as slot 0. */
 #define OUTBOX 'o'
 
 /* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
@@ -113,7 +115,8 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch)
 
 static kv_merge merge_state(const store_kv *kv)
 {
-    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock; /* locking does not change observable state */
+    /* Casting away const is safe: taking the lock does not change the handle's state. */
+    pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock;
     pthread_mutex_lock(lock);
     kv_merge state = kv->merge;
     pthread_mutex_unlock(lock);
@@ -143,8 +146,8 @@ static void end_merge(store_kv *kv)
     store_kv_batch_destroy(&batch);
 }
 
-/* If a view was created during the compaction, it may have kept files with deleted text alive. In that case the
- * compaction is repeated. */
+/* A view (LevelDB snapshot) that was created during the compaction may have kept files with deleted text on disk. In
+ * that case this function starts the compaction again instead of reporting success. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     kv_merge state = merge_state(kv);
@@ -267,7 +270,7 @@ static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
 
 void store_kv_purge_compact(store_kv *kv)
 {
-    uint32_t first = 0, last = 0; /* the next range to compact; 0 if none */
+    uint32_t first = 0, last = 0; /* first and last key prefix of the next range to compact; 0 if there is none */
     flush_memtable(kv);
     uint64_t rate = rate_of(kv);
     for (const char *table = TEXT_TABLES; *table != '\0'; table++) {
@@ -287,5 +290,6 @@ void store_kv_purge_compact(store_kv *kv)
         }
     }
     rewrite_range(kv, first, last);
-    flush_memtable(kv); /* a flush makes LevelDB delete obsolete files that an iterator had kept alive */
+    /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the compaction. */
+    flush_memtable(kv);
 }

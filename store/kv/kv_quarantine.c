@@ -104,7 +104,7 @@ mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, si
     if (err == MESH_OK) {
         err = store_kv_incoming_discard(path);
     }
-    if (err == MESH_OK) { /* keep the leftovers of an unfinished switch */
+    if (err == MESH_OK) { /* If an unfinished switch left files in <path>/outgoing, keep them as <name>.old. */
         snprintf(old_name, sizeof old_name, "%s.old", name);
         err = keep_outgoing(path, old_name);
     }

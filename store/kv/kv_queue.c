@@ -1,8 +1,10 @@
-/* The write queue. It accepts batches from the loop thread and tracks which of them are durable. Raft log entries go to
- * the writer thread (store/kv/kv_writer.c), and all other rows go to the flush thread (store/kv/kv_flush.c).
+/* The write queue. It accepts batches from the event loop thread and tracks which of them are durable. Raft log
+ * entries go to the writer thread (store/kv/kv_writer.c), and all other rows go to the flush thread
+ * (store/kv/kv_flush.c).
  *
- * Rows accumulate in the part `filling`. When a flush is due and no other flush is in progress, that part becomes
- * `leaving` and a new one is started. LevelDB therefore always holds the state as of a batch boundary. */
+ * Rows accumulate in the write buffer (kv_part) named `filling`. When a flush is due and no other flush is in
+ * progress, that buffer becomes `leaving` and is flushed as a whole, and a new buffer takes its place. LevelDB
+ * therefore never holds a partial batch. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -211,7 +213,7 @@ uint64_t store_kv_logged(store_kv *kv)
     return logged(kv);
 }
 
-/* Waits until a background thread has completed work that collect has not processed yet. */
+/* Waits until a background thread has completed a sync or flush that the function collect() has not processed yet. */
 static void wait_for_progress(store_kv *kv)
 {
     pthread_mutex_lock(&kv->lock);
@@ -312,7 +314,8 @@ static void put_row(store_kv *kv, const store_kv_row *row)
     bool added;
     store_omap_node *node = store_omap_put(kv->filling->map, row->key, &added);
     if (row->deleted && node->no_older_row && kv->iterators == 0) {
-        store_omap_delete(kv->filling->map, node); /* the row never reached LevelDB, so no tombstone is needed */
+        /* The row never reached LevelDB, so drop it from the write buffer instead of writing a tombstone. */
+        store_omap_delete(kv->filling->map, node);
         return;
     }
     node->no_older_row = added ? row->added : node->no_older_row;
@@ -359,7 +362,8 @@ static void cut_head(store_kv *kv, store_kv_batch *batch, uint64_t first)
 static void clear_log(store_kv *kv, store_kv_batch *batch)
 {
     uint64_t file;
-    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1); /* the writer is idle after this */
+    /* Wait for all queued writes, so that the writer thread is idle while the log is restarted. */
+    mesh_err err = store_kv_wait(kv, kv->next_ticket - 1);
     err = err == MESH_OK ? kv_log_restart(kv->log, &file) : err;
     if (err != MESH_OK) {
         store_kv_fail(kv, err);
@@ -398,7 +402,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     batch->rows = rows;
     batch->count = 0;
     if (c.entries > 0 || (cut && !front)) {
-        /* Such a batch must contain no other rows, because they would become durable later than the log change. */
+        /* This batch appends log entries or truncates the log's tail, so it goes to the writer thread. It must
+         * contain no other rows, because those would become durable later than the log change. */
         assert(!c.rows);
         put_entries(kv, p, &c);
     } else {
@@ -410,8 +415,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
         }
     }
     if (clear) {
-        /* Wait, because the log change must be durable before new entries are written. store_kv_error reports any
-         * failure. */
+        /* The batch has deleted the whole log. Wait until that is durable, because no new entry may be written
+         * before then. store_kv_error reports any failure. */
         (void)!store_kv_wait(kv, p->ticket);
     }
     return kv->next_ticket - 1;

@@ -117,8 +117,8 @@ static mesh_err move_inside(const char *path, const char *beside, const char *in
     if (rename(from, to) == 0) {
         return mesh_file_sync(path) == MESH_OK ? mesh_file_sync_parent(path) : MESH_IO;
     }
-    /* EXDEV means that the old directory is on another file system and cannot be moved. If path has a database, the old
-     * directory is only a copy and can be deleted. */
+    /* The rename failed. EXDEV means that the old directory is on another file system. If `path` has a database, the
+     * old directory is only a copy, so delete it instead of moving it. */
     return errno == EXDEV && exists(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
 }
 
@@ -189,7 +189,9 @@ mesh_err store_kv_settle(const char *path, char *why, size_t why_size)
         if (step == KV_SETTLED) {
             return MESH_OK;
         }
-        if (store_kv_files_in_use(path)) { /* the other process may be writing the incoming database */
+        /* Do not move or delete files while another process has the database open. That process may be writing the
+         * incoming database. */
+        if (store_kv_files_in_use(path)) {
             return refuse_in_use(path, why, why_size);
         }
         mesh_err err = take_step(path, step);

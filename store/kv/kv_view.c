@@ -17,7 +17,8 @@ struct store_kv_view {
 store_kv_view *store_kv_view_new(store_kv *kv)
 {
     store_kv_view *view = mesh_alloc(sizeof *view);
-    (void)!store_kv_wait(kv, kv->next_ticket - 1); /* after an error, the view shows what is on disk */
+    /* Flush all queued rows to LevelDB first. If that fails, the view shows only the rows that are already on disk. */
+    (void)!store_kv_wait(kv, kv->next_ticket - 1);
     view->kv = kv;
     view->snapshot = leveldb_create_snapshot(kv->base.db);
     view->read = leveldb_readoptions_create();

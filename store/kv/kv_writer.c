@@ -84,7 +84,8 @@ static void *writer_main(void *arg)
             kv->error = err;
         }
         if (kv->to_flush != NULL) {
-            pthread_cond_signal(&kv->flush); /* the flush may be waiting for these entries */
+            /* Wake the flush thread, which may be waiting for these entries to become durable. */
+            pthread_cond_signal(&kv->flush);
         }
         store_kv_wake_loop(kv);
     }
@@ -113,8 +114,9 @@ mesh_err store_kv_start_threads(store_kv *kv)
     pthread_t *const threads[] = { &kv->writer, &kv->flusher, &kv->compactor };
     sigset_t all, before;
     size_t n = 0;
-    sigfillset(&all);        /* the main thread handles all signals */
-    sigdelset(&all, SIGBUS); /* except SIGBUS, which goes to the faulting thread (store/kv/kv_fault.h) */
+    sigfillset(&all); /* Block all signals in the new threads, so that the main thread handles them. */
+    /* Leave SIGBUS unblocked, because the kernel sends it to the thread whose read failed (store/kv/kv_fault.h). */
+    sigdelset(&all, SIGBUS);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     while (n < sizeof mains / sizeof *mains && (errno = pthread_create(threads[n], NULL, mains[n], kv)) == 0) {
         n++;

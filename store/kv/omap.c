@@ -14,7 +14,8 @@
 /* Size of the cache of insertion points; a power of two. It holds the last node of each series of keys that differ
  * only in their trailing number. */
 #define SERIES 1024
-#define NUMBER 8 /* keys form a series if they differ only in this many trailing bytes */
+/* Keys that differ only in this many trailing bytes form a series, such as the messages of one chat. */
+#define NUMBER 8
 
 typedef struct slab {
     struct slab *next;

@@ -22,7 +22,7 @@ typedef struct store_omap_node {
     /* the caller sets the next four fields; the map does not read them */
     mesh_slice value; /* borrowed */
     uint64_t tag;
-    bool tombstone;    /* tombstone: hides older rows with this key */
+    bool tombstone;    /* the row is deleted; this node hides older rows with the same key */
     bool no_older_row; /* no older row with this key exists anywhere */
     /* private to the map */
     uint32_t priority;

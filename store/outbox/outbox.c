@@ -1,5 +1,5 @@
-/* Feeds pending items to the routes (store/outbox/outbox_route.c). The items come from each applied log entry or, on a
- * new leader, from the stored outbox rows. */
+/* Passes pending outbox items to their routes (store/outbox/outbox_route.c). A route is one router together with one
+ * destination shard. The items come from each applied log entry or, on a new leader, from the stored outbox rows. */
 #include "store/outbox/outbox.h"
 
 #include <stdlib.h>
@@ -119,8 +119,8 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
     const Mesh__Entry *marks = item->marks.len > 0 ? store_outbox_notices(ob, item) : NULL;
     if (marks != NULL) {
         shares = store_outbox_share_notices(ob, marks, STORE_SPLIT_ALL, &n);
-        /* if the chat has moved away, its new shard delivers the item */
     } else if (store_fsm_owns_id(ob->fsm, item->chat)) {
+        /* A chat entry is delivered only by the shard that now stores the chat. */
         shares = store_outbox_share(ob, item->chat, item->seq, STORE_SPLIT_ALL, NULL, &n);
     }
     for (size_t i = 0; i < n; i++) {
@@ -210,8 +210,8 @@ void store_outbox_slots(store_outbox *ob)
         store_delivery *next;
         for (store_delivery *d = ob->routes[i].oldest; d != NULL; d = next) {
             next = d->after;
-            /* Drop the deliveries of chats that have moved away. Notices (seq 0) are kept, because this shard still
-             * delivers them. */
+            /* Drop the deliveries of chats that have moved to another shard. Keep deliveries with seq 0: they carry
+             * notices, such as read receipts, which this shard still delivers. */
             if (d->seq != 0 && !store_fsm_owns_id(ob->fsm, d->chat)) {
                 store_outbox_confirm(ob, d);
             }
@@ -223,7 +223,8 @@ void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out)
 {
     if (ob->started) {
         store_outbox_routes_ring(ob);
-        /* a router may have rejected deliveries because our previous ring was outdated */
+        /* Retry rejected deliveries at once. A router may have rejected them only because this store's previous ring
+         * was outdated. */
         store_outbox_retry_now(ob, now);
         store_outbox_send_due(ob, now, out);
         (void)store_outbox_advance(ob, now, out);
@@ -297,8 +298,8 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->split = store_split_new(fsm->ring, ob->n_routers, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_stall_check = MESH_NEVER;
-    /* Derive the first delivery number from the log index, so that responses to an earlier leader's deliveries never
-     * match ours. */
+    /* Derive the first delivery number from the log index. A late response to an earlier leader's delivery then
+     * never matches a delivery of this leader. */
     ob->last_number = (uint32_t)(fsm->applied << 12);
     ob->arena = mesh_arena_new();
     ob->row_arena = mesh_arena_new();

@@ -31,10 +31,13 @@
 #define STORE_OUTBOX_BACKLOG_MAX 1000000
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
 #define STORE_OUTBOX_OPEN_MAX 16384                /* window: unacknowledged deliveries per route */
-#define STORE_OUTBOX_START 256 /* window after a router connects; each acknowledgement raises it by one */
-#define STORE_OUTBOX_PROBES 4  /* window of a route that has been stalled for STORE_OUTBOX_STALL_MS */
+/* Initial window of a route after its router connects. Each acknowledgement raises the window by one. */
+#define STORE_OUTBOX_START 256
+/* Window of a stalled route, which has had no acknowledgement for STORE_OUTBOX_STALL_MS. */
+#define STORE_OUTBOX_PROBES 4
 #define STORE_OUTBOX_STALL_MS 1500
-/* shorter stall timeout, used if the route keeps other routes through its router from sending */
+/* Shorter stall timeout. It applies if a route's router has reached STORE_OUTBOX_FLIGHT_MAX while other routes
+ * through that router have items to send. */
 #define STORE_OUTBOX_STALL_FULL_MS 500
 #define STORE_RESEND_MS 1000 /* response timeout of a delivery; doubles up to 8 times this value */
 

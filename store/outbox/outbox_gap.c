@@ -1,6 +1,9 @@
-/* Backfills an inbox that is missing entries which are no longer in the outbox, by reading them from the chat. This
- * happens when the inbox's shard was restored or salvaged and lost entries that it had acknowledged. Backfilled entries
- * are not tracked: the success of the delivery that follows them proves that they arrived. */
+/* Sends a user's inbox the chat entries that it is missing and that are no longer in the outbox. The entries are
+ * read from the chat. Such a gap occurs when the inbox's shard was restored or salvaged and lost entries that it had
+ * acknowledged.
+ *
+ * The outbox does not wait for acknowledgements of these entries. If the inbox accepts the delivery that follows
+ * them, they must have arrived. */
 #include <string.h>
 
 #include "mesh/num.h"

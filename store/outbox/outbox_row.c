@@ -117,9 +117,10 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     return err == MESH_OK ? entry : NULL;
 }
 
-/* Removes ref_count and ref_imported while another shard may run a release of feature level 5. Such a release
- * assumes that `before` is the last field of a serialized inbox row, and overwrites the last 8 bytes to set it. It
- * serializes unknown fields after `before`, so it would corrupt them. */
+/* Removes the fields ref_count and ref_imported from the entry while another shard may run a release of feature
+ * level 5. That release assumes that `before` is the last field of a serialized inbox row, and sets it by
+ * overwriting the row's last 8 bytes. It serializes fields that it does not know after `before`, so it would
+ * overwrite these two. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 {
     if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) >= STORE_GROUP_LEVEL_REFERENCES ||
@@ -135,9 +136,10 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 
 /* ---- recipients ---- */
 
-/* Returns the seq of the oldest entry that entry `seq` changes. Former members who received that older entry need an
- * update. Returns UINT64_MAX if no former member needs one. For an erasure it returns 1, because the erased user's
- * name can be in any entry. So it does for the deletion of the chat. */
+/* Returns the seq of the oldest chat entry that entry `seq` modifies, for example by an edit. Former members who
+ * received the modified entry must be sent entry `seq` too. Returns UINT64_MAX if no former member needs it.
+ *
+ * Returns 1 if the entry erases a user or deletes the chat, because that can affect every entry. */
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -156,8 +158,11 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
     return store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
 }
 
-/* Adds a former member as a recipient that only updates the copies on the member's shard and gets no inbox row. An
- * inbox on this shard reads the chat's own rows, so it is skipped once it has all the entries of the membership. */
+/* Adds a former member as an update-only recipient: the delivery updates the copies of chat entries on the member's
+ * shard, but adds no inbox row.
+ *
+ * An inbox on this shard reads the chat's own rows and has no copies to update. Such a member is added only if the
+ * inbox still lacks entries from the time of the membership, which ended at seq `span_end`. */
 static void add_former(store_outbox *ob, const char *chat, const char *user, uint64_t seq, uint64_t span_end)
 {
     uint64_t last = 0, ignored;
@@ -183,7 +188,9 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
         ob->fsm->error = MESH_CORRUPT;
         return store_split_end(ob->split, n_p);
     }
-    uint64_t affected = 0; /* read only if the chat has a former member */
+    /* The result of first_affected. It stays 0 until the loop finds a former member, to avoid a needless database
+     * read. */
+    uint64_t affected = 0;
     for (size_t i = 0; i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
         if (store_member_entitled(member, seq)) {

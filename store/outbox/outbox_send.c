@@ -1,6 +1,8 @@
-/* Sends deliveries to routers and handles their responses. A delivery that times out or is temporarily rejected is
- * retried with exponential backoff. Its recipients are recomputed for each attempt, because a ring change may have
- * moved some of them, and those who have a later entry of the chat no longer need it. */
+/* Sends deliveries to routers and handles their responses.
+ *
+ * A delivery that times out or is temporarily rejected is retried with exponential backoff. Its recipients are
+ * recomputed for each attempt. A ring change may have moved some of them to another route, and a recipient who
+ * already has a later entry of the chat no longer needs this one. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +13,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 
-#define RETRY_MS 50 /* initial backoff after a gap or a retry request; doubles each time */
+/* Initial backoff after a router reports missing entries or asks for a retry. It doubles with each attempt. */
+#define RETRY_MS 50
 #define WAIT_MAX (8 * STORE_RESEND_MS)
 
 /* ---- open deliveries ---- */
@@ -85,8 +88,9 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 
 /* ---- sending ---- */
 
-/* Selects the page of recipients for the next attempt of d: those after d->page_after. If all of them have since
- * left this route, the last confirmed recipient is repeated, because a Deliver needs at least one. */
+/* Selects the recipients for the next attempt of delivery d. A long recipient list is sent in pages, and this page
+ * starts after the user d->page_after. If all remaining recipients have since moved to other routes, the page
+ * repeats the last confirmed recipient, because a Deliver message needs at least one. */
 static void select_page(store_delivery *d, const store_share *share, Mesh__Deliver *deliver)
 {
     size_t first = 0;
@@ -114,10 +118,12 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* With `era` set, the router may forward the entry to sessions without sending an append to the store. That is
-     * unsafe if a router with a newer ring than ours has attached users on this shard: we may be sending to the
-     * wrong router, and the right one would miss the entry. Omit the era in that case, which forces an append. The
-     * store rejects that append if it comes from a router that no longer owns the user's slot. */
+    /* Set `era` (this shard's history ID) only if this store's ring is up to date. With `era` set, the router may
+     * forward the entry to sessions without sending an append request to the store.
+     *
+     * The ring is outdated if a router with a newer ring has attached users on this shard. This delivery may then go
+     * to the wrong router, and the right one would miss the entry. Without `era`, the router must send an append
+     * request, which the store rejects if that router no longer owns the user's slot. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -155,7 +161,9 @@ void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now,
     if (share != NULL) {
         store_outbox_put(ob, d, share, entry, now, out);
     } else {
-        store_outbox_confirm(ob, d); /* no recipient is left on this route, or the entry no longer exists */
+        /* Nothing is left to send, so finish the delivery: no recipient remains on this route, or the entry no
+         * longer exists. */
+        store_outbox_confirm(ob, d);
     }
 }
 
@@ -193,8 +201,9 @@ void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 
 /* ---- responses ---- */
 
-/* Finds the next open delivery for the same chat as d. Returns that delivery if an inbox rejected it for lack of
- * earlier entries, because d may be the missing entry. Otherwise returns NULL. */
+/* Finds the next open delivery after d that is for the same chat. Returns it if an inbox rejected it because earlier
+ * entries were missing, and otherwise returns NULL. The caller retries that delivery at once, because d may have
+ * supplied the missing entry. */
 static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d)
 {
     store_delivery *next = ob->routes[d->route].n_gaps > 0 ? d->after : NULL;
@@ -204,7 +213,8 @@ static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d
     return next != NULL && next->gap ? next : NULL;
 }
 
-/* Each page has its own delivery number, so that a repeated response to one page cannot confirm the next. */
+/* Sends delivery d to its next page of recipients. The page gets a new delivery number, so that a duplicate response
+ * to the previous page cannot confirm it. */
 static void send_next_page(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out)
 {
     mesh_table_remove(ob->deliveries, key_of(d));
@@ -259,7 +269,9 @@ static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 static void retry_later(store_outbox *ob, store_delivery *d, bool further, mesh_time now)
 {
     d->retry = further ? RETRY_MS : mesh_backoff_next(RETRY_MS, WAIT_MAX, d->retry);
-    d->timeout = STORE_RESEND_MS / 2; /* the router is responsive, so reset the timeout */
+    /* The router has responded, so reset the response timeout. The next attempt doubles this value to
+     * STORE_RESEND_MS. */
+    d->timeout = STORE_RESEND_MS / 2;
     due_at(ob, d, now.mono + d->retry);
 }
 
@@ -281,7 +293,9 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
         store_outbox_progress(ob, d->route, now);
     }
     retry_later(ob, d, further, now);
-    set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0); /* notices (seq 0) are unordered, so they cannot have a gap */
+    /* Record whether an inbox is missing earlier entries. Notices (seq 0) are unordered, so this never applies to
+     * them. */
+    set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0);
     if (d->gap && !has_older_open_delivery(d)) {
         bool again = !delivered->retry && (further || !d->filled);
         d->filled = d->filled || again;

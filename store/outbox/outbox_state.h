@@ -32,12 +32,13 @@ struct store_delivery {
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
     mesh_ms retry;       /* current backoff after a negative response; 0 if none */
-    /* When a gap was last reported: the highest seq that all recipients had, plus 1. It is 0 if no gap was reported. */
+    /* The progress of the recipients' inboxes when they last reported missing entries: the highest seq that all of
+     * them had, plus 1. It is 0 if they never reported any. */
     uint64_t reached;
-    bool gap;    /* the last response reported a gap */
-    bool filled; /* the missing entries were sent before the last attempt */
-    /* If former members are included, a delivery can have more recipients than one append allows. The recipients are
-     * then split into pages, in ID order. */
+    bool gap;    /* the last response reported that an inbox is missing earlier entries */
+    bool filled; /* the entries that the inboxes were missing were sent before the last attempt */
+    /* The next two fields page through a long recipient list, in user ID order. Paging is needed because a delivery
+     * that includes former members can have more recipients than one append request allows. */
     mesh_qid page_after; /* the last recipient of the last confirmed page; empty at first */
     mesh_qid page_end;   /* the last recipient of the page in flight; empty if no page follows */
     char chat[];
@@ -50,7 +51,7 @@ typedef struct store_outbox_route {
     size_t n_open;
     size_t limit;  /* maximum for n_open; STORE_OUTBOX_PROBES while the route is stalled */
     mesh_ms since; /* when the route last made progress; meaningful only while deliveries are open */
-    size_t n_gaps; /* number of open deliveries whose last response reported a gap */
+    size_t n_gaps; /* number of open deliveries whose last response reported missing entries */
     uint64_t *waiting;
     size_t first, n, cap;
 } store_outbox_route;
@@ -84,7 +85,7 @@ struct store_outbox {
     size_t n_done, cap_done;
     store_split *split;
     mesh_buf value;
-    mesh_arena *arena;     /* for entries read from the database */
+    mesh_arena *arena;     /* memory for chat entries read from the database */
     mesh_arena *row_arena; /* for read_row */
     uint64_t read_index;
     const Store__OutboxRow *read_row; /* the most recently read row, or NULL */
@@ -108,7 +109,8 @@ const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
 /* Reads a chat entry into the arena. Returns NULL if it does not exist, or on corruption, which also sets
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
-/* Returns the entry, or a copy in the arena without the fields that a shard of this cluster may not support. */
+/* Returns a version of the entry that every shard of the cluster can store. That is the entry itself, or a copy in
+ * the arena without the fields that an older release does not support. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry);
 /* Returns the recipients of an entry, grouped by route. `only` selects one route, or is STORE_SPLIT_ALL. inbox_seqs
  * is NULL or has one element per chat member. An edit or deletion also goes to the former members who may have a

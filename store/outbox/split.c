@@ -1,4 +1,5 @@
-/* Groups the recipients of an entry by route, so that the outbox can send each route its share. */
+/* Groups the recipients of an entry by route (one router and one destination shard). The outbox sends one delivery
+ * to each group. */
 #include "store/outbox/split.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-/* Groups the recipients of an entry by route: the router that owns a user's slot together with the shard that stores
- * the user's inbox. The router turns each route's share into one append. */
+/* Groups the recipients of an entry by route. A route is the router that owns a user's slot together with the shard
+ * that stores the user's inbox. The router sends one append request for each group (store_share). */
 #ifndef STORE_SPLIT_H
 #define STORE_SPLIT_H
 

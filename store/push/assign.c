@@ -56,7 +56,7 @@ static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time
         send_job(p, user, to, job, now, out);
     } else if (later_ms != 0) {
         store_push_wait(p, user, now.mono + mesh_later((mesh_ms)later_ms - now.wall, 1), now);
-    } else { /* the message was seen, or notifications are not allowed */
+    } else { /* No notification is due: the user has already seen the message, or notifications are not allowed. */
         user->state = PUSH_LOGGED;
         user->held = MESH_NEVER;
         user->again = false;
@@ -88,7 +88,9 @@ mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time no
     for (size_t n = 0; n < STORE_PUSH_TURN && !TAILQ_EMPTY(&p->ready); n++) {
         mesh_peer node = store_push_choose_node(p, up, false);
         if (node == MESH_NO_PEER) {
-            return MESH_NEVER; /* the scheduler runs again when a push node responds or connects */
+            /* No push node has capacity. No timer is needed, because the scheduler runs again when a push node
+             * responds or connects. */
+            return MESH_NEVER;
         }
         push_user *user = TAILQ_FIRST(&p->ready);
         TAILQ_REMOVE(&p->ready, user, link);

@@ -101,7 +101,8 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
     } else if (user->state == PUSH_OUT || user->state == PUSH_LOGGED) {
         user->again = true;
     } else if (user->state == PUSH_WAITS && user->due > now.mono + STORE_PUSH_ACTIVE_MS) {
-        /* the user was waiting for a deferred device, but other devices can be notified sooner */
+        /* The user's next check is far away because one device's notification was deferred. Restart the normal
+         * delay, because the other devices can be notified of the new message sooner. */
         begin(p, user, now);
     }
 }
@@ -194,13 +195,16 @@ bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const
     log->fates = mesh_arena_alloc(arena, (fates->n_fates + 1) * sizeof *log->fates);
     log->looked = open && user->saw_earlier;
     mesh_ms held = filter_results(fates, !open, now, log);
-    if (!open) { /* the job was reassigned, but notifications that were sent must still be recorded */
+    if (!open) {
+        /* This result is late: the job has been reassigned. The caller must still log the notifications that were sent.
+         */
         return log->n_fates > 0;
     }
     take_back(p, user);
     user->crashes = 0;
     user->blamed = MESH_NO_PEER;
-    if (fates->n_fates < user->devices) { /* some devices have no result */
+    if (fates->n_fates < user->devices) {
+        /* The push node returned no result for some devices, so schedule a retry. */
         held = mesh_earlier(held, now.mono + STORE_PUSH_RETRY_MS);
     }
     user->held = held;
@@ -298,7 +302,9 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
         result->reason = (char *)(uintptr_t) "push_nodes_died";
         result->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
     }
-    user->crashes = 2; /* after the suspension, the job gets one more attempt on an otherwise idle node */
+    /* Set the crash count so that, after the suspension, the job gets one more attempt on an otherwise idle push
+     * node. */
+    user->crashes = 2;
     user->blamed = MESH_NO_PEER;
     store_push_wait(p, user, now.mono + STORE_PUSH_SUSPEND_MS, now);
     return log->n_fates > 0;

@@ -38,7 +38,8 @@
 /* A notification that is deferred for longer than this is recorded in the Raft log, so that a new leader knows of
  * it. */
 #define STORE_PUSH_HOLD_MS 60000
-#define STORE_PUSH_RETRY_MS 1000 /* retry delay for a job that a push node returned */
+/* Delay before a retry for devices that a push node returned without a final result. */
+#define STORE_PUSH_RETRY_MS 1000
 #define STORE_PUSH_ALONE_MS 5000 /* how long a job that must run alone waits for an idle node before reserving one */
 #define STORE_PUSH_SUSPEND_MS (24LL * 3600 * 1000)
 
@@ -68,9 +69,9 @@ void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time
 /* Suspends the next user whose job has repeatedly crashed push nodes. Returns true if log contains results to append to
  * the Raft log. */
 bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
-/* Handles a user who turned out to need no notification. If the push cursors of the user's devices lag far behind the
- * inbox, fills `log` with results that advance them and returns true. Call it after each store_pusher_turn until it
- * returns false. */
+/* Processes the next user whose check found that no notification is needed. Each device has a push cursor, which
+ * marks how far the inbox was checked for it. If these cursors lag far behind the inbox, fills `log` with results
+ * that advance them and returns true. Call it after each store_pusher_turn until it returns false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 
 /* Continues the scan, queries routers and assigns the jobs that are due. up holds the boot ID of each peer, or 0 if its

@@ -10,7 +10,9 @@
 void store_pusher_scan(store_pusher *p)
 {
     if (p->scanning && p->after.size > 0) {
-        p->rescan = true; /* finish the current scan first; if every call restarted it, it might never end */
+        /* A scan is in progress, so start the new one after it. If every call restarted the scan, it might never
+         * finish. */
+        p->rescan = true;
         return;
     }
     p->scanning = true;
@@ -44,7 +46,8 @@ static void scan_step(store_pusher *p, mesh_time now)
     char last[MESH_QID_MAX + 1] = "";
     size_t n = 0;
     if (p->after.size > 0) {
-        store_kv_iter_seek(it, mesh_buf_slice(&p->after)); /* revisits the last key if it still exists */
+        /* Resume at the last scanned key. That row is checked again if it still exists. */
+        store_kv_iter_seek(it, mesh_buf_slice(&p->after));
     } else {
         store_kv_iter_first(it);
     }

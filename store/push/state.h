@@ -18,8 +18,9 @@ typedef struct push_user {
     uint64_t corr;    /* in PUSH_OUT: correlation ID of the job */
     size_t devices;   /* in PUSH_OUT: number of devices in the job */
     mesh_ms held;     /* in PUSH_LOGGED: when deferred devices may be notified; MESH_NEVER if there are none */
-    unsigned crashes; /* number of push nodes that went down with this job */
-    /* The last push node that went down with this job; MESH_NO_PEER if none, or if only its link failed. */
+    unsigned crashes; /* number of push nodes that went down while they had this user's job */
+    /* The last push node that went down while it had this user's job. MESH_NO_PEER if there is none, or if the node
+     * turned out to have only lost its connection. */
     mesh_peer blamed;
     bool again;       /* in PUSH_OUT and PUSH_LOGGED: another message has arrived since the job was built */
     bool saw_earlier; /* in PUSH_OUT: the user has seen all messages that earlier notifications announced */
@@ -37,7 +38,7 @@ typedef struct push_node { /* a push node */
     uint64_t boot;         /* boot ID of its last connection */
     struct push_list out;
     size_t n;
-    bool alone; /* it is running an isolated job */
+    bool alone; /* the node is running a job that is suspected of crashing push nodes, and gets no other job */
 } push_node;
 
 typedef struct push_heap { /* min-heap by `due` */
@@ -50,17 +51,19 @@ struct store_pusher {
     mesh_table *users; /* owns the users, keyed by ID */
     push_heap heap;
     struct push_list asks, ready, alone, to_suspend;
-    struct push_list idle; /* users with nothing pending; see store_pusher_idle */
+    struct push_list idle; /* users whose check found that no notification is needed; see store_pusher_idle */
     push_node *nodes;      /* the push nodes, indexed by peer */
     size_t n_nodes;
     uint64_t corr;
-    mesh_peer reserved_node; /* the node reserved for an isolated job; MESH_NO_PEER if none */
+    /* The push node that is kept free for a job that is suspected of crashing push nodes; MESH_NO_PEER if none. */
+    mesh_peer reserved_node;
     mesh_ms reserve_at;
     /* scan.c */
-    bool scanning;   /* a scan is in progress */
-    bool rescan;     /* users may have been missed, so another scan is needed */
-    mesh_ms scan_at; /* when to scan for deferred users that were evicted from memory */
-    mesh_buf after;  /* the last key scanned */
+    bool scanning; /* a scan is in progress */
+    bool rescan;   /* users may have been missed, so another scan is needed */
+    /* When to scan again for users who were removed from memory because their notification was deferred for long. */
+    mesh_ms scan_at;
+    mesh_buf after; /* the last key scanned */
 };
 
 /* heap.c */
@@ -82,7 +85,7 @@ mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool
 /* Assigns the jobs of ready users. Returns the next deadline. */
 mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
 
-/* scan.c: returns the next deadline */
+/* Continues the scan of device registrations (scan.c). Returns the next deadline. */
 mesh_ms store_pusher_scan_turn(store_pusher *p, mesh_time now);
 
 #endif

@@ -79,7 +79,8 @@ mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char 
     store_kv_options options = { .write_buffer = 4u << 20, .block_cache = 16u << 20, .max_open_files = 500 };
     store_backup_path(path, dir, shard);
     snprintf(file, sizeof file, "%s/CURRENT", path);
-    if (access(file, F_OK) != 0) { /* opening would create a new database */
+    /* Check that the database exists, because store_kv_open would otherwise create an empty one. */
+    if (access(file, F_OK) != 0) {
         snprintf(why, why_size, "%s does not contain a database", path);
         return MESH_NOT_FOUND;
     }

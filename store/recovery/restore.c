@@ -107,7 +107,8 @@ static mesh_err open_all(restore *r)
 
 static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *in)
 {
-    /* An invalid progress note, so that a store does not mistake this database for a snapshot transfer to resume. */
+    /* Write an invalid progress note with the rows. A store then cannot mistake this database for an interrupted
+     * snapshot transfer and resume it. */
     static const uint8_t note[1] = { 'R' };
     store_kv_view *view = store_kv_view_new(shard->kv);
     mesh_buf rows = { 0 }, last = { 0 };
@@ -139,7 +140,8 @@ static mesh_err fill(restore *r, size_t i)
     store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 4u << 20, .max_open_files = 500 };
     store_kv_incoming *in = NULL;
     (void)data_dir_of(r, restore_first_store(r->conf, i), path);
-    mesh_err err = store_kv_incoming_discard(path); /* left by an interrupted restore */
+    /* Delete any incoming database that an interrupted restore left behind. */
+    mesh_err err = store_kv_incoming_discard(path);
     err = err == MESH_OK ? store_kv_incoming_open(path, &options, &in, r->why, r->why_size) : err;
     err = err == MESH_OK ? copy_rows(r, &r->shards[i], in) : err;
     if (err == MESH_OK) {

@@ -1,4 +1,5 @@
-/* Reads the subscriber rows of a backup, and restarts the notices of its channels. */
+/* Restore support for channels. Reads the subscriber rows of a backup, and makes each restored channel send its
+ * notices to all subscribers again. */
 #include "store/recovery/restore_channels.h"
 
 #include "mesh/wire.h"
@@ -45,7 +46,8 @@ static mesh_err rescan(store_kv_batch *extra, mesh_arena *arena, mesh_slice at, 
         return MESH_CORRUPT;
     }
     Store__NoticeQueueRow *queue = (Store__NoticeQueueRow *)message;
-    queue->roster_version++; /* so that every inbox accepts the notice */
+    /* Raise the version of the subscriber list, so that no inbox rejects the new notice as outdated. */
+    queue->roster_version++;
     queue->scan = queue->scan_roster = true;
     queue->scan_after = (char *)(uintptr_t) "";
     put_row(extra, &key, queue);

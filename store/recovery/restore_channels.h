@@ -9,16 +9,18 @@
 
 typedef struct restore_subscription {
     bool subscribed;
-    uint64_t roster_version; /* of the channel; 0 if the chat never had subscribers */
+    uint64_t roster_version; /* version of the channel's subscriber list; 0 if the chat never had subscribers */
 } restore_subscription;
 
-/* Looks the user up in the backup of the chat's shard. */
+/* Reads from kv, the backup of the chat's shard, whether the user subscribes to the channel and the version of its
+ * subscriber list. */
 MESH_MUST mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
                                            const char *user, restore_subscription *result);
 
-/* Makes each channel of the shard scan its subscribers once the cluster runs. The scan sends each of them a roster
- * notice and puts them into the notice queue, because their inboxes may lack the notices that were already sent.
- * Adds the changed rows to `extra`. */
+/* Makes each channel of the shard scan its subscribers once the restored cluster runs. The scan sends each
+ * subscriber a notice with the current subscription state, and adds the subscriber to the channel's notice queue.
+ * This is needed because the restored inboxes may lack notices that the channel had already sent. Adds the changed
+ * rows to `extra`. */
 MESH_MUST mesh_err restore_channels_rescan(store_kv *kv, store_kv_batch *extra);
 
 #endif

@@ -26,8 +26,8 @@ static mesh_err get_entry(repairer *m, const restore_shard *shard, const store_k
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Like get_entry, for the chat's own row. The entries of a deleted chat count as absent even before they are removed.
- */
+/* Like get_entry, but reads the original entry from the shard that stores the chat. The entries of a deleted chat
+ * count as absent even if their rows still exist. */
 static mesh_err get_original(repairer *m, const char *chat, uint64_t seq, ProtobufCMessage **entry_p)
 {
     store_key key;
@@ -67,7 +67,8 @@ static mesh_err repair_copy(repairer *m, const store_key *key, const char *chat,
         return err;
     }
     row->entry = (ProtobufCBinaryData){ 0 };
-    /* Store the content in the separate row for long entries, which is valid for an entry of any size. */
+    /* Replace the copy with the original, or empty it if there is no original. The replacement always goes into the
+     * separate row for long entries, which can hold an entry of any size. */
     row->is_long = original != NULL;
     if (row->is_long) {
         store_kv_batch_put(m->shard->extra, store_key_slice(&long_key), mesh_buf_slice(&m->value));

@@ -31,17 +31,17 @@ typedef struct repairer {
     store_restore_counts *counts;
     mesh_arena *arena; /* for one row */
     mesh_buf value, key;
-    /* first pass: the current user */
+    /* The ID of the user whose rows the first pass is scanning. */
     mesh_buf user;
     uint64_t left; /* chats removed from this user's list */
     /* How many of the removed chats were in the states STORE_STANDING_ANSWERED and STORE_STANDING_ASKED. The user's
-     * row counts both (store/apply/user/blocks.h). */
+     * row has a counter for each state (store/apply/user/blocks.h), and end_user subtracts these numbers from them. */
     uint32_t answered, asked;
-    /* second pass: the current chat */
+    /* The ID of the chat whose members the second pass is scanning. */
     mesh_buf chat;
     uint64_t head_count;
-    /* head: the chat's last seq. ends: for each member whose inbox is behind, the last seq that it lacks; sorted and
-     * without duplicates. */
+    /* head: the last seq of the current chat. ends: the seqs to deliver again, sorted and without duplicates. Each
+     * is the last entry that some member may read but does not have in the inbox. */
     uint64_t head, *ends;
     size_t n_ends, cap_ends;
     /* entries to redeliver that are not in an outbox row yet */
@@ -278,8 +278,10 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Lowers the fields that channel notices have written, and sets *ahead_p if one was too high. A subscriber may read the
- * whole channel, so *end_p and *count_p are then raised to its head. */
+/* Lowers the fields that channel notices have written to the user's row for the chat, so that they do not exceed the
+ * restored channel. Sets *ahead_p if a field was too high. If the user is a subscriber, also sets *end_p and
+ * *count_p to the seq and message count of the channel's last entry, because a subscriber may read the whole
+ * channel. */
 static mesh_err rewind_notices(repairer *m, const char *user, const char *chat, uint64_t *end_p, uint64_t *count_p,
                                Store__UserChatRow *row, bool *ahead_p)
 {
@@ -408,8 +410,8 @@ static void queue_read_notice(repairer *m, const char *chat, const char *user, c
 }
 
 /* Advances the read position in the chat's member row to `seq`, which comes from the user's state feed. Does nothing
- * if seq is among expired messages: expiry also advances the position in the state feed, and that must not become a
- * read receipt. */
+ * if that message has expired. Expiry also advances the position in the state feed, and copying such a position
+ * would create a read receipt for messages that the user never read. */
 static mesh_err raise_member(repairer *m, const char *chat, const char *user, Store__MemberRow member, uint64_t seq,
                              uint64_t count)
 {

@@ -11,7 +11,8 @@ typedef struct restore_shard {
     store_kv *kv;          /* the backup's database; read-only */
     store_kv_batch *extra; /* rows to add to, or replace in, the restored copy */
     uint32_t level;
-    /* Values for the restored row that records the applied index. Each added outbox row increments `index`. */
+    /* The values for the restored shard's AppliedRow, which records the last applied log entry. Each outbox row that
+     * the restore adds increments `index`. */
     uint64_t index, term, last_id;
 } restore_shard;
 

@@ -206,7 +206,7 @@ static void put_applied(restore_shard *shard)
     restore_put_row(shard, &key, &row);
 }
 
-/* Adds the rows that every restored shard gets anew to shards[i].extra: a new history ID (era), the ring, the
+/* Adds to shards[i].extra the rows that the restore replaces in every shard: a new history ID (era), the ring, the
  * applied index and a new single-voter Raft group. */
 static mesh_err put_own(restore *r, size_t i, uint64_t epoch)
 {

@@ -157,7 +157,8 @@ static mesh_err check_copy(const char *path, FILE *acks, FILE *report)
     err = store_salvage_check(kv, acks, report, &totals, why, sizeof why);
     if (err == MESH_OK) {
         err = store_salvage_put_era(kv, mesh_rand_seed());
-        /* An empty database needs no new history ID (era): it gets one when a store starts on it. */
+        /* MESH_NOT_FOUND means that the database is empty, which is not an error. It gets a history ID (era) when a
+         * store first starts on it. */
         err = err == MESH_NOT_FOUND ? MESH_OK : err;
         snprintf(why, sizeof why, "the new era could not be written");
     }

@@ -1,8 +1,10 @@
 /* Finds and reports the rows that are missing from a salvaged copy.
  *
- * It scans each table in key order and looks up everything that a row references. Each missing entry is reported once,
- * however many rows reference it. Chats of other shards cannot be checked. The cluster's hash key may be unknown, so a
- * chat's slot can only be read from its keys; all chats are therefore indexed first. */
+ * It scans each table in key order and looks up everything that a row references. Each missing entry is reported
+ * once, however many rows reference it. Chats of other shards cannot be checked.
+ *
+ * Building a chat's keys requires its slot, which cannot be computed because the cluster's hash key may be unknown.
+ * The check therefore first reads the slot of every chat from the existing keys. */
 #include "store/recovery/salvage_check.h"
 
 #include <czmq.h>
@@ -182,7 +184,8 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
     return err;
 }
 
-/* Entries are numbered consecutively from 1, so every entry except the oldest retained one must have a predecessor. */
+/* Reports the entries that are missing directly before this chat entry. Entries are numbered consecutively from 1,
+ * so every entry except the oldest retained one must have a predecessor. */
 static mesh_err check_entry(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
     (void)row;
@@ -273,7 +276,8 @@ static mesh_err check_device(checker *c, const row_key *at, const ProtobufCMessa
     return MESH_OK;
 }
 
-/* Every state feed item must be indexed under the sequence number of its last change, which is how devices find it. */
+/* Reports a state feed item that is missing from the user's index of changes. Devices find an item by the sequence
+ * number of its last change, so every item must be indexed under that number. */
 static mesh_err check_state(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
     store_key key;
@@ -287,7 +291,7 @@ static mesh_err check_state(checker *c, const row_key *at, const ProtobufCMessag
 
 static mesh_err note_chat(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
-    /* Record each chat only once. Its own row is scanned first, and its entries follow. */
+    /* Record each chat only once. This function is called for the chat's own row and then for each of its entries. */
     if (!is_here(c, at->id)) {
         size_t size = strlen(at->id) + 1;
         noted *n = mesh_alloc(sizeof *n + size);
@@ -304,7 +308,7 @@ static mesh_err check_outbox(checker *c, const row_key *at, const ProtobufCMessa
     (void)at;
     const Store__OutboxRow *o = (const Store__OutboxRow *)row;
     for (size_t i = 0; i < o->n_items; i++) {
-        /* If the chat's slot has moved away, another shard delivers the entry and it need not exist here. */
+        /* Check only chats that this shard stores. If a chat has moved, its new shard has the entry and delivers it. */
         if (is_here(c, o->items[i]->chat)) {
             need_entry(c, o->items[i]->chat, o->items[i]->seq);
         }
@@ -348,7 +352,8 @@ static mesh_err check_log(checker *c)
                  log.last);
         err = MESH_CORRUPT;
     }
-    applied = mesh_max(applied, 1); /* entry 1 is the configuration and produces no rows */
+    /* Do not count entry 1 as unapplied: it is the Raft configuration and produces no rows. */
+    applied = mesh_max(applied, 1);
     c->totals->unapplied = err == MESH_OK ? log.last - applied : 0;
     mesh_buf_fini(&value);
     mesh_buf_fini(&snapshot.conf);

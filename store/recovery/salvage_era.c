@@ -110,7 +110,8 @@ mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char *why, siz
     store_kv *kv = NULL;
     store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 64u << 20, .max_open_files = 500 };
     snprintf(file, sizeof file, "%s/CURRENT", path);
-    if (access(file, F_OK) != 0) { /* opening would create a new database */
+    /* Check that the database exists, because store_kv_open would otherwise create an empty one. */
+    if (access(file, F_OK) != 0) {
         snprintf(why, why_size, "%s does not contain a database", path);
         return MESH_NOT_FOUND;
     }

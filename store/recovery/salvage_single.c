@@ -18,7 +18,8 @@
 #include "store/kv/key.h"
 #include "store/replica/group.h"
 
-#define ENTRY_COMMAND 1 /* TYPE_COMMAND in store/consensus/consensus_log.c; other types have nothing to apply */
+/* The value of TYPE_COMMAND in store/consensus/consensus_log.c. Log entries of other types have nothing to apply. */
+#define ENTRY_COMMAND 1
 
 mesh_err store_salvage_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size)
 {
@@ -86,9 +87,9 @@ static mesh_err apply(store_fsm *fsm, const store_raft_summary *summary, bool cu
     return err;
 }
 
-/* Writes the rows of the new group in one batch. The group starts from the highest term that the old replica knew.
- * Otherwise another replica of the old group could return with a higher term, and would ignore the new leader's
- * message that it is no longer a member. */
+/* Writes the rows of the new Raft group in one batch. The group starts from the highest term that the old replica
+ * knew. With a lower term, a returning replica of the old group would ignore the new leader's message that it is no
+ * longer a member. */
 static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *summary, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];

@@ -331,7 +331,8 @@ static void on_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_tim
         fetch->counts.rows_bad++;
         next_peer(fetch, now, out);
     } else if (chunk->index < fetch->wanted) {
-        /* Record the session ID, so that next_peer can close the session at the peer. */
+        /* The peer's snapshot is too old, so try the next peer. Record the session ID first, so that next_peer can
+         * close the session. */
         fetch->session = chunk->session;
         next_peer(fetch, now, out);
     } else {
@@ -343,7 +344,8 @@ static void on_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_tim
 static void on_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now, mesh_out *out)
 {
     bool lost = fault->code == FAULT_NOT_FOUND && fetch->session != 0;
-    fetch->session = 0; /* the peer has no open session for this receiver */
+    /* After a fault, the peer has no open session for this receiver, so there is none to close. */
+    fetch->session = 0;
     if (lost) {
         begin(fetch, now);
     } else {

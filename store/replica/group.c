@@ -88,7 +88,8 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     r->low_space = msg->low_space;
     r->wants_status = r->wants_status || msg->asks;
     if (has_no_data(msg->state) && group->sent_state == MESH__REPLICA_STATE__REPLICA_MEMBER) {
-        /* The peer has restarted, even if its link stayed up, so it needs this replica's status again. */
+        /* The peer has no data, so it has restarted, even if its link stayed up. Send it this replica's status
+         * again. */
         group->sent = false;
     }
     return MESH_OK;
@@ -106,7 +107,8 @@ store_group_choice store_group_decide(const store_group *group)
             (r->state == MESH__REPLICA_STATE__REPLICA_MEMBER || r->state == MESH__REPLICA_STATE__REPLICA_FORMER)) {
             return STORE_GROUP_JOIN;
         }
-        /* A joining store does not count as empty, because it has found a peer with data and so a group exists. */
+        /* Create a new group only if every peer is known to be empty. A peer that is joining does not count as
+         * empty: it has found a store with data, so a group already exists. */
         all_empty = all_empty && r->known && !r->lost && r->state == MESH__REPLICA_STATE__REPLICA_EMPTY;
     }
     return all_empty && group->peers[0] == group->self ? STORE_GROUP_FOUND : STORE_GROUP_WAIT;
@@ -141,8 +143,8 @@ bool store_group_is_former(const store_consensus *cons)
     return state_of(cons, false) == MESH__REPLICA_STATE__REPLICA_FORMER;
 }
 
-/* Tells replica r that its data is stale if it claims to be a current or former member. The caller has checked that the
- * current configuration is committed and does not contain r's Raft ID. */
+/* Tells replica r that its data is stale if it claims to be a current or former member of the group. The caller has
+ * checked that the current configuration is committed and does not contain r's Raft ID. */
 static void notify_non_member(const store_group *group, const store_consensus *cons, size_t at, replica *r,
                               mesh_time now, mesh_out *out)
 {
@@ -161,7 +163,7 @@ static void change(store_consensus *cons, const store_replica_role *list, size_t
     mesh_err err = store_consensus_change(cons, list, n, now);
     if (err == MESH_OK) {
         mesh_log(MESH_INFO, "membership", "%s=%s", what, who);
-    } /* on failure, a later turn retries; only one change runs at a time */
+    } /* A failure, for example because another change is in progress, is ignored. A later turn retries. */
 }
 
 static bool is_of(const store_replica_role *member, const char *node)
@@ -181,9 +183,9 @@ static store_replica_role *find_member(store_replica_role *list, size_t n, const
     return NULL;
 }
 
-/* Returns true if an operator removed the node. A removed node is listed in the Raft configuration with a spare (a
- * member without vote or log) and no voter. Both conditions are needed: while a new replica replaces an old one on
- * the same node, the old one is also a spare. */
+/* Returns true if an operator removed the node. The Raft configuration then lists a spare (a member without vote or
+ * log) for the node, and no voter. A spare alone is not enough: while a new replica replaces an old one on the same
+ * node, the old one is also a spare. */
 static bool is_removed(store_replica_role *list, size_t n, const char *node)
 {
     return find_member(list, n, node, STORE_SPARE) != NULL && find_member(list, n, node, STORE_VOTER) == NULL;
@@ -237,7 +239,8 @@ static bool advance_join(store_consensus *cons, const char *node, uint64_t id, b
     case STORE_CATCH_UP_RUNNING:
         break;
     default:
-        (void)!store_consensus_catch_up(cons, id, now); /* fails while another catch-up runs; the next turn retries */
+        /* Start the catch-up. This fails while another member is catching up, in which case the next turn retries. */
+        (void)!store_consensus_catch_up(cons, id, now);
     }
     return true;
 }

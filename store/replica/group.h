@@ -90,8 +90,9 @@ const char *store_group_address(const char *node, uint64_t raft_id, char out[STO
 /* Extracts the node name from an address, or "" if it has none. Returns out. */
 char *store_group_node(const char *address, char out[MESH_NODE_NAME_MAX + 1]);
 
-void store_group_set_space(store_group *group, bool enough); /* local disk space; reported in the next status */
-void store_group_up(store_group *group, mesh_peer peer);     /* the link to another store of the shard is up */
+/* Sets whether the local disk has enough free space. The next status message reports this to the peers. */
+void store_group_set_space(store_group *group, bool enough);
+void store_group_up(store_group *group, mesh_peer peer); /* the link to another store of the shard is up */
 void store_group_down(store_group *group, mesh_peer peer);
 /* Records the status of another store. Errors: MESH_MALFORMED if the state is invalid, the message is for another
  * shard, or peer is not another store of this shard. */

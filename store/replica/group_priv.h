@@ -15,8 +15,9 @@ typedef struct replica { /* the last known status of another store of the shard 
     uint64_t raft_id, term;
     uint32_t level;
     mesh_ms next_notice_at; /* earliest time to tell the peer again that it is not a member */
-    mesh_ms up_at;          /* store_group.ran_ms when the link came up; 0 if not recorded yet */
-    bool wants_status;      /* the peer must be sent our status */
+    /* The value of store_group.ran_ms when the link came up; 0 if it is not recorded yet. */
+    mesh_ms up_at;
+    bool wants_status; /* this replica must send its status to the peer */
 } replica;
 
 struct store_group {
@@ -26,7 +27,7 @@ struct store_group {
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one, in config order */
     replica replicas[MESH_REPLICAS_MAX];
     bool lost, low_space; /* lost: this replica's data was quarantined. low_space: its disk is nearly full. */
-    /* sending this replica's status */
+    /* The next four fields track the status messages that this replica sends. */
     bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;
     uint64_t sent_confirmed_version; /* leader only: store_consensus_confirmed_version at the last send */
@@ -38,7 +39,7 @@ struct store_group {
     /* A leader has told this replica that it may not vote. Cleared when a leader sends it entries again. */
     bool no_vote;
     /* waiting for data */
-    mesh_ms silent_since; /* since when this replica has been waiting for data; 0 if it is not */
+    mesh_ms silent_since; /* when this replica began waiting for data from its group; 0 if it is not waiting */
     bool silence_logged;
 };
 

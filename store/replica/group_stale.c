@@ -197,8 +197,8 @@ void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer
         msg->last_index < store_consensus_match(cons, msg->raft_id)) {
         report_stale(group, cons, peer, msg, out);
     } else if (msg->last_index < store_consensus_confirmed(cons, msg->raft_id)) {
-        /* Send the peer our status. It says how far the peer once stored the log, which shows the peer that its data
-         * is stale. */
+        /* The peer's log is shorter than it once was, so send the peer this replica's status. The status says how
+         * far the peer had stored the log, from which the peer learns that its data is stale. */
         find(group, peer)->wants_status = true;
     }
 }

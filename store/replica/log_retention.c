@@ -19,8 +19,8 @@ struct store_log_retention {
     size_t n;
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one */
     need needs[MESH_REPLICAS_MAX];      /* parallel to peers */
-    /* the last request to keep the log that this replica sent */
-    uint64_t sent_index; /* 0 if none was sent or it was released */
+    /* The next three fields describe this replica's last request to the other stores to keep their logs. */
+    uint64_t sent_index; /* the requested index; 0 if no request was sent or it was withdrawn */
     bool sent_copies;
     mesh_ms next_send_at;
 };

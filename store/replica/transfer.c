@@ -19,11 +19,12 @@
 typedef struct session {
     uint64_t id; /* 0 if this session is unused */
     mesh_peer peer;
-    bool replica;       /* the peer is a replica and will need the log after the snapshot; a backup does not */
+    /* The receiver is a replica, so it will need the log entries after the snapshot. False for a backup. */
+    bool replica;
     uint64_t opened_by; /* correlation ID of the opening request, which may arrive twice */
     store_kv_view *view;
     uint64_t index; /* the snapshot's applied index */
-    /* the most recently sent chunk */
+    /* The next fields describe the most recently sent chunk, which is kept for retransmission. */
     uint64_t chunk; /* its number; 0 if none was sent */
     bool last;      /* it is the final chunk */
     mesh_buf rows;
@@ -43,8 +44,8 @@ struct store_transfer {
     session sessions[STORE_TRANSFER_SESSIONS];
     uint64_t opened, orders; /* number of sessions opened, and number of chunk requests queued so far */
     mesh_ms free_at;         /* rate limit: earliest time of the next chunk */
-    /* completed transfers whose receivers still need the log */
-    uint64_t given; /* their lowest applied index; STORE_TRANSFER_NONE if there are none */
+    /* The next two fields track completed transfers whose receivers still need the log entries after their snapshot. */
+    uint64_t given; /* the lowest applied index of those snapshots; STORE_TRANSFER_NONE if there are none */
     mesh_ms given_until;
     store_transfer_counts counts;
 };
@@ -196,7 +197,7 @@ static session *open_session(store_transfer *transfer, mesh_peer peer, uint64_t 
 {
     session *s = find(transfer, peer);
     if (s != NULL) {
-        session_close(s); /* the receiver has started over */
+        session_close(s); /* The peer already has a session and is starting over, so close the old one. */
     }
     s = find_free(transfer);
     if (s == NULL) {
@@ -234,7 +235,7 @@ static void on_request(store_transfer *transfer, mesh_peer from, uint64_t corr, 
         return;
     }
     if (ask->chunk < s->chunk) {
-        return; /* late: the receiver has that chunk already */
+        return; /* Ignore a delayed request. The receiver already has that chunk. */
     }
     if (ask->chunk > s->chunk + !s->last) {
         transfer->counts.bad++;

@@ -206,8 +206,9 @@ static void recover(hook_queue *q)
     q->paused_until = 0;
 }
 
-/* The webhook's failure count is not reset. A paused webhook therefore sends a single job to probe the backend. If
- * that job fails, the backoff keeps growing from its previous value. */
+/* Makes the webhook's waiting chats ready and ends its pause, but keeps its failure count. A paused webhook
+ * therefore sends a single job to probe the backend. If that job fails, the backoff keeps growing from its previous
+ * value. */
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
@@ -220,9 +221,11 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
     }
 }
 
-/* Returns true if this failed delivery counts toward pausing the whole webhook. Repeated rejections of one chat do
- * not count, because they say nothing about the other chats. While the webhook is paused, only a failed probe
- * counts, and jobs that were sent before the pause are ignored. */
+/* Returns true if this failed delivery counts toward pausing the whole webhook.
+ *
+ * Before a pause, a failure counts unless the backend has rejected a chat that was already failing, which says
+ * nothing about the other chats. During a pause, only the failure of the probe job counts. Failures of jobs that
+ * were sent before the pause are ignored. */
 static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
     if (q->failures >= STORE_WEBHOOKS_FAILURES) {
@@ -299,7 +302,8 @@ bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p)
 {
     if (h->cleanup_msg.size > 0) {
         *packed_p = mesh_buf_slice(&h->cleanup_msg);
-        h->cleanup_msg.size = 0; /* the bytes stay valid until the next scan step */
+        /* Mark the message as taken. Its bytes stay valid for the caller until the next scan step. */
+        h->cleanup_msg.size = 0;
         return true;
     }
     if (h->n_undelivered > 0) {
@@ -411,11 +415,13 @@ static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, 
     for (; n < STORE_WEBHOOKS_TURN && !TAILQ_EMPTY(&q->ready) && now.mono >= q->paused_until && q->n_out < limit; n++) {
         mesh_peer node = choose_node(h, up);
         if (node == MESH_NO_PEER) {
-            return mesh_earlier(next, next_due(q)); /* the scheduler runs again when a push node connects */
+            /* No push node is connected. The scheduler runs again when one connects. */
+            return mesh_earlier(next, next_due(q));
         }
         assign_job(h, q, node, now, arena, out);
     }
-    /* At the concurrency limit no timer is needed, because the scheduler runs again when a job finishes. */
+    /* Set a timer for the remaining ready chats, unless the webhook is at its concurrency limit. In that case the
+     * scheduler runs again when a job finishes. */
     if (!TAILQ_EMPTY(&q->ready) && q->n_out < limit) {
         next = mesh_earlier(next, mesh_later(now.mono, q->paused_until));
     }

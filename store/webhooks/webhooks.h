@@ -35,7 +35,7 @@
 #define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per webhook in one event loop iteration */
 /* jobs built per webhook in one event loop iteration; kept low so that messages are not delayed */
 #define STORE_WEBHOOKS_TURN 4
-/* number of scans for undelivered messages within one `undelivered` delay of the webhook */
+/* How many times the leader scans for undelivered messages during the webhook's configured `undelivered` delay. */
 #define STORE_WEBHOOKS_UNDELIVERED_SCANS 20
 #define STORE_WEBHOOKS_TIMEOUT_MS 60000 /* job timeout; the push node's own request times out after 20 s */
 #define STORE_WEBHOOKS_FAILURES 3

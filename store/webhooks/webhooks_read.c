@@ -20,9 +20,9 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     log->hooks = mesh_arena_alloc(arena, MESH_HOOKS_MAX * sizeof *log->hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
-        if (hook->before_default !=
-                MESH_MODERATION_NONE || /* moderation webhooks are called by edges (edge/handler/moderation.h) */
-            (hook->tenant[0] != '\0' && !tenants)) {
+        /* Skip moderation webhooks, which edges call (edge/handler/moderation.h). Also skip per-tenant webhooks
+         * until all voters support them. */
+        if (hook->before_default != MESH_MODERATION_NONE || (hook->tenant[0] != '\0' && !tenants)) {
             continue;
         }
         differ = differ || !is_same(store_webhook_queue_find(h->fsm, hook->name), hook);

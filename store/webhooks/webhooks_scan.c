@@ -8,7 +8,7 @@
 void store_webhooks_scan(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
-        h->queues[i].rescan = true; /* starts after the current scan */
+        h->queues[i].rescan = true; /* The new scan starts once any scan in progress has finished. */
     }
     h->cleaning = true;
     mesh_buf_clear(&h->clean_after);
@@ -35,7 +35,8 @@ store_kv_iter *store_webhooks_rows_after(const store_webhooks *h, const mesh_buf
     store_key_webhook_queues(&all);
     store_kv_iter *it = store_kv_iter_new(h->fsm->kv, store_key_slice(&all));
     if (after->size > 0) {
-        store_kv_iter_seek(it, mesh_buf_slice(after)); /* revisits the last key if it still exists */
+        /* Resume at the last scanned key. That row is checked again if it still exists. */
+        store_kv_iter_seek(it, mesh_buf_slice(after));
     } else {
         store_kv_iter_first(it);
     }
@@ -61,7 +62,9 @@ void store_webhooks_save_position(mesh_buf *after, mesh_slice key)
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now)
 {
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2) {
-        return MESH_NEVER; /* no timer is needed: the scan continues when a chat leaves the queue */
+        /* Pause the scan while the queue is at least half full. It continues when a chat leaves the queue, so no
+         * timer is needed. */
+        return MESH_NEVER;
     }
     if (!q->scanning && q->rescan) {
         q->scanning = true;
@@ -117,7 +120,8 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
         store_kv_iter_next(it);
     }
     h->cleaning = !store_webhooks_close_rows(h, &it);
-    if (!h->cleaning && h->cleaned) { /* each log entry deletes only a limited number of rows, so scan again */
+    if (!h->cleaning && h->cleaned) {
+        /* This scan found rows to delete. Each log entry deletes only a limited number of them, so scan again. */
         h->cleaned = false;
         h->cleaning = true;
         mesh_buf_clear(&h->clean_after);

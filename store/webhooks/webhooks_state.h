@@ -49,7 +49,7 @@ struct store_webhooks {
     mesh_rand rand;
     size_t turn; /* round-robin position among the push nodes */
     hook_queue queues[MESH_HOOKS_MAX];
-    /* webhooks_scan.c: cleanup of removed webhooks */
+    /* The next fields belong to the scan that deletes the rows of removed webhooks (webhooks_scan.c). */
     /* cleaning: a cleanup scan is running. cleaned: it found rows, so another scan must follow. */
     bool cleaning, cleaned;
     mesh_buf clean_after;
@@ -66,7 +66,8 @@ struct store_webhooks {
 /* queues a chat that may have pending events */
 void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *chat);
 
-/* webhooks_scan.c: returns the next deadline */
+/* These two functions in webhooks_scan.c continue the scan for pending events and the cleanup of removed webhooks.
+ * Both return the next deadline. */
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now);
 mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now);
 /* Returns the chat ID in a row's key and sets *hook_p to the webhook name. Both are NUL-terminated strings inside the
@@ -80,7 +81,7 @@ store_kv_iter *store_webhooks_rows_after(const store_webhooks *h, const mesh_buf
 bool store_webhooks_close_rows(store_webhooks *h, store_kv_iter **it_p);
 void store_webhooks_save_position(mesh_buf *after, mesh_slice key);
 
-/* webhooks_undelivered.c: returns the next deadline */
+/* Continues the scan for undelivered messages (webhooks_undelivered.c). Returns the next deadline. */
 mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now);
 
 #endif

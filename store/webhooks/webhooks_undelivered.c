@@ -49,7 +49,8 @@ mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
             log_missed(h, chat);
         }
         store_webhooks_save_position(&h->missed_after, store_kv_iter_key(it));
-        mesh_buf_put(&h->missed_after, "", 1); /* resume just after this row */
+        /* Append a zero byte, so that the scan resumes just after this row. */
+        mesh_buf_put(&h->missed_after, "", 1);
         store_kv_iter_next(it);
     }
     if (!store_webhooks_close_rows(h, &it)) {
