@@ -6,6 +6,7 @@
  * scripts/versions.sh and tests/lib/versions.mjs search this file for `.apply = `. */
 #include "store/apply/message_types.h"
 
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/admission/apply_ban.h"
 #include "store/apply/admission/invites.h"
@@ -383,15 +384,15 @@ mesh_fault store_message_type_check_content(const Mesh__Msg *msg)
 
 uint32_t store_message_type_level(const Mesh__Msg *msg)
 {
+    const store_message_type *type = store_message_type_of(msg);
+    size_t level = mesh_max(type->level, type->body_level != NULL ? type->body_level(msg) : 0);
     if (msg->api_key != NULL) {
-        return STORE_GROUP_LEVEL_CHANNELS;
+        level = mesh_max(level, STORE_GROUP_LEVEL_CHANNELS);
     }
     if (msg->begin != NULL && msg->begin->apps_known) {
-        return STORE_GROUP_LEVEL_APPS;
+        level = mesh_max(level, STORE_GROUP_LEVEL_APPS);
     }
-    const store_message_type *type = store_message_type_of(msg);
-    uint32_t level = type->body_level != NULL ? type->body_level(msg) : 0;
-    return level > type->level ? level : type->level;
+    return (uint32_t)level;
 }
 
 size_t store_message_type_extra_count(const Mesh__Msg *msg)
