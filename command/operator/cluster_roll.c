@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "command/node/args.h"
 #include "command/operator/cluster.h"
@@ -62,7 +63,8 @@ static bool restart_node(const char *command, const char *node)
     char *filled = cmd_cluster_fill(command, node);
     int rc = system(filled); /* NOLINT(cert-env33-c): runs the operator's --exec command */
     if (rc != 0) {
-        cmd_args_fail("roll: stopped: '%s' exited with status %d", filled, rc);
+        int status = WIFSIGNALED(rc) ? 128 + WTERMSIG(rc) : WEXITSTATUS(rc); /* as a shell reports it */
+        cmd_args_fail("roll: stopped: '%s' exited with status %d", filled, status);
     }
     free(filled);
     return rc == 0;
