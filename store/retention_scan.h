@@ -1,5 +1,5 @@
-/* Enforces message retention. Scans for data that is past its retention period and deletes it through log entries
- * (store/apply/chat/message_retention.h). Runs on the shard leader.
+/* Enforces message retention. The shard leader scans for data that is past its retention period, and deletes it by
+ * appending Expire messages to the Raft log (store/apply/chat/message_retention.h).
  *
  * Once per STORE_RETENTION_SCAN_EVERY_MS, it scans all chats, then all inboxes, then the local copies of other shards'
  * entries. Each turn inspects only a few rows, and only one Expire is in the log at a time, so the scan does not delay
@@ -7,9 +7,9 @@
  *
  * The scan keeps no persistent state; a new leader starts over.
  *
- * At the same interval, it logs a tick that advances the retention clock (store/apply/common/retention_clock.h). A new
- * leader first waits for STORE_RETENTION_SCAN_FIRST_MS, because a machine that has just booted may not have the correct
- * time yet. */
+ * Once per STORE_RETENTION_SCAN_EVERY_MS, the leader also appends a tick to the Raft log, which advances the retention
+ * clock (store/apply/common/retention_clock.h). A new leader first waits for STORE_RETENTION_SCAN_FIRST_MS, because a
+ * machine that has just booted may not have the correct time yet. */
 #ifndef STORE_RETENTION_SCAN_H
 #define STORE_RETENTION_SCAN_H
 

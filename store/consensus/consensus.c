@@ -166,11 +166,10 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
     cons->snapshot_ticket = store_kv_write(cons->kv, cons->batch, true);
 }
 
-/* Returns the snapshot index to use for a log compaction: `applied`, lowered if necessary so that n log entries
- * remain after it.
+/* Returns the snapshot index for a log compaction: `applied`, but at most the last log index minus n.
  *
- * libraft requires a higher snapshot index for every compaction, and an idle store writes no new entries. Leaving n
- * indexes unused lets an idle store compact n more times, which it must do to purge deleted text from its log. */
+ * An idle store still has to compact its log to purge deleted text. libraft requires a higher snapshot index for each
+ * compaction, and an idle log does not grow. Staying n entries behind the end leaves room for n more compactions. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));

@@ -70,11 +70,11 @@ void store_key_invites(store_key *key, mesh_slot slot, const char *chat);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_reports(store_key *key);
 void store_key_user_ban(store_key *key, mesh_slot slot, const char *user);
-/* These three build the keys that share presence among group members (store/apply/chat/group_presence.h). In order:
- * a group's list of peers (members who see each other's presence), a user's copy of that list, and one row for each
- * peer and group of a user. With an empty `chat`, the last function builds the prefix of one peer's rows. */
-void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat);
+/* Keys for group presence (store/apply/chat/group_presence.h). Peers are members who see each other's presence. */
+void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat); /* the group's list of peers */
+/* The user's copy of the group's list. */
 void store_key_user_peers(store_key *key, mesh_slot slot, const char *user, const char *chat);
+/* Records that `peer` is a peer of `user` in `chat`. An empty `chat` gives the prefix of these rows for all chats. */
 void store_key_user_peer(store_key *key, mesh_slot slot, const char *user, const char *peer, const char *chat);
 void store_key_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_own_note(store_key *key, mesh_slot slot, const char *chat, uint64_t seq, const char *user);

@@ -28,8 +28,8 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg)
     return rejects;
 }
 
-/* Returns the requesting user if this type of request can succeed without creating a chat entry. Returns NULL for
- * other types. The ack of such other requests always describes the user's own new entry, so it reveals nothing. */
+/* Returns the requesting user if this type of request can succeed without creating a chat entry. Its ack then describes
+ * the chat's last entry, which a former member must not see. Returns NULL for all other types. */
 static const char *user_of(const Mesh__Msg *msg)
 {
     if (msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE) {
