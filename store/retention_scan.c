@@ -9,6 +9,7 @@
 #include "mesh/num.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/chat/redelivery.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
@@ -118,6 +119,10 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     const Store__ChatRow *row = (const Store__ChatRow *)unpack(f, &store__chat_row__descriptor, value);
     if (row == NULL) {
         return false;
+    }
+    if (!row->redelivered && store_redelivery_is_enabled(f->e->fsm)) {
+        f->first = row->redelivery_seq; /* an Expire also runs the steps of this pass */
+        return true;
     }
     uint32_t days = store_retention_rules_period(row->keep_days, row->previous_keep_days, row->keep_from_ms, f->now_ms);
     uint64_t before = store_retention_rules_cutoff(f->now_ms, f->e->keep_days, days);

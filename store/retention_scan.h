@@ -5,6 +5,8 @@
  * entries. Each turn inspects only a few rows, and only one Expire is in the log at a time, so the scan does not delay
  * messages. After an Expire is applied, the same chat is checked again until it has no expired entries left.
  *
+ * It also logs Expire for a chat that needs the one-time pass of store/apply/chat/redelivery.h.
+ *
  * The scan keeps no persistent state; a new leader starts over.
  *
  * Once per STORE_RETENTION_SCAN_EVERY_MS, the leader also appends a tick to the Raft log, which advances the retention

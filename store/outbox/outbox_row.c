@@ -139,7 +139,8 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 /* Returns the seq of the oldest chat entry that entry `seq` modifies, for example by an edit. Former members who
  * received the modified entry must be sent entry `seq` too. Returns UINT64_MAX if no former member needs it.
  *
- * Returns 1 if the entry erases a user or deletes the chat, because that can affect every entry. */
+ * Returns 1 if the entry erases a user, deletes the chat or announces an expiry, because that can affect every
+ * entry. */
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -152,17 +153,33 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
         ob->fsm->error = err == MESH_NOT_FOUND ? ob->fsm->error : MESH_CORRUPT;
         return UINT64_MAX;
     }
-    if (entry->erased || entry->n_erased_users > 0 || entry->chat_deleted) {
+    if (entry->erased || entry->n_erased_users > 0 || entry->chat_deleted || entry->expired_seq > 0) {
         return 1;
     }
     return store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
+}
+
+/* Returns true if the entry announces an expiry. Inboxes on this shard must then receive it even if they already have
+ * it, because an inbox that has moved here may have brought a copy of an expired message. */
+static bool announces_expiry(store_outbox *ob, const char *chat, uint64_t seq)
+{
+    Mesh__Entry *entry;
+    store_chat *state;
+    if (!ob->fsm->sharded || store_chats_get(ob->fsm->chats, chat, &state) != MESH_OK || state->expired_seq == 0) {
+        return false;
+    }
+    mesh_arena_reset(ob->fsm->row_arena);
+    mesh_err err = store_entry_read_row(ob->fsm, ob->fsm->row_arena, chat, seq, &entry);
+    ob->fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? ob->fsm->error : MESH_CORRUPT;
+    return err == MESH_OK && entry->expired_seq > 0;
 }
 
 /* Adds a former member as an update-only recipient: the delivery updates the copies of chat entries on the member's
  * shard, but adds no inbox row.
  *
  * An inbox on this shard reads the chat's own rows and has no copies to update. Such a member is added only if the
- * inbox still lacks entries from the time of the membership, which ended at seq `span_end`. */
+ * inbox still lacks entries from the time of the membership, which ended at seq `span_end`, or if the entry announces
+ * an expiry. */
 static void add_former(store_outbox *ob, const char *chat, const char *user, uint64_t seq, uint64_t span_end)
 {
     uint64_t last = 0, ignored;
@@ -172,7 +189,8 @@ static void add_former(store_outbox *ob, const char *chat, const char *user, uin
         store_entry_position(ob->fsm, ob->fsm->row_arena, slot, user, chat, &last, &ignored) != MESH_OK) {
         ob->fsm->error = MESH_CORRUPT;
     }
-    Mesh__Recipient *to = last < span_end ? store_split_add(ob->split, user, seq, 0) : NULL;
+    bool needed = last < span_end || announces_expiry(ob, chat, seq);
+    Mesh__Recipient *to = needed ? store_split_add(ob->split, user, seq, 0) : NULL;
     if (to != NULL) {
         to->update_only = true;
         to->span_end = span_end;
@@ -236,7 +254,7 @@ store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64
     if (n == 0) {
         return NULL;
     }
-    if (route / (ob->n_routers + 1) == ob->fsm->shard) {
+    if (route / (ob->n_routers + 1) == ob->fsm->shard && !announces_expiry(ob, chat, seq)) {
         size_t kept = 0;
         for (size_t i = 0; i < share->n_users && ob->fsm->error == MESH_OK; i++) {
             if (needs_delivery(ob, chat, seq, share->users[i])) {

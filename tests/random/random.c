@@ -27,7 +27,7 @@
  *
  * One run in RESTORE_ONE_IN takes a backup and later restores it, which undoes everything in between.
  *
- * With --keep, the retention period is one day. After the first check, the clock advances by three days, the workload
+ * With --keep, the retention period is one day. After the first check, the clock advances by two days, the workload
  * and the faults continue, and half of the runs erase a user. Expired and erased data must then be gone, and all newer
  * messages must be present (tests/simulator/aged.c).
  *
@@ -236,8 +236,13 @@ static void run_retention_phase(plan *p)
     unsigned erase_at = plan_pick(p, 2 * steps);
     const char *erased = NULL;
     char qid[96];
-    sim_age(p->s, 3);
+    sim_age(p->s, 2);
     for (unsigned i = 0; i < steps; i++) {
+        if (i == steps / 2) { /* the messages so far will expire, but later replies to them and edits will not */
+            sim_settle(p->s);
+            sim_pass_hours(p->s, 13);
+            sim_age(p->s, 0);
+        }
         erased = i == erase_at ? erase_random_user(p) : erased;
         plan_use(p);
         if (plan_pick(p, 1000) < p->rough) {
@@ -261,6 +266,7 @@ static void run_retention_phase(plan *p)
         sim_check_user_erased(p->s, erased);
         p->erased++;
     }
+    sim_pass_hours(p->s, 13);
     sim_check_aged(p->s);
     p->aged++;
 }

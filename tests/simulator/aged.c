@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "store/apply/chat/message_retention.h"
+#include "store/apply/common/copy.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
@@ -30,6 +31,14 @@ static bool calendars_follow(sim *s)
     return true;
 }
 
+void sim_pass_hours(sim *s, unsigned hours)
+{
+    sim_clock_jump(s, hours * HOUR_MS);
+    if (!SIM_WAIT(s, GONE_MS, calendars_follow(s))) {
+        sim_violation(s, "the clock advanced by %u hours, but the retention clock of a shard did not follow", hours);
+    }
+}
+
 void sim_age(sim *s, unsigned days)
 {
     s->settling = false;
@@ -38,10 +47,7 @@ void sim_age(sim *s, unsigned days)
     }
     /* advances one day at a time, because stores treat larger jumps as a clock error */
     for (unsigned i = 0; i < days; i++) {
-        sim_clock_jump(s, DAY_MS);
-        if (!SIM_WAIT(s, GONE_MS, calendars_follow(s))) {
-            sim_violation(s, "the clock advanced by a day, but the retention clock of a shard did not follow");
-        }
+        sim_pass_hours(s, 24);
     }
     s->aged = sim_now(s);
 }
@@ -96,6 +102,15 @@ static bool is_expired(const sim_node *n, store_kv_iter *it, uint64_t before, me
     return key.data[0] == 'x' || !is_last || store_retention_rules_has_content(entry);
 }
 
+/* Returns true if a copy still has the text of a message that has expired on the chat's shard. */
+static bool copy_has_expired_text(sim *s, store_fsm *fsm, place at, mesh_arena *arena)
+{
+    Mesh__Entry *copy;
+    const char *home = sim_leader(s, mesh_ring_shard_of(fsm->ring, at.id));
+    return home && store_retention_rules_is_expired(sim_node_find(s, home)->store->fsm, at.id, at.number) &&
+           store_copy_read(fsm, arena, at.id, at.number, &copy) == MESH_OK && copy->body.len > 0;
+}
+
 /* Looks for an expired row that still exists and describes it in `found` as "table id number". */
 static bool find_expired(sim *s, const sim_node *n, char *found, size_t size)
 {
@@ -107,15 +122,20 @@ static bool find_expired(sim *s, const sim_node *n, char *found, size_t size)
     for (store_kv_iter_first(it); store_kv_iter_valid(it) && !old; store_kv_iter_next(it)) {
         mesh_slice key = store_kv_iter_key(it);
         char table = (char)key.data[0];
-        if (table == '\0' || !strchr("mixnrt", table)) {
+        if (table == '\0' || !strchr("mixnrtX", table)) {
             continue;
         }
         place at = place_of(key);
         mesh_slot slot = (mesh_slot)(key.data[1] << 8 | key.data[2]);
         bool here = table == 'x' || store_fsm_owns(fsm, slot);
         mesh_arena_reset(arena);
-        old = here && (strchr("mix", table) ? is_expired(n, it, before, arena)
-                                            : at.number > 0 && store_retention_rules_is_expired(fsm, at.id, at.number));
+        if (table == 'X') {
+            old = copy_has_expired_text(s, fsm, at, arena);
+        } else if (strchr("mix", table)) {
+            old = here && is_expired(n, it, before, arena);
+        } else {
+            old = here && at.number > 0 && store_retention_rules_is_expired(fsm, at.id, at.number);
+        }
         if (old) {
             snprintf(found, size, "%s: %c %s %" PRIu64, n->name, table, at.id, at.number);
         }

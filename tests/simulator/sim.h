@@ -168,6 +168,8 @@ bool sim_erase(sim *s, const char *qid);
 bool sim_erased(sim *s, const char *qid);
 /* Advances the wall clock by `days`. Client tokens expire after four days. From now on a resync is not a violation. */
 void sim_age(sim *s, unsigned days);
+/* Advances the wall clock by at most a day, and waits for the retention clocks. Call it after sim_age. */
+void sim_pass_hours(sim *s, unsigned hours);
 void sim_check_aged(sim *s);                          /* replaces sim_check after sim_age and sim_settle */
 void sim_disconnect_user(sim *s, const char *user);   /* permanently disconnects the user's devices */
 void sim_check_logs(sim *s, mesh_ms ms);              /* checks that texts deleted so far leave all logs within `ms` */

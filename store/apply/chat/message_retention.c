@@ -7,6 +7,7 @@
 #include "mesh/num.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/chat/redelivery.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/retention_clock.h"
@@ -205,6 +206,9 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return;
     }
+    if (store_redelivery_step(fsm, chat)) {
+        return;
+    }
     uint64_t now = store_retention_clock_now(fsm);
     if (is_changing(fsm, chat->id) || store_notice_budget_spent(fsm) ||
         !drop_entries(fsm, chat, store_retention_rules_cutoff(now, ask->keep_days, rule_of(chat, now)))) {
@@ -213,6 +217,7 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
     }
     store_cleanup_schedule(fsm, chat);
     store_receipts_chat_expired(fsm, chat);
+    store_redelivery_announce_expiry(fsm, chat);
     for (size_t i = chat->n_pinned; i-- > 0;) {
         if (chat->pinned[i] <= chat->expired_seq) {
             store_chat_unpin(chat, chat->pinned[i]);

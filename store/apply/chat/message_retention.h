@@ -26,6 +26,8 @@
  * resyncs from the chat list. A shard's copy of an entry is deleted with the last inbox row that references it
  * (store/apply/common/copy.h). Legacy copies expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
  *
+ * A copy that is still referenced loses its text when the chat announces the expiry (store/apply/chat/redelivery.h).
+ *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H
 #define STORE_MESSAGE_RETENTION_H

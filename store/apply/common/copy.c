@@ -253,6 +253,36 @@ size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, con
     return user[0] == '\0' ? size : mesh_wire_size(entry);
 }
 
+bool store_copy_expire_entry(Mesh__Entry *entry)
+{
+    Mesh__EntryKind kind = entry->kind;
+    if (entry->expired || (kind != MESH__ENTRY_KIND__ENTRY_TEXT && kind != MESH__ENTRY_KIND__ENTRY_NONE)) {
+        return false;
+    }
+    store_retention_rules_tombstone(entry); /* wins the merge with a delivery that arrives late */
+    entry->kind = kind;
+    entry->expired = true;
+    return true;
+}
+
+size_t store_copy_expire(store_fsm *fsm, const char *chat, uint64_t seq)
+{
+    Mesh__Entry *entry;
+    copy c = locate(fsm, fsm->copy_arena, chat, seq);
+    mesh_err err = load_for_write(&c) ? load_entry(&c, &entry) : MESH_CORRUPT;
+    if (err != MESH_OK) {
+        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+        return 0;
+    }
+    size_t size = mesh_wire_size(entry);
+    if (store_copy_expire_entry(entry)) {
+        fsm->needs_purge = true;
+        set_entry(&c, entry);
+        save(&c);
+    }
+    return size;
+}
+
 /* ---- reading ---- */
 
 mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)

@@ -51,10 +51,19 @@ static size_t completeness(const Mesh__Entry *copy)
            (copy->edited_ms != 0 ? 1 : 0);
 }
 
-static bool has_better_text(const Mesh__Entry *a, const Mesh__Entry *b)
+/* Returns true if the times of two edits decide their order. Their seqs do not if a salvage lost the earlier one. */
+static bool differ_in_time(const Mesh__Entry *a, const Mesh__Entry *b, uint32_t level)
+{
+    return level >= STORE_GROUP_LEVEL_OPERATIONS && a->edited_ms != 0 && b->edited_ms != 0 && a->edited_ms != b->edited_ms;
+}
+
+static bool has_better_text(const Mesh__Entry *a, const Mesh__Entry *b, uint32_t level)
 {
     if (a->deleted || b->deleted) {
         return !b->deleted;
+    }
+    if (differ_in_time(a, b, level)) {
+        return a->edited_ms > b->edited_ms;
     }
     return a->edited_seq != b->edited_seq ? a->edited_seq > b->edited_seq : completeness(a) > completeness(b);
 }
@@ -110,10 +119,10 @@ static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry
 {
     bool changed = merge_sender(copy, other);
     if (level >= STORE_GROUP_LEVEL_CHANNELS && copy->edited_seq == other->edited_seq && knows_mentions(copy) &&
-        knows_mentions(other) && copy->body.len == other->body.len) {
+        knows_mentions(other) && copy->body.len == other->body.len && !differ_in_time(copy, other, level)) {
         return (copy->n_mentions > 0 && merge_mentions(arena, copy, other)) || changed;
     }
-    if (!has_better_text(other, copy)) {
+    if (!has_better_text(other, copy, level)) {
         return changed;
     }
     store_entry_resolve_update_copy(arena, copy, other);
@@ -132,7 +141,7 @@ static bool predates(const Mesh__Entry *part, const Mesh__Entry *whole)
  * text would appear to come from a later entry. */
 static bool merge_parts(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
 {
-    bool later = level >= STORE_GROUP_LEVEL_CHANNELS && other->id > copy->id && !has_better_text(copy, other);
+    bool later = level >= STORE_GROUP_LEVEL_CHANNELS && other->id > copy->id && !has_better_text(copy, other, level);
     copy->id = later ? other->id : copy->id;
     return merge_fields(arena, copy, other, level) || later;
 }

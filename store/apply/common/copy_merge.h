@@ -27,7 +27,8 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry);
  * - Entries with different IDs are different messages, because a salvaged shard reuses seqs. The later one wins.
  * From STORE_GROUP_LEVEL_CHANNELS on:
  * - A mention that an erasure removed stays removed.
- * - A partial copy with a lower ID than the message is about a message that a salvage lost, and is discarded. */
+ * - A partial copy with a lower ID than the message is about a message that a salvage lost, and is discarded.
+ * From STORE_GROUP_LEVEL_OPERATIONS on, edited_ms orders two edits if both have it, and edited_seq breaks a tie. */
 bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level);
 
 #endif

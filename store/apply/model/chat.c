@@ -216,6 +216,8 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.bans = chat->n_bans;
     row.deleted = chat->deleted;
     row.purge_steps = chat->purge_steps;
+    row.redelivered = chat->redelivered;
+    row.redelivery_seq = chat->redelivery_seq;
     row.expired_seq = chat->expired_seq;
     row.expired_count = chat->expired_count;
     row.picture_seq = chat->picture_seq;
@@ -260,6 +262,8 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->n_bans = row->bans;
     chat->deleted = row->deleted;
     chat->purge_steps = row->purge_steps;
+    chat->redelivered = row->redelivered;
+    chat->redelivery_seq = row->redelivery_seq;
     chat->expired_seq = row->expired_seq;
     chat->expired_count = row->expired_count;
     load_channel(chat, row);

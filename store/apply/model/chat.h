@@ -91,6 +91,8 @@ typedef struct store_chat {
     char *picture;          /* file ref of the avatar; NULL if there is none */
     bool deleted;           /* the chat was deleted; see store/apply/chat/delete_chat.h */
     uint64_t purge_steps;
+    bool redelivered; /* this and the next field: see ChatRow in proto/store.proto */
+    uint64_t redelivery_seq;
     /* Channels; see ChatRow in proto/store.proto. */
     bool channel;
     uint32_t subscribers;

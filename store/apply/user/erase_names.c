@@ -9,6 +9,8 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
 
+static char expiry[] = "*"; /* the `user` of a job that removes expired text; not a valid ID */
+
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameRow *job)
 {
@@ -56,21 +58,35 @@ void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_s
     put_job(fsm, chat, everyone, last_seq - 1);
 }
 
-void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+/* Returns true if the job with this `user` is pending and covers the entry. */
+static bool is_covered(store_fsm *fsm, mesh_arena *arena, const Mesh__Entry *entry, const char *user)
 {
     ProtobufCMessage *job;
     mesh_slice value;
     store_key key;
     if (!fsm->sweep.has_name_jobs) {
-        return;
+        return false;
     }
-    store_key_erase_name(&key, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, "");
+    store_key_erase_name(&key, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, user);
     mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
     err = err == MESH_OK ? mesh_wire_unpack(&store__erase_name_row__descriptor, value, arena, &job) : err;
-    if (err == MESH_OK && entry->seq <= ((const Store__EraseNameRow *)job)->upto) {
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return err == MESH_OK && entry->seq <= ((const Store__EraseNameRow *)job)->upto;
+}
+
+void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+{
+    if (is_covered(fsm, arena, entry, "")) {
         store_retention_rules_tombstone(entry);
     }
-    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    store_erase_names_hide_expired(fsm, arena, entry);
+}
+
+void store_erase_names_hide_expired(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
+{
+    if (is_covered(fsm, arena, entry, expiry)) {
+        (void)store_copy_expire_entry(entry);
+    }
 }
 
 /* For a deleted chat on this shard, returns true if some of its entries are not deleted yet. The job must stay until
@@ -90,6 +106,9 @@ void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
 {
     if (entry->chat_deleted) {
         store_erase_names_schedule_chat(fsm, entry->chat, entry->seq);
+    }
+    if (entry->expired_seq > 0) {
+        put_job(fsm, entry->chat, expiry, entry->expired_seq);
     }
     if (entry->erased) {
         schedule(fsm, entry, entry->sender);
@@ -114,14 +133,14 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
     }
     store_key_copy(&key, slot, job->chat, job->after + 1);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof job->after });
-    bool more;
+    bool more, expires = strcmp(job->user, expiry) == 0;
     for (store_kv_iter_seek(it, store_key_slice(&key));; store_kv_iter_next(it)) {
         more = store_kv_iter_valid(it) && store_key_number(store_kv_iter_key(it)) <= job->upto;
         if (!more || !store_fsm_sweep_may_continue(fsm, left)) {
             break;
         }
         job->after = store_key_number(store_kv_iter_key(it));
-        store_fsm_sweep_spend(left, store_copy_erase_name(fsm, job->chat, job->after, job->user));
+        store_fsm_sweep_spend(left, expires ? store_copy_expire(fsm, job->chat, job->after) : store_copy_erase_name(fsm, job->chat, job->after, job->user));
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
     store_kv_iter_destroy(&it);

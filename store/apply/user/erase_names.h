@@ -1,6 +1,8 @@
 /* Removes an erased user's display name and mentions from this shard's copies of a chat's entries
  * (store/apply/common/copy.h).
  *
+ * Jobs of the same kind remove the content of a deleted chat, and the text of expired messages.
+ *
  * The name can be in any copy, so this is a background job. Table 'E' has one row per unfinished job.
  * store/apply/user/inbox_sweep.h runs the steps. */
 #ifndef STORE_ERASE_NAMES_H
@@ -9,7 +11,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Starts or restarts a job for each user that the entry reports as erased, if any. The job covers the chat's entries
- * up to this one. */
+ * up to this one. Also starts a job if the entry announces an expiry. */
 void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry);
 
 /* Continues the first job within the budget. Returns false if there is no job. Sets fsm->error if a row is
@@ -25,5 +27,9 @@ void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_s
 
 /* Removes the content of an entry that was read for an inbox, if the job of its deleted chat is still pending. */
 void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
+
+/* Removes the text of an expired message, if the job that removes it from the copy is still pending.
+ * store_erase_names_hide_deleted includes this. */
+void store_erase_names_hide_expired(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 #endif

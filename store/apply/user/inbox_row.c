@@ -138,7 +138,11 @@ static mesh_err resolve(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
         return store_entry_resolve_names(fsm, arena, entry);
     }
     mesh_err err = store_copy_read(fsm, arena, entry->chat, seq, &target);
-    store_entry_resolve_target(entry, err == MESH_OK ? target : NULL);
+    if (err == MESH_OK) {
+        store_erase_names_hide_expired(fsm, arena, target);
+    }
+    /* An expired target counts as missing, as it is on the chat's shard. */
+    store_entry_resolve_target(entry, err == MESH_OK && !target->expired ? target : NULL);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 

@@ -1,0 +1,107 @@
+/* Announces expired entries to other shards, and repeats the changes that former members missed. */
+#include "store/apply/chat/redelivery.h"
+
+#include "mesh/num.h"
+#include "mesh/version.h"
+#include "store/apply/common/copy_merge.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/entry_resolve.h"
+
+bool store_redelivery_is_enabled(const store_fsm *fsm)
+{
+    return fsm->sweep.counting && mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
+}
+
+/* Returns NULL if the entry is missing or unreadable. */
+static Mesh__Entry *read_entry(store_fsm *fsm, const store_chat *chat, uint64_t seq)
+{
+    Mesh__Entry *entry;
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return err == MESH_OK ? entry : NULL;
+}
+
+static void deliver(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
+{
+    uint64_t target = store_copy_merge_target_seq(entry);
+    entry->chat = mesh_arena_strdup(fsm->arena, chat->id);
+    if (target != 0 && target <= chat->expired_seq) {
+        store_entry_resolve_target(entry, NULL); /* a row that this log entry deleted is still readable */
+    } else if (store_entry_resolve_fill(fsm, fsm->arena, entry) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
+    store_entry_resolve_send(fsm->arena, chat, entry);
+    store_entry_enqueue(fsm, entry);
+}
+
+void store_redelivery_announce_expiry(store_fsm *fsm, const store_chat *chat)
+{
+    Mesh__Entry *head = store_redelivery_is_enabled(fsm) ? read_entry(fsm, chat, chat->head_seq) : NULL;
+    if (head != NULL) {
+        head->expired_seq = chat->expired_seq;
+        store_entry_save(fsm, chat, head);
+        deliver(fsm, chat, head);
+    }
+}
+
+/* Returns the first seq that a user missed by leaving the chat, or UINT64_MAX if no user has ever left. */
+static uint64_t first_missed(const store_chat *chat)
+{
+    uint64_t first = UINT64_MAX;
+    for (size_t i = 0; i < chat->n_members; i++) {
+        const store_member *member = chat->members[i];
+        if (member->n_spans > 0 && member->spans[0].to != 0) {
+            first = mesh_min(first, member->spans[0].to + 1);
+        }
+    }
+    return first;
+}
+
+/* Returns true if a user may have received the changed message, but was not a member at the time of the change. */
+static bool was_missed(const store_chat *chat, const Mesh__Entry *change)
+{
+    for (size_t i = 0; i < chat->n_members; i++) {
+        const store_member *member = chat->members[i];
+        if (!store_member_entitled(member, change->seq) && store_member_end(member, change->seq) >= change->ref_seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the seq at which the next step continues. */
+static uint64_t repeat_changes(store_fsm *fsm, const store_chat *chat, uint64_t seq)
+{
+    size_t rows = 0, bytes = 0, changes = 0;
+    for (; seq <= chat->head_seq && rows < STORE_REDELIVERY_ROWS && bytes < STORE_REDELIVERY_BYTES &&
+           changes < STORE_REDELIVERY_CHANGES && fsm->error == MESH_OK;
+         seq++, rows++) {
+        Mesh__Entry *entry = read_entry(fsm, chat, seq);
+        bytes += entry != NULL ? mesh_wire_size(entry) : 0;
+        if (entry != NULL && store_copy_merge_is_change(entry) && was_missed(chat, entry)) {
+            deliver(fsm, chat, entry);
+            changes++;
+        }
+    }
+    return seq;
+}
+
+bool store_redelivery_step(store_fsm *fsm, store_chat *chat)
+{
+    if (chat->redelivered || !store_redelivery_is_enabled(fsm)) {
+        return false;
+    }
+    if (fsm->n_pending + STORE_REDELIVERY_CHANGES >= STORE_ENTRY_OPS) {
+        return true; /* the outbox row might overflow, so the leader must repeat the step */
+    }
+    uint64_t from = mesh_max(mesh_max(chat->redelivery_seq, chat->expired_seq + 1), first_missed(chat));
+    uint64_t next = repeat_changes(fsm, chat, from);
+    chat->redelivered = next > chat->head_seq;
+    chat->redelivery_seq = chat->redelivered ? 0 : next;
+    if (chat->redelivered && chat->expired_seq > 0 && !chat->deleted) {
+        store_redelivery_announce_expiry(fsm, chat);
+    }
+    store_chat_save(chat, fsm->rows);
+    return true;
+}
