@@ -6,6 +6,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/chat/app_members.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/redelivery.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/user/chat_quota.h"
@@ -28,6 +29,7 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     }
     store_chat *chat = store_chats_add(fsm->chats, create->chat, create->kind, create->history,
                                        direct ? "" : create->name, create->user, fsm->stamp);
+    store_redelivery_chat_created(fsm, chat);
     size_t n_members = create->channel ? 1 : n;
     for (size_t i = 0; i < n_members; i++) {
         Mesh__Role role = i == 0 && !direct ? MESH__ROLE__ROLE_OWNER : MESH__ROLE__ROLE_MEMBER;

@@ -14,6 +14,7 @@
 #include "store/apply/chat/read_count.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/chat/redelivery.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -52,6 +53,7 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
     }
     store_chat *chat = store_chats_add(fsm->chats, send->chat, MESH__CHAT_KIND__CHAT_DIRECT,
                                        MESH__HISTORY_RULE__HISTORY_ALL, "", send->user, fsm->stamp);
+    store_redelivery_chat_created(fsm, chat);
     for (unsigned i = 0; i < 2; i++) {
         if (store_chat_member(chat, users[i]) == NULL) {
             store_direct_chat_add_member(fsm, chat, users[i], MESH__ROLE__ROLE_MEMBER, blocks[i]);

@@ -87,6 +87,11 @@ static uint64_t repeat_changes(store_fsm *fsm, const store_chat *chat, uint64_t 
     return seq;
 }
 
+void store_redelivery_chat_created(const store_fsm *fsm, store_chat *chat)
+{
+    chat->redelivered = mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
+}
+
 bool store_redelivery_step(store_fsm *fsm, store_chat *chat)
 {
     if (chat->redelivered || !store_redelivery_is_enabled(fsm)) {

@@ -266,9 +266,6 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     fsm->last_id = id > fsm->last_id ? id : fsm->last_id + 1;
     entry->seq = ++chat->head_seq;
     entry->id = fsm->last_id;
-    if (entry->seq == 1 && mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS) {
-        chat->redelivered = true; /* a new chat has no earlier changes to repeat */
-    }
     bool past = entry->ts_ms != 0;
     entry->ts_ms = past ? entry->ts_ms : fsm->stamp;
     entry->count = chat->head_count + (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !past ? 1 : 0);
