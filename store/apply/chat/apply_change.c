@@ -112,7 +112,8 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     c->entry->metadata = mesh_content_metadata_after(c->message->metadata, request->metadata);
     c->entry->mention_all = request->mention_all;
     /* Copies order edits by time (store/apply/common/copy_merge.h), so the time must not decrease with the clock. */
-    bool ordered = fsm->level >= STORE_GROUP_LEVEL_OPERATIONS || mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
+    bool ordered =
+        fsm->level >= STORE_GROUP_LEVEL_OPERATIONS || mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
     c->entry->edited_ms = mesh_max(fsm->stamp, ordered ? c->message->edited_ms : 0);
     c->entry->edited_seq = c->chat->head_seq + 1; /* the seq that this entry will get */
     c->entry->off = store_reply_closed(c->chat, request->seq);

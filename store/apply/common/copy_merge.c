@@ -54,7 +54,8 @@ static size_t completeness(const Mesh__Entry *copy)
 /* Returns true if the times of two edits decide their order. Their seqs do not if a salvage lost the earlier one. */
 static bool differ_in_time(const Mesh__Entry *a, const Mesh__Entry *b, uint32_t level)
 {
-    return level >= STORE_GROUP_LEVEL_OPERATIONS && a->edited_ms != 0 && b->edited_ms != 0 && a->edited_ms != b->edited_ms;
+    return level >= STORE_GROUP_LEVEL_OPERATIONS && a->edited_ms != 0 && b->edited_ms != 0 &&
+           a->edited_ms != b->edited_ms;
 }
 
 static bool has_better_text(const Mesh__Entry *a, const Mesh__Entry *b, uint32_t level)

@@ -140,7 +140,8 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
             break;
         }
         job->after = store_key_number(store_kv_iter_key(it));
-        store_fsm_sweep_spend(left, expires ? store_copy_expire(fsm, job->chat, job->after) : store_copy_erase_name(fsm, job->chat, job->after, job->user));
+        store_fsm_sweep_spend(left, expires ? store_copy_expire(fsm, job->chat, job->after)
+                                            : store_copy_erase_name(fsm, job->chat, job->after, job->user));
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
     store_kv_iter_destroy(&it);
