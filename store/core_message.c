@@ -15,6 +15,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/totals.h"
 #include "store/core_state.h"
 
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
@@ -143,6 +144,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
         ack.marks = ack.receipts;
         ack.seen = ack.active;
         form.inbox_ack = &ack;
+    } else if (msg->body_case == MESH__MSG__BODY_UNREAD_ASK) {
+        form.body_case = MESH__MSG__BODY_UNREAD_LOAD;
     } else if (msg->begin != NULL && msg->begin->n_apps > 0 && known_level(core) >= STORE_GROUP_LEVEL_APPS) {
         begin = *msg->begin;
         begin.apps_known = true;
@@ -219,6 +222,17 @@ static void on_late(store_core *core, mesh_peer from)
     }
 }
 
+/* Returns true for an unread_ask that must be logged, because the user's stored totals are incomplete. */
+static bool must_load_totals(store_core *core, const Mesh__Msg *msg)
+{
+    if (msg->body_case != MESH__MSG__BODY_UNREAD_ASK || !core->enough_space) {
+        return false;
+    }
+    bool must = store_totals_need_loading(core->fsm, core->arena, msg->unread_ask->user);
+    store_fsm_evict(core->fsm);
+    return must;
+}
+
 static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
     store_kind kind = store_message_type_of(msg)->kind;
@@ -240,7 +254,7 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
         refuse_elsewhere(core, from, msg);
     } else if (has_unknown_target_shard(core, msg)) {
         store_core_refuse(core, from, msg, FAULT_INVALID);
-    } else if (kind == STORE_KIND_READ) {
+    } else if (kind == STORE_KIND_READ && !must_load_totals(core, msg)) {
         on_read(core, from, msg, packed);
     } else if (kind == STORE_KIND_OTHER) {
         on_other(core, from, msg);

@@ -10,9 +10,9 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 
-/* Maximum times that the edge asks again while the store is still loading the user's chats. This is enough for the
- * most chats that a store loads for one user. */
-#define LOAD_STEPS_MAX 64
+/* Maximum times that the edge asks again while the store is still loading the user's chats. This is enough for
+ * 100,000 chats. The store keeps its progress, so a later request continues. */
+#define LOAD_STEPS_MAX 256
 
 static void reply(const edge_ctx *ctx, Client__UnreadTotals *totals)
 {

@@ -180,6 +180,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     fsm->expiring = NULL;
     fsm->webhook_chats = NULL;
     fsm->n_notices = fsm->notice_work = fsm->notice_bytes = 0;
+    fsm->totals_budget = store_fsm_totals_limits.load_chats;
     fsm->needs_purge = false;
     fsm->pass_scheduled = false;
     fsm->ring_changed = false;

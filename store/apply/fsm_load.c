@@ -12,6 +12,7 @@
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/inbox_sweep.h"
+#include "store/apply/user/totals.h"
 
 /* Reads one row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,
@@ -119,8 +120,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->rows = store_rows_new(kv, fsm->hash_key, STORE_ROWS_HOT);
     fsm->chats = store_chats_new(kv, fsm->hash_key);
     fsm->users = store_users_new(kv, fsm->hash_key);
-    fsm->totals = store_totals_new(fsm->hash_key);
-    store_rows_watch(fsm->rows, fsm->totals);
+    store_rows_watch(fsm->rows, store_totals_before_write, fsm);
     fsm->ring = mesh_ring_new(conf);
     fsm->slots = mesh_alloc(MESH_SLOTS * sizeof *fsm->slots);
     fsm->sharded = mesh_conf_shards(conf) > 1;
@@ -167,7 +167,6 @@ void store_fsm_destroy(store_fsm **fsm_p)
     store_rows_destroy(&fsm->rows);
     store_chats_destroy(&fsm->chats);
     store_users_destroy(&fsm->users);
-    store_totals_destroy(&fsm->totals);
     mesh_ring_destroy(&fsm->ring);
     mesh_arena_destroy(&fsm->arena);
     mesh_arena_destroy(&fsm->row_arena);

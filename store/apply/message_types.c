@@ -37,6 +37,7 @@
 #include "store/apply/user/erase.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/totals.h"
 #include "store/apply/validate.h"
 
 static bool always(const Mesh__Msg *msg)
@@ -339,6 +340,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_ATTACH_ONCE] = {
         .apply = store_apply_attach_once, .keyed = true, .validate = store_validate_attach,
         .level = STORE_GROUP_LEVEL_ATTACH_ONCE, .body_level = attach_once_level },
+    [MESH__MSG__BODY_UNREAD_LOAD] = {
+        .apply = store_totals_apply_load, .keyed = true, .validate = store_validate_unread_ask,
+        .level = STORE_GROUP_LEVEL_OPERATIONS },
     [MESH__MSG__BODY_GENESIS] = { .apply = store_apply_genesis, .validate = always },
     [MESH__MSG__BODY_RING_SET] = { .apply = store_apply_ring_set, .validate = always, .body_level = ring_level },
     [MESH__MSG__BODY_OUTBOX_DONE] = {

@@ -206,7 +206,6 @@ void store_slot_evict(store_fsm *fsm)
         store_chats_evict_slot(fsm->chats, fsm->moved[i]);
         store_users_evict_slot(fsm->users, fsm->moved[i]);
         store_rows_evict_slot(fsm->rows, fsm->moved[i]);
-        store_totals_evict_slot(fsm->totals, fsm->moved[i]);
     }
 }
 

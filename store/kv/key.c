@@ -164,6 +164,21 @@ void store_key_user_chats(store_key *key, mesh_slot slot, const char *user)
     prefix(key, 'u', slot, user);
 }
 
+void store_key_totals(store_key *key, mesh_slot slot, const char *user)
+{
+    one(key, 'T', slot, user);
+}
+
+void store_key_totals_unsure(store_key *key, mesh_slot slot, const char *user, const char *chat)
+{
+    pair(key, 'T', slot, user, chat);
+}
+
+void store_key_all_totals(store_key *key)
+{
+    start(key, 'T');
+}
+
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device)
 {
     pair(key, 'v', slot, user, device);

@@ -44,6 +44,9 @@ void store_key_inbox(store_key *key, mesh_slot slot, const char *user, uint64_t 
 void store_key_inboxes(store_key *key, mesh_slot slot, const char *user);
 void store_key_user_chat(store_key *key, mesh_slot slot, const char *user, const char *chat);
 void store_key_user_chats(store_key *key, mesh_slot slot, const char *user);
+void store_key_totals(store_key *key, mesh_slot slot, const char *user);
+void store_key_totals_unsure(store_key *key, mesh_slot slot, const char *user, const char *chat);
+void store_key_all_totals(store_key *key);
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_devices(store_key *key, mesh_slot slot, const char *user);
 void store_key_user(store_key *key, mesh_slot slot, const char *user);

@@ -77,9 +77,9 @@ MESH_MUST mesh_err store_salvage_new_era(const char *path, uint64_t *era_p, char
 /* Sets the history ID (era) of an open database. Errors: MESH_NOT_FOUND, MESH_CORRUPT, or store_kv_error if the
  * database has failed. */
 MESH_MUST mesh_err store_salvage_put_era(store_kv *kv, uint64_t era);
-/* Adds to batch the rows that set a new history ID (era). The batch must be written to a database that has the same
- * rows as kv. cluster is the new cluster name, or NULL to keep it. Errors: MESH_NOT_FOUND if kv is not a store
- * database; MESH_CORRUPT. */
+/* Adds to batch the rows that set a new history ID (era), and deletes the stored unread totals. The batch must be
+ * written to a database that has the same rows as kv. cluster is the new cluster name, or NULL to keep it. Errors:
+ * MESH_NOT_FOUND if kv is not a store database; MESH_CORRUPT. */
 MESH_MUST mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, store_kv_batch *batch);
 
 #endif

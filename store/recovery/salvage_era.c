@@ -71,6 +71,21 @@ static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch
     return err;
 }
 
+/* Adds deletions of the stored unread totals (store/apply/user/totals.h) to batch. A restore or a salvage can change
+ * the rows that they sum, so the store must build them again. */
+static mesh_err forget_totals(store_kv *kv, store_kv_batch *batch)
+{
+    store_key prefix;
+    store_key_all_totals(&prefix);
+    store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
+    for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
+        store_kv_batch_delete(batch, store_kv_iter_key(it));
+    }
+    mesh_err err = store_kv_iter_status(it);
+    store_kv_iter_destroy(&it);
+    return err;
+}
+
 mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, store_kv_batch *batch)
 {
     mesh_arena *arena = mesh_arena_new();
@@ -78,6 +93,9 @@ mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, 
     mesh_err err = shard_row(kv, arena, &row);
     if (err == MESH_OK) {
         err = forget_slot_eras(kv, arena, batch);
+    }
+    if (err == MESH_OK) {
+        err = forget_totals(kv, batch);
     }
     if (err == MESH_OK) {
         mesh_buf value = { 0 };

@@ -38,6 +38,7 @@
  * - acked messages are in history, seqs have no gaps, and every device agrees with the chat (check.c)
  * - the sender of each entry had permission to create it (check_roles.c)
  * - unread and mention counts match a recount (check_list.c)
+ * - the unread totals equal the sums over the chat list (check_list.c)
  * - no user sees messages from a blocked user (check_people.c)
  * - no row contains a deleted text (check_erased.c)
  * - a shard keeps a copy of a message only while an inbox references it (check_copies.c)
@@ -60,6 +61,7 @@
 #include <unistd.h>
 
 #include "mesh/clock.h"
+#include "store/apply/model/fsm_state.h"
 #include "tests/random/plan.h"
 #include "tests/simulator/model.h"
 
@@ -303,6 +305,9 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     plan p = { 0 };
     uint64_t mixed = seed * 0x9e3779b97f4a7c15u >> 32; /* decorrelates consecutive seeds */
     shape chosen = shapes[mixed % SHAPES];
+    /* Users have few chats here. Small limits make the stores keep, load and reopen unread totals for them. */
+    store_fsm_totals_limits =
+        (store_totals_limits){ .min_chats = 1 + seed % 4, .open_chats = 1 + seed / 4 % 2, .load_chats = 1 + seed % 3 };
     p.edges = 1 + (unsigned)(mixed / SHAPES % 3);
     p.routers = 1 + (unsigned)(mixed / SHAPES / 3 % 3);
     p.shards = asked_shards ? asked_shards : chosen.shards;

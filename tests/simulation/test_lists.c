@@ -17,32 +17,58 @@ static uint64_t total(sim *s, sim_client *c)
     return answer(s, sim_ask(c, &request, true))->unread->unread;
 }
 
-static uint64_t rows_read(sim *s)
+/* Checks the total, and that the request read at most the 8 open chats. */
+static void check_stored_total(sim *s, sim_client *c, uint64_t expected)
 {
-    return scenario_store_metric(s, "store1", "parley_store_list_rows_total") +
-           scenario_store_metric(s, "store2", "parley_store_list_rows_total");
+    char leader[32];
+    scenario_leader(s, sim_shard(s, "default/bob"), leader);
+    uint64_t before = scenario_store_metric(s, leader, "parley_store_list_rows_total");
+    assert_int_equal(total(s, c), expected);
+    assert_in_range(scenario_store_metric(s, leader, "parley_store_list_rows_total") - before, 0, 8);
 }
 
-TEST(totals_read_only_the_chats_that_changed)
+TEST(stored_totals_survive_failover_and_slot_move_and_follow_a_restore)
 {
-    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 461 });
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .replicas = 3, .seed = 461 });
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
-    const char *chat = NULL;
-    for (uint32_t i = 0; i < 10; i++) {
-        chat = scenario_group_at(s, ann, "bob", i % 2);
-        scenario_acked(s, sim_post(ann, chat, "hello"), 1000);
+    uint32_t home = sim_shard(s, "default/bob");
+    const char *chats[70];
+    for (size_t i = 0; i < 70; i++) {
+        chats[i] = scenario_acked(s, sim_create(ann, "group", "bob", false), 1000)->chat;
+        scenario_acked(s, sim_post(ann, chats[i], "hello"), 1000);
+        sim_run(s, 200); /* stay below the rate limit */
     }
-    assert_int_equal(total(s, bob), 10);
-    uint64_t before = rows_read(s);
-    assert_int_equal(total(s, bob), 10);
-    assert_int_equal(rows_read(s), before);
-    uint64_t seq = scenario_acked(s, sim_post(ann, chat, "again"), 1000)->seq;
-    assert_int_equal(total(s, bob), 11);
-    assert_int_equal(rows_read(s), before + 1);
-    sim_read(bob, chat, seq);
-    assert_int_equal(total(s, bob), 9);
-    scenario_end(&s);
+    sim_read(bob, chats[0], 2);
+    check_stored_total(s, bob, 69);
+    char leader[32];
+    scenario_leader(s, home, leader);
+    sim_kill(s, leader);
+    check_stored_total(s, bob, 69);
+    sim_start(s, leader);
+    sim_run(s, 2000);
+    assert_true(sim_move_slot(s, sim_slot(s, "default/bob"), 1 - home));
+    WITHIN(s, 20000, sim_shard(s, "default/bob") != home && !sim_moving(s));
+    check_stored_total(s, bob, 69);
+
+    /* The backup of bob's shard has messages that the restored chats of the other shard lack. */
+    assert_true(sim_backup_make(s));
+    uint64_t kept = 0, era = bob->era;
+    for (size_t i = 1; i <= 20; i++) {
+        char qid[128];
+        snprintf(qid, sizeof qid, "default/%s", chats[i]);
+        kept += sim_shard(s, qid) != home;
+        scenario_acked(s, sim_post(ann, chats[i], "again"), 5000);
+    }
+    assert_in_range(kept, 1, 19);
+    check_stored_total(s, bob, 89);
+    assert_true(sim_backup_again(s, 1 - home));
+    assert_true(sim_restore(s));
+    WITHIN(s, 20000, sim_live(bob) && bob->era != era);
+    assert_int_equal(total(s, bob), 69 + kept);
+    check_stored_total(s, bob, 69 + kept);
+    assert_string_equal(sim_violations(s), "");
+    sim_destroy(&s);
 }
 
 /* Below the cluster level, rows are written without has_position. */

@@ -1,6 +1,8 @@
 /* Reports which slots a shard owns and the history ID (era) of their inboxes. Also evicts from the shard's caches. */
 #include "store/apply/model/fsm_state.h"
 
+#include "mesh/version.h"
+
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot)
 {
     switch (fsm->slots[slot].state) {
@@ -43,4 +45,11 @@ void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes)
 {
     left->rows -= left->rows > 0 ? 1 : 0;
     left->bytes -= bytes < left->bytes ? bytes : left->bytes;
+}
+
+store_totals_limits store_fsm_totals_limits = { .min_chats = 64, .open_chats = 8, .load_chats = 512 };
+
+bool store_fsm_has_totals(const store_fsm *fsm, const store_user *user)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && user->chats >= store_fsm_totals_limits.min_chats;
 }

@@ -116,7 +116,6 @@ typedef struct store_fsm {
     store_rows *rows;
     store_chats *chats;
     store_users *users;
-    store_totals *totals;
     /* random ID of the history of this shard's inboxes; 0 until the first log entry (genesis) is applied */
     uint64_t era;
     uint64_t applied, term, last_id;
@@ -177,6 +176,7 @@ typedef struct store_fsm {
     size_t n_notices, cap_notices;
     /* work and bytes that this log entry has spent on notices, both of which are limited */
     size_t notice_work, notice_bytes;
+    size_t totals_budget;   /* chats that this log entry may still load into unread totals */
     mesh_arena *row_arena;  /* scratch space for one row at a time */
     mesh_arena *ban_arena;  /* scratch space of store/apply/common/bans.c */
     mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
@@ -203,6 +203,18 @@ bool store_fsm_has_legacy_inboxes(const store_fsm *fsm);
 bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left);
 /* Charges one row of this size to the budget. */
 void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes);
+
+/* Limits of the stored unread totals (store/apply/user/totals.h). Only tests change them, so that a few chats reach
+ * every case. Danger: these values affect how log entries are applied. To change one, follow rule 6 in
+ * proto/README.md. */
+typedef struct store_totals_limits {
+    size_t min_chats;  /* a user with fewer chats has no stored sums */
+    size_t open_chats; /* maximum open chats per user */
+    size_t load_chats; /* maximum chats loaded per log entry */
+} store_totals_limits;
+extern store_totals_limits store_fsm_totals_limits;
+/* Returns true if the shard maintains stored unread totals for the user. */
+bool store_fsm_has_totals(const store_fsm *fsm, const store_user *user);
 
 /* Applies one message of a log entry and fills in `answer`. store/apply/fsm.c calls it with validated fields. */
 typedef void store_fsm_handler(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);

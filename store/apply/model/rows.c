@@ -30,7 +30,8 @@ struct store_rows {
     mesh_buf packed;
     row **dirty; /* rows written by the current log entry */
     size_t n_dirty, cap_dirty;
-    store_totals *totals; /* may be NULL */
+    store_rows_watcher *watcher; /* may be NULL */
+    void *watcher_arg;
 };
 
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max)
@@ -43,16 +44,10 @@ store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t h
     return rows;
 }
 
-void store_rows_watch(store_rows *rows, store_totals *totals)
+void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg)
 {
-    rows->totals = totals;
-}
-
-static void notify(const store_rows *rows, const store_key *key)
-{
-    if ((key->data[0] == 'u' || key->data[0] == 'k') && rows->totals != NULL) {
-        store_totals_row_changed(rows->totals, key);
-    }
+    rows->watcher = watcher;
+    rows->watcher_arg = arg;
 }
 
 static void row_free(row *r)
@@ -130,7 +125,6 @@ static void row_dirty(store_rows *rows, row *r)
 
 static void remember(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use)
 {
-    notify(rows, key);
     if (use == STORE_ROW_ONLY) {
         return;
     }
@@ -169,6 +163,9 @@ void store_rows_defer(store_rows *rows, const store_key *key, mesh_slice value, 
 
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use)
 {
+    if ((key->data[0] == 'u' || key->data[0] == 'k') && rows->watcher != NULL) {
+        rows->watcher(rows->watcher_arg, key);
+    }
     mesh_buf_clear(&rows->packed);
     mesh_wire_pack(message, &rows->packed);
     store_rows_put(rows, key, mesh_buf_slice(&rows->packed), use);
@@ -176,7 +173,6 @@ void store_rows_pack(store_rows *rows, const store_key *key, const void *message
 
 void store_rows_delete(store_rows *rows, const store_key *key)
 {
-    notify(rows, key);
     store_kv_batch_delete(rows->batch, store_key_slice(key));
 }
 

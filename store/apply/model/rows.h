@@ -7,7 +7,6 @@
 #define STORE_ROWS_H
 
 #include "mesh/id.h"
-#include "store/apply/model/totals.h"
 #include "store/kv/key.h"
 #include "store/kv/kv.h"
 
@@ -16,8 +15,10 @@ typedef struct store_rows store_rows;
 /* Borrows kv and hash_key. hot_max is the maximum number of cached rows. */
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max);
 void store_rows_destroy(store_rows **rows_p);
-/* Reports every later write of a row that affects unread counts to `totals`, which is borrowed. */
-void store_rows_watch(store_rows *rows, store_totals *totals);
+/* From now on, store_rows_pack calls `watcher` before it writes a row that affects unread counts (tables 'u' and 'k').
+ * The watcher may read and write other rows. Only a slot move writes such rows with another function. */
+typedef void store_rows_watcher(void *arg, const store_key *key);
+void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg);
 
 /* Reads a row. `value` is valid until the next call. If `hot` is set, the row is cached. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */

@@ -129,6 +129,7 @@ typedef struct store_user {
     uint64_t state_head;           /* state_seq of the last change in the state feed */
     struct store_state *state;     /* feed items read by the current log entry, or NULL */
     struct store_inbox_tail *tail; /* see store/apply/user/inbox_tail.h; NULL if there is none */
+    uint64_t totals_entry;         /* identifies the last log entry that wrote to a chat or loaded unread totals */
     bool devices_loaded;
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */

@@ -25,10 +25,6 @@ store_fsm_reader store_read_channel;
 MESH_MUST mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
                                             Mesh__Page *page);
 
-/* Computes a chat's counts from the user's row for it and the state feed. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_unread_counts(store_fsm *fsm, mesh_arena *arena, const char *user, const char *chat,
-                                            const Store__UserChatRow *row, store_totals_counts *counts);
-
 /* Returns how much of a page's STORE_PAGE_ELEMENTS this entry uses, including its list wrapper. */
 size_t store_read_elements(const Mesh__Entry *entry);
 

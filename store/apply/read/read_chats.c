@@ -8,6 +8,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/import_order.h"
+#include "store/apply/user/totals.h"
 #include "store/apply/user/unread.h"
 
 #define CHATS_LIMIT 100
@@ -203,7 +204,7 @@ static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCha
     *may = err == MESH_OK && !(row.archived ? filter->no_archived : filter->archived);
     if (*may && filter->unread) {
         store_totals_counts counts;
-        err = store_read_unread_counts(fsm, arena, ask->user, chat, &row, &counts);
+        err = store_totals_count(fsm, arena, fsm->slot, ask->user, chat, &counts);
         *may = err == MESH_OK && (counts.unread > 0 || counts.unsure);
     }
     return *may && filter->tag[0] != '\0' ? has_tag(fsm, arena, ask, chat, may) : err;

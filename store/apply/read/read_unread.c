@@ -1,130 +1,96 @@
-/* Serves unread_ask: brings the user's cached sums (store/apply/model/totals.h) up to date and returns them. */
-#include <string.h>
-
+/* Serves unread_ask from the user's stored sums (store/apply/user/totals.h), or from all chats if there are none. */
+#include "store/apply/read/read.h"
 #include "mesh/msg/chat_list.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/read/read.h"
-#include "store/apply/user/unread.h"
+#include "store/apply/user/totals.h"
 
-#define LOAD_STEP 2000  /* chats loaded per request, so that loading does not delay messages for long */
-#define LOAD_MAX 100000 /* chats loaded per user; only the user of an API key can have more */
+/* Maximum chats read for a user without stored sums. Only a shard below STORE_GROUP_LEVEL_OPERATIONS gets near it. */
+#define SCAN_MAX 20000
 
-mesh_err store_read_unread_counts(store_fsm *fsm, mesh_arena *arena, const char *user, const char *chat,
-                                  const Store__UserChatRow *row, store_totals_counts *counts)
+typedef struct request {
+    store_fsm *fsm;
+    mesh_arena *arena;
+    const char *user;
+    Store__TotalsRow sums;
+    Mesh__UnreadTotals *totals;
+} request;
+
+static mesh_err count(request *r, const char *chat, store_totals_counts *counts)
 {
-    *counts = (store_totals_counts){ 0 };
-    if (row->standing == STORE_STANDING_LEFT) {
-        return MESH_OK;
-    }
-    if (row->count > store_unread_seen(row, NULL)) {
-        Mesh__StateItem item;
-        store_key key;
-        store_key_state(&key, fsm->slot, user, chat);
-        if (store_state_feed_read(fsm, arena, &key, &item) != MESH_OK) {
-            return MESH_CORRUPT;
-        }
-        uint64_t seen = store_unread_seen(row, item.chat);
-        counts->unread = row->count > seen ? row->count - seen : 0;
-        counts->mentions = counts->unread > 0 ? row->n_mentions : 0;
-    }
-    /* In two cases, only the chat's shard knows the exact counts. The first is a row from an older release, which
-     * may lack the read position (has_position is false) or even `count` (STORE_STANDING_OLD). The second is a
-     * channel subscriber, whose shard is not notified of every post. */
-    bool old = !row->has_position && row->last_seq > 0 && (counts->unread > 0 || row->standing == STORE_STANDING_OLD);
-    counts->unsure = old || store_entry_user_is_subscriber(row);
-    return MESH_OK;
+    mesh_stats_add(r->fsm->stats, STORE_M_LIST_ROWS, 1);
+    return store_totals_count(r->fsm, r->arena, r->fsm->slot, r->user, chat, counts);
 }
 
-static mesh_err count_chat(store_fsm *fsm, mesh_arena *arena, const char *user, store_totals_sums *sums,
-                           const char *chat, const Store__UserChatRow *row)
+/* Leaves an unsure chat to the edge, which asks the chat's shard. If the list is full, the estimate stays in the
+ * sums. */
+static void hand_over(request *r, const char *chat, store_totals_counts counts)
+{
+    if (r->totals->n_to_verify == MESH_CHAT_LIST_MAX) {
+        r->totals->approximate = true;
+        return;
+    }
+    r->totals->to_verify[r->totals->n_to_verify++] = mesh_arena_strdup(r->arena, chat);
+    store_totals_subtract(&r->sums, counts);
+}
+
+static mesh_err add_chat(void *arg, const char *chat)
+{
+    request *r = arg;
+    store_totals_counts counts;
+    mesh_err err = count(r, chat, &counts);
+    store_totals_add(&r->sums, counts);
+    if (counts.unsure) {
+        hand_over(r, chat, counts);
+    }
+    return err;
+}
+
+static mesh_err hand_over_stored(void *arg, const char *chat)
 {
     store_totals_counts counts;
-    mesh_err err = store_read_unread_counts(fsm, arena, user, chat, row, &counts);
-    if (err == MESH_OK) {
-        store_totals_set(fsm->totals, sums, chat, counts);
-    }
-    mesh_stats_add(fsm->stats, STORE_M_LIST_ROWS, 1);
+    mesh_err err = count(arg, chat, &counts);
+    hand_over(arg, chat, counts);
     return err;
 }
 
-/* Loads the next LOAD_STEP chats. */
-static mesh_err load_step(store_fsm *fsm, mesh_arena *arena, const char *user, store_totals_sums *sums)
-{
-    store_key prefix, key;
-    store_key_user_chats(&prefix, fsm->slot, user);
-    store_key_user_chat(&key, fsm->slot, user, sums->after);
-    key.data[key.size++] = 0; /* append a NUL, which gives the lowest key above the last chat loaded */
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    mesh_err err = MESH_OK;
-    store_kv_iter_seek(it, store_key_slice(&key));
-    for (size_t n = 0; err == MESH_OK && store_kv_iter_valid(it) && n < LOAD_STEP; store_kv_iter_next(it), n++) {
-        ProtobufCMessage *row;
-        char chat[sizeof sums->after] = "";
-        mesh_slice id = store_key_rest(store_kv_iter_key(it), &prefix);
-        err = id.size < sizeof chat
-                  ? mesh_wire_unpack(&store__user_chat_row__descriptor, store_kv_iter_value(it), arena, &row)
-                  : MESH_CORRUPT;
-        if (err == MESH_OK) {
-            memcpy(chat, id.data, id.size);
-            err = count_chat(fsm, arena, user, sums, chat, (const Store__UserChatRow *)row);
-        }
-        if (err == MESH_OK) {
-            memcpy(sums->after, chat, sizeof chat);
-            sums->rows++;
-        }
-    }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
-    sums->loaded = err == MESH_OK && (!store_kv_iter_valid(it) || sums->rows >= LOAD_MAX);
-    store_kv_iter_destroy(&it);
-    return err;
-}
-
-/* Recomputes the counts of the chats that are marked as stale. Any write to the state feed marks its key, so a stale
- * name may not be a chat. Such a name has no chat row and counts as 0. */
-static mesh_err refresh(store_fsm *fsm, mesh_arena *arena, const char *user, store_totals_sums *sums)
+static mesh_err sum_stored(request *r, bool *done_p)
 {
     mesh_err err = MESH_OK;
-    for (const char *chat; err == MESH_OK && (chat = store_totals_stale(sums)) != NULL;) {
-        Store__UserChatRow row;
-        store_key key;
-        store_key_user_chat(&key, fsm->slot, user, chat);
-        err = store_entry_user_chat(fsm, arena, &key, false, &row);
-        err = err == MESH_OK ? count_chat(fsm, arena, user, sums, chat, &row) : err;
+    for (size_t i = 0; err == MESH_OK && i < r->sums.n_open; i++) {
+        err = add_chat(r, r->sums.open[i]);
     }
-    return err;
+    store_key prefix;
+    size_t left = MESH_CHAT_LIST_MAX - r->totals->n_to_verify;
+    store_key_totals_unsure(&prefix, r->fsm->slot, r->user, "");
+    return err == MESH_OK ? store_totals_scan(r->fsm, &prefix, "", &left, hand_over_stored, r, done_p) : err;
 }
 
-static void fill_totals(mesh_arena *arena, const store_totals_sums *sums, Mesh__UnreadTotals *totals)
+static mesh_err sum_all(request *r, bool *done_p)
 {
-    const char *unsure[MESH_CHAT_LIST_MAX];
-    store_totals_sums rest;
-    totals->n_to_verify = store_totals_split(sums, &rest, unsure, MESH_CHAT_LIST_MAX);
-    totals->to_verify = mesh_arena_alloc(arena, (totals->n_to_verify + 1) * sizeof *totals->to_verify);
-    for (size_t i = 0; i < totals->n_to_verify; i++) {
-        totals->to_verify[i] = mesh_arena_strdup(arena, unsure[i]);
-    }
-    totals->unread = rest.unread;
-    totals->mentions = rest.mentions;
-    totals->chats = rest.chats;
-    totals->approximate = rest.unsure > 0 || rest.rows >= LOAD_MAX;
+    store_key prefix;
+    size_t left = SCAN_MAX;
+    store__totals_row__init(&r->sums);
+    store_key_user_chats(&prefix, r->fsm->slot, r->user);
+    return store_totals_scan(r->fsm, &prefix, "", &left, add_chat, r, done_p);
 }
 
 void store_read_unread(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    const char *user = msg->unread_ask->user;
-    store_totals_sums *sums = store_totals_get(fsm->totals, fsm->slot, user);
-    if (refresh(fsm, arena, user, sums) != MESH_OK || (!sums->loaded && load_step(fsm, arena, user, sums) != MESH_OK)) {
+    Mesh__UnreadTotals *totals = mesh_arena_alloc(arena, sizeof *totals);
+    mesh__unread_totals__init(totals);
+    totals->to_verify = mesh_arena_alloc(arena, MESH_CHAT_LIST_MAX * sizeof *totals->to_verify);
+    request r = { .fsm = fsm, .arena = arena, .user = msg->unread_ask->user, .totals = totals };
+    bool done = false;
+    if (store_totals_get(fsm, arena, fsm->slot, r.user, &r.sums) != MESH_OK ||
+        (r.sums.loaded ? sum_stored : sum_all)(&r, &done) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    Mesh__UnreadTotals *totals = mesh_arena_alloc(arena, sizeof *totals);
-    mesh__unread_totals__init(totals);
-    totals->loading = !sums->loaded;
-    if (sums->loaded) {
-        fill_totals(arena, sums, totals);
-    }
+    totals->unread = r.sums.unread;
+    totals->mentions = r.sums.mentions;
+    totals->chats = r.sums.chats;
+    totals->approximate = totals->approximate || !done;
     answer->body_case = MESH__MSG__BODY_UNREAD_TOTALS;
     answer->unread_totals = totals;
 }

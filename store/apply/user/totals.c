@@ -1,0 +1,230 @@
+/* Builds and maintains the stored sums of users' unread counts. */
+#include "store/apply/user/totals.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/common/state_feed.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/user/unread.h"
+
+/* ---- counts and sums ---- */
+
+mesh_err store_totals_count(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,
+                            store_totals_counts *counts)
+{
+    Store__UserChatRow row;
+    store_key key;
+    *counts = (store_totals_counts){ 0 };
+    store_key_user_chat(&key, slot, user, chat);
+    mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
+    if (err != MESH_OK || row.standing == STORE_STANDING_LEFT) {
+        return err;
+    }
+    if (row.count > store_unread_seen(&row, NULL)) {
+        Mesh__StateItem item;
+        store_key_state(&key, slot, user, chat);
+        if (store_state_feed_read(fsm, arena, &key, &item) != MESH_OK) {
+            return MESH_CORRUPT;
+        }
+        uint64_t seen = store_unread_seen(&row, item.chat);
+        counts->unread = row.count > seen ? row.count - seen : 0;
+        counts->mentions = counts->unread > 0 ? row.n_mentions : 0;
+    }
+    /* In two cases, only the chat's shard knows the exact counts. The first is a row from an older release, which
+     * may lack the read position (has_position is false) or even `count` (STORE_STANDING_OLD). The second is a
+     * channel subscriber, whose shard is not notified of every post. */
+    bool old = !row.has_position && row.last_seq > 0 && (counts->unread > 0 || row.standing == STORE_STANDING_OLD);
+    counts->unsure = old || store_entry_user_is_subscriber(&row);
+    return MESH_OK;
+}
+
+void store_totals_add(Store__TotalsRow *sums, store_totals_counts counts)
+{
+    sums->unread += counts.unread;
+    sums->mentions += counts.mentions;
+    sums->chats += counts.unread > 0;
+}
+
+void store_totals_subtract(Store__TotalsRow *sums, store_totals_counts counts)
+{
+    sums->unread -= counts.unread;
+    sums->mentions -= counts.mentions;
+    sums->chats -= counts.unread > 0;
+}
+
+mesh_err store_totals_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, Store__TotalsRow *sums)
+{
+    ProtobufCMessage *row;
+    mesh_slice value;
+    store_key key;
+    store__totals_row__init(sums);
+    store_key_totals(&key, slot, user);
+    mesh_err err = store_rows_get(fsm->rows, &key, true, &value);
+    if (err == MESH_NOT_FOUND) {
+        return MESH_OK;
+    }
+    if (err != MESH_OK || mesh_wire_unpack(&store__totals_row__descriptor, value, arena, &row) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    *sums = *(const Store__TotalsRow *)row;
+    return strlen(sums->after) <= MESH_QID_MAX ? MESH_OK : MESH_CORRUPT;
+}
+
+mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
+                           store_totals_visit *visit, void *arg, bool *done_p)
+{
+    store_key first = *prefix;
+    memcpy(first.data + first.size, after, strlen(after) + 1); /* the NUL gives the lowest key above `after` */
+    first.size += strlen(after) + 1;
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(prefix));
+    mesh_err err = MESH_OK;
+    store_kv_iter_seek(it, store_key_slice(&first));
+    for (; err == MESH_OK && store_kv_iter_valid(it) && *left_p > 0; store_kv_iter_next(it), (*left_p)--) {
+        char chat[MESH_QID_MAX + 1] = "";
+        mesh_slice id = store_key_rest(store_kv_iter_key(it), prefix);
+        memcpy(chat, id.data, mesh_min(id.size, MESH_QID_MAX));
+        err = id.size <= MESH_QID_MAX ? visit(arg, chat) : MESH_CORRUPT;
+    }
+    err = err == MESH_OK ? store_kv_iter_status(it) : err;
+    *done_p = !store_kv_iter_valid(it);
+    store_kv_iter_destroy(&it);
+    return err;
+}
+
+/* ---- changes ---- */
+
+typedef struct change {
+    store_fsm *fsm;
+    const store_user *user;
+    Store__TotalsRow sums;
+} change;
+
+static bool is_open(const Store__TotalsRow *sums, const char *chat)
+{
+    size_t i = 0;
+    while (i < sums->n_open && strcmp(sums->open[i], chat) != 0) {
+        i++;
+    }
+    return i < sums->n_open;
+}
+
+/* Adds the chat to the sums, or removes it. Does nothing if loading has not reached the chat yet. */
+static mesh_err set_included(change *c, const char *chat, bool included)
+{
+    store_totals_counts counts;
+    if (!c->sums.loaded && strcmp(chat, c->sums.after) > 0) {
+        return MESH_OK;
+    }
+    mesh_err err = store_totals_count(c->fsm, c->fsm->arena, c->user->slot, c->user->id, chat, &counts);
+    (included ? store_totals_add : store_totals_subtract)(&c->sums, counts);
+    if (counts.unsure) {
+        store_key key;
+        store_key_totals_unsure(&key, c->user->slot, c->user->id, chat);
+        if (included) {
+            store_rows_put(c->fsm->rows, &key, (mesh_slice){ key.data, 0 }, STORE_ROW_ONLY);
+        } else {
+            store_rows_delete(c->fsm->rows, &key);
+        }
+    }
+    return err;
+}
+
+static mesh_err load_chat(void *arg, const char *chat)
+{
+    change *c = arg;
+    c->sums.after = mesh_arena_strdup(c->fsm->arena, chat);
+    mesh_stats_add(c->fsm->stats, STORE_M_LIST_ROWS, 1);
+    return is_open(&c->sums, chat) ? MESH_OK : set_included(c, chat, true);
+}
+
+static mesh_err load_step(change *c)
+{
+    store_key prefix;
+    bool done;
+    store_key_user_chats(&prefix, c->user->slot, c->user->id);
+    mesh_err err = store_totals_scan(c->fsm, &prefix, c->sums.after, &c->fsm->totals_budget, load_chat, c, &done);
+    c->sums.loaded = done;
+    c->sums.after = done ? (char *)"" : c->sums.after;
+    return err;
+}
+
+static mesh_err open_chat(change *c, char *chat)
+{
+    Store__TotalsRow *sums = &c->sums;
+    mesh_err err = set_included(c, chat, false);
+    size_t closed = sums->n_open >= store_fsm_totals_limits.open_chats ? 1 : 0;
+    err = err == MESH_OK && closed > 0 ? set_included(c, sums->open[0], true) : err;
+    char **open = mesh_arena_alloc(c->fsm->arena, (sums->n_open + 1) * sizeof *open);
+    for (size_t i = closed; i < sums->n_open; i++) {
+        open[i - closed] = sums->open[i];
+    }
+    sums->n_open -= closed;
+    open[sums->n_open++] = chat;
+    sums->open = open;
+    return err;
+}
+
+/* Continues loading the user's sums, and opens `chat` unless it is NULL. */
+static mesh_err update(store_fsm *fsm, const char *id, char *chat)
+{
+    store_user *user;
+    mesh_err err = store_users_get(fsm->users, id, &user);
+    if (err != MESH_OK) {
+        return err;
+    }
+    /* An iterator does not see the rows of the current log entry, so a step must precede the user's first write. */
+    bool first = user->totals_entry != fsm->applied + 1;
+    user->totals_entry = fsm->applied + 1;
+    if (!store_fsm_has_totals(fsm, user)) {
+        return MESH_OK;
+    }
+    change c = { .fsm = fsm, .user = user };
+    err = store_totals_get(fsm, fsm->arena, user->slot, id, &c.sums);
+    bool loads = !c.sums.loaded && first && fsm->totals_budget > 0;
+    /* The state feed also has items that are not chats. */
+    bool opens = chat != NULL && !is_open(&c.sums, chat) && mesh_qid_chat_valid(chat);
+    err = err == MESH_OK && loads ? load_step(&c) : err;
+    err = err == MESH_OK && opens ? open_chat(&c, chat) : err;
+    if (err == MESH_OK && (loads || opens)) {
+        store_key key;
+        store_key_totals(&key, user->slot, id);
+        store_rows_pack(fsm->rows, &key, &c.sums, STORE_ROW_HOT);
+    }
+    return err;
+}
+
+void store_totals_before_write(void *arg, const store_key *key)
+{
+    store_fsm *fsm = arg;
+    char ids[STORE_KEY_MAX]; /* user, NUL, chat, NUL */
+    memcpy(ids, key->data + STORE_KEY_SLOT, key->size - STORE_KEY_SLOT);
+    ids[key->size - STORE_KEY_SLOT] = '\0';
+    if (update(fsm, ids, ids + strlen(ids) + 1) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    }
+}
+
+/* ---- loading on request ---- */
+
+/* An unreadable row gives false. The request then reads the same row and reports the error. */
+bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *user)
+{
+    Store__TotalsRow sums;
+    store_user *found;
+    return store_totals_get(fsm, arena, mesh_id_slot(fsm->hash_key, user), user, &sums) == MESH_OK && !sums.loaded &&
+           store_users_get(fsm->users, user, &found) == MESH_OK && store_fsm_has_totals(fsm, found);
+}
+
+void store_totals_apply_load(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    if (update(fsm, msg->unread_load->user, NULL) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
+        return;
+    }
+    answer->body_case = MESH__MSG__BODY_UNREAD_TOTALS;
+    answer->unread_totals = mesh_arena_alloc(fsm->arena, sizeof *answer->unread_totals);
+    mesh__unread_totals__init(answer->unread_totals);
+    answer->unread_totals->loading = true;
+}
