@@ -5,7 +5,7 @@ import { FileRows } from './storage/file.js';
 import { MemoryRows } from './storage/memory.js';
 import { OwnRows } from './storage/own.js';
 import { withFallback } from './transport/fallback.js';
-import { NodeWebSocket } from './transport/node_websocket.js';
+import { nodeSocketClass } from './transport/node_builtin.js';
 import { put } from './transport/node_put.js';
 import { openPoll } from './transport/poll.js';
 import { openSocket } from './transport/websocket.js';
@@ -28,16 +28,14 @@ async function openFile(file, user) {
   }
 }
 
-// Returns the WebSocket class to use: the built-in one on Bun and Deno, and our own on Node. Node 18 and 20 have no
-// WebSocket. The one in Node 22 does not say why a connection failed, and after close() it keeps the process alive
-// until the server responds.
-const socketClass = () => ('Bun' in globalThis || 'Deno' in globalThis ? WebSocket : NodeWebSocket);
+/** @param {string} url */
+const socketClass = (url) => ('Bun' in globalThis || 'Deno' in globalThis ? WebSocket : nodeSocketClass(url));
 
 /** @type {import('./client.js').Platform} */
 const node = {
   newId: () => randomBytes(12).toString('hex'),
   put,
-  open: withFallback((url, events) => openSocket(url, events, socketClass()), openPoll),
+  open: withFallback((url, events) => openSocket(url, events, socketClass(url)), openPoll),
   rows: async (_, { file, storage, user }) =>
     storage ? OwnRows.open(storage, user) : file ? openFile(file, user) : new MemoryRows(),
 };

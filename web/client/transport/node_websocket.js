@@ -1,5 +1,5 @@
-// A minimal WebSocket client (RFC 6455) for Node 18 and 20, which have none built in. It supports text messages over
-// ws:// and wss://, with the interface of the browser's WebSocket.
+// A minimal WebSocket client (RFC 6455) for Node versions and URLs that node_builtin.js cannot serve. It supports text
+// messages over ws:// and wss://, with the interface of the browser's WebSocket.
 import { createHash, randomBytes } from 'node:crypto';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
@@ -8,7 +8,7 @@ import { request as secure } from 'node:https';
 
 const OP = { more: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
 const MESSAGE_MAX = 16 * 1024 * 1024; // maximum size of an incoming message
-const CLOSE_MS = 2000; // timeout of the closing handshake
+export const CLOSE_MS = 2000; // timeout of the closing handshake
 
 /** @param {string} key */
 const acceptOf = (key) => createHash('sha1').update(`${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
