@@ -45,6 +45,12 @@ static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const ch
     mesh_buf_fini(url);
 }
 
+/* Returns the user whose ban ends a signed URL of this request, or "" for a request with an API key. */
+static const char *url_user(const edge_ctx *ctx)
+{
+    return ctx->session->by_key ? "" : ctx->session->user;
+}
+
 /* Returns the ID of the request's chat, with the tenant prefix. The request names either a `chat` or a recipient
  * `to`, which stands for the direct chat with that user. Returns NULL if it names both or neither, or if the ID is
  * invalid. */
@@ -82,9 +88,8 @@ static void put_upload(const edge_ctx *ctx, const Client__Upload *upload)
                           date(ctx->turn, ctx->core), ref);
     bool ours = edge_media_ref_id(ref, name);
     assert(ours);
-    const char *user = ctx->session->by_key ? "" : file.user;
     mesh_ms until =
-        edge_media_put_upload(ctx->core->media, name, user, file.type, file.size, ctx->turn->now.wall, &url);
+        edge_media_put_upload(ctx->core->media, name, url_user(ctx), file.type, file.size, ctx->turn->now.wall, &url);
     put_link(ctx, &url, until, ref, edge_media_is_write_once(ctx->core->media));
 }
 
@@ -198,8 +203,8 @@ static void put_download(const edge_ctx *ctx, const Client__Download *download, 
         edge_ctx_error(ctx, FAULT_NOT_FOUND, NULL);
         return;
     }
-    mesh_ms until =
-        edge_media_put_download(ctx->core->media, name, file->content_type, file->name, ctx->turn->now.wall, &url);
+    mesh_ms until = edge_media_put_download(ctx->core->media, name, url_user(ctx), file->content_type, file->name,
+                                            ctx->turn->now.wall, &url);
     put_link(ctx, &url, until, file->ref, false);
 }
 

@@ -42,7 +42,7 @@ typedef struct transfer {
     mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */
     mesh_buf request;    /* `head` points into this buffer */
     edge_http_head head;
-    /* ID of the pending query that asks the store whether the uploader is banned; 0 if none. The upload waits for
+    /* ID of the pending query that asks the store whether the URL's user is banned; 0 if none. The transfer waits for
      * the response until `deadline`. */
     uint64_t check;
 } transfer;
@@ -284,7 +284,7 @@ static unsigned count_uploads(const edge_media_conns *set, const char *id)
     return n;
 }
 
-/* Asks the store whether the user in the signed URL is banned. Returns true if the query was sent; the upload must
+/* Asks the store whether the user in the signed URL is banned. Returns true if the query was sent; the transfer must
  * then wait for the response. */
 static bool begin_check(transfer *t)
 {
@@ -301,7 +301,7 @@ static void end_check(transfer *t, bool banned)
 {
     t->check = 0;
     t->set->checking--;
-    t->reserves_space = !banned;
+    t->reserves_space = t->m.link.upload && !banned;
     banned ? refuse(t, FAULT_BANNED, 0, NULL) : move(t, EDGE_MEDIA_OPEN);
 }
 

@@ -22,8 +22,8 @@
 #define EDGE_MEDIA_UPLOADS_PER_URL 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */
 #define EDGE_MEDIA_IDLE_MS 30000
 #define EDGE_MEDIA_LINGER_MS 5000
-/* Maximum time that an upload waits for the store to report whether the uploader is banned. After this time the
- * upload proceeds. That is safe, because a banned user still cannot attach the file to a message. */
+/* Maximum time that a transfer waits for the store to report whether the URL's user is banned. After this time the
+ * transfer proceeds, so that files stay available while a shard is down. */
 #define EDGE_MEDIA_BAN_CHECK_MS 2000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */
 
@@ -34,7 +34,7 @@ typedef struct edge_media_conns_conf {
     const edge_media *media;                              /* must use directory storage */
     void (*release)(void *arg, edge_conn_limit *address); /* called after a socket is closed */
     void *release_arg;
-    /* Asks the store whether `user`, who is starting an upload, is banned. Returns the correlation ID of that
+    /* Asks the store whether `user`, who requested a signed URL, is banned. Returns the correlation ID of that
      * request, or 0 if the request cannot be sent. `arg` is release_arg. This callback may be NULL. */
     uint64_t (*check_user)(void *arg, const char *user);
 } edge_media_conns_conf;
@@ -48,7 +48,7 @@ void edge_media_conns_add(edge_media_conns *conns, int fd, edge_conn_limit *addr
 /* Returns the number of transfers in progress. Here and in the functions below, conns may be NULL. */
 size_t edge_media_conns_count(const edge_media_conns *conns);
 /* Handles a store's response to a ban check that the check_user callback sent, and starts or rejects the waiting
- * upload. Returns false if msg is not such a response. */
+ * transfer. Returns false if msg is not such a response. */
 bool edge_media_conns_on_response(edge_media_conns *conns, const Mesh__Msg *msg);
 mesh_ms edge_media_conns_tick(edge_media_conns *conns, mesh_ms now);
 void edge_media_conns_print_stats(edge_media_conns *conns, const char *node, mesh_buf *out);

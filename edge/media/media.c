@@ -363,8 +363,8 @@ static void put_bucket_download(const edge_media *media, const char *id, const c
     mesh_buf_fini(&disposition);
 }
 
-mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *type, const char *name,
-                                mesh_ms wall, mesh_buf *url)
+mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *user, const char *type,
+                                const char *name, mesh_ms wall, mesh_buf *url)
 {
     mesh_ms begin = edge_media_signed_url_begin(wall);
     mesh_ms until = begin + 2 * EDGE_MEDIA_SIGNED_URL_MS;
@@ -373,6 +373,7 @@ mesh_ms edge_media_put_download(const edge_media *media, const char *id, const c
     } else {
         edge_media_signed_url link = { .until = until };
         snprintf(link.id, sizeof link.id, "%s", id);
+        snprintf(link.user, sizeof link.user, "%s", user);
         snprintf(link.type, sizeof link.type, "%s", type);
         snprintf(link.name, sizeof link.name, "%s", name);
         edge_media_signed_url_put(edge_media_key(media), &link, url);

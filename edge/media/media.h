@@ -45,8 +45,8 @@ bool edge_media_is_write_once(const edge_media *media);
  * wall-clock time. */
 mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type,
                               uint64_t size, mesh_ms wall, mesh_buf *url);
-mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *type, const char *name,
-                                mesh_ms wall, mesh_buf *url);
+mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *user, const char *type,
+                                const char *name, mesh_ms wall, mesh_buf *url);
 
 /* Returns true if a browser may display this type inline: images, audio and video, except SVG, which can contain
  * scripts. */

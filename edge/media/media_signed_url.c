@@ -38,15 +38,15 @@ void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link
     mesh_buf_printf(out, EDGE_MEDIA_PATH "%s?until=%" PRId64, link->id, link->until);
     if (link->upload) {
         mesh_buf_printf(out, "&size=%" PRIu64, link->size);
-        if (link->user[0] != '\0') {
-            mesh_buf_puts(out, "&user=");
-            edge_media_put_escaped(link->user, out);
-        }
     } else {
         mesh_buf_puts(out, "&type=");
         edge_media_put_escaped(link->type, out);
         mesh_buf_puts(out, "&name=");
         edge_media_put_escaped(link->name, out);
+    }
+    if (link->user[0] != '\0') {
+        mesh_buf_puts(out, "&user=");
+        edge_media_put_escaped(link->user, out);
     }
     sign(key, link->upload, (mesh_slice){ out->data + start, out->size - start }, hex);
     mesh_buf_printf(out, "%s%s", SIG, hex);
@@ -106,7 +106,7 @@ const char *edge_media_signed_url_read(mesh_slice key, bool upload, mesh_slice p
     if (!good) {
         return "this URL is malformed";
     }
-    if (!upload || !take(query, "user", got.user, sizeof got.user)) {
+    if (!take(query, "user", got.user, sizeof got.user)) {
         got.user[0] = '\0';
     }
     got.until = strtoll(until, NULL, 10);

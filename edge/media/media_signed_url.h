@@ -1,10 +1,10 @@
 /* Signed URLs for files in `media.dir`. They work on any edge that shares the directory. Does no I/O.
  *
  *   PUT  /v1/media/<id>?until=<ms>&size=<bytes>[&user=<qid>]&sig=<hmac>
- *   GET  /v1/media/<id>?until=<ms>&type=<type>&name=<name>&sig=<hmac>
+ *   GET  /v1/media/<id>?until=<ms>&type=<type>&name=<name>[&user=<qid>]&sig=<hmac>
  *
  * The signature covers the method and everything before "&sig". The URL grants access without a token until it
- * expires. An upload URL names the user who requested it, so that a ban of that user can end it early. */
+ * expires. A URL names the user who requested it, so that a ban of that user can end it early. */
 #ifndef EDGE_MEDIA_SIGNED_URL_H
 #define EDGE_MEDIA_SIGNED_URL_H
 
@@ -22,7 +22,7 @@ typedef struct edge_media_signed_url {
     mesh_ms until; /* expiry (wall clock) */
     char id[EDGE_MEDIA_ID + 1];
     uint64_t size;                        /* uploads only */
-    char user[MESH_QID_MAX + 1];          /* uploads only; empty if an API key requested the URL */
+    char user[MESH_QID_MAX + 1];          /* empty if an API key requested the URL */
     char type[MESH_CONTENT_TYPE_MAX + 1]; /* type and name apply to downloads only */
     char name[4 * MESH_ATTACHMENT_NAME + 1];
 } edge_media_signed_url;

@@ -128,7 +128,7 @@ TEST(file_is_uploaded_and_downloaded)
     char length[64];
     snprintf(length, sizeof length, "Content-Length: %u\r\n", SIZE);
     edge_media_put_upload(f->media, ID, "", "image/png", SIZE, wall, &up);
-    edge_media_put_download(f->media, ID, "image/png", "cat.png", wall, &down);
+    edge_media_put_download(f->media, ID, "", "image/png", "cat.png", wall, &down);
     talk(f, request(f, "GET", &down, "", ""), NULL, 0, &answer);
     expect(&answer, "HTTP/1.1 404 ");
     memcpy(bytes, "ab", 2);
