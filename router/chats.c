@@ -1,17 +1,21 @@
-/* Builds a user's chat list in two steps (scatter-gather).
+/* Builds a user's chat list in steps (scatter-gather).
  *
  * Step 1: the user's store returns the user's chats (ROUTER_CHATS_ROWS).
  *
  * Step 2: the stores of those chats return each chat's name, last entry and unread count. The router sends one request
  * per shard in parallel (ROUTER_CHATS_HEADS). These requests refer by from_corr to a parent request
  * (ROUTER_CHATS_LIST), which is never sent. The parent collects the responses and holds the deadline. If a shard misses
- * the deadline, its chats are listed with the data from step 1 and marked unavailable. */
+ * the deadline, its chats are listed with the data from step 1 and marked unavailable.
+ *
+ * Step 3, only for a resync: the router fetches the avatars of peers on other shards (router/chat_avatars.h). An avatar
+ * that misses the same deadline is omitted. For other lists, the edge fetches the avatars. */
 #include "router/chats.h"
 
 #include <assert.h>
 
 #include "mesh/alloc.h"
 #include "mesh/msg/chat_list.h"
+#include "router/chat_avatars.h"
 #include "router/session.h"
 #include "router/upstream.h"
 
@@ -191,8 +195,8 @@ static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList 
     mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, mesh_chat_list_fit(list));
 }
 
-/* Adds one shard's `summaries` to the chat list being built, and marks `chats` as no longer pending. Once no chats are
- * pending, sends the list to the requester and frees `list`. */
+/* Adds one shard's `summaries` to the chat list being built, and marks `chats` as no longer pending. Once no chats or
+ * avatars are pending, sends the list to the requester and frees `list`. */
 static void add_summaries(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *chats,
                           Mesh__ChatList summaries)
 {
@@ -201,7 +205,7 @@ static void add_summaries(const mesh_turn *turn, router_core *core, router_reque
     load_progress(turn->arena, list, &open, &got);
     Mesh__Heads rest = without(turn->arena, open, chats->chats, chats->n_chats);
     join(turn, core, got, &summaries);
-    if (rest.n_chats > 0) {
+    if (rest.n_chats > 0 || (list->session && router_chat_avatars_request(turn, core, list, &summaries))) {
         save_progress(list, &rest, &summaries);
         return;
     }
@@ -386,6 +390,26 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     if (again.n_chats > 0) {
         request_heads(turn, core, list, &again, asked->api_key);
     }
+}
+
+void router_chats_avatars(const mesh_turn *turn, router_core *core, const router_request *req,
+                          const Mesh__Msg *response)
+{
+    router_request *list = router_requests_find(core->requests, req->from_corr);
+    if (!list) {
+        return; /* the chat list has already timed out */
+    }
+    const Mesh__Msg *asked = unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size);
+    const Mesh__Heads *open;
+    const Mesh__ChatList *got;
+    load_progress(turn->arena, list, &open, &got);
+    Mesh__ChatList all = *got;
+    if (router_chat_avatars_fill(&all, asked->cards, response)) {
+        save_progress(list, open, &all);
+        return;
+    }
+    done(turn, core, list, &all);
+    router_requests_remove(core->requests, list);
 }
 
 void router_chats_timeout(const mesh_turn *turn, router_core *core, router_request *list)

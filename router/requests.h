@@ -17,9 +17,10 @@ typedef enum router_request_kind {
     ROUTER_ATTACH,
     ROUTER_REVOKE,
     ROUTER_ACK,
-    ROUTER_CHATS_ROWS, /* this and the next two kinds are the steps of building a chat list (router/chats.c) */
+    ROUTER_CHATS_ROWS, /* this and the next three kinds are the steps of building a chat list (router/chats.c) */
     ROUTER_CHATS_LIST,
     ROUTER_CHATS_HEADS,
+    ROUTER_CHATS_AVATARS,
     ROUTER_APPEND,
     ROUTER_PULL,
     ROUTER_RELAY,  /* a store's request to another shard */

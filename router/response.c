@@ -105,6 +105,9 @@ static void finish(const mesh_turn *turn, router_core *core, router_request *req
     case ROUTER_CHATS_HEADS:
         router_chats_heads(turn, core, req, response);
         break;
+    case ROUTER_CHATS_AVATARS:
+        router_chats_avatars(turn, core, req, response);
+        break;
     case ROUTER_APPEND:
         router_fanout_appended(turn, core, req, response);
         break;
