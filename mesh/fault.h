@@ -58,7 +58,9 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 /* denied: the chat already has regular messages, so history cannot be imported */
 #define FAULT_DETAIL_BEGUN "begun"
-#define FAULT_DETAIL_DELETED "deleted"     /* conflict: the chat ID belongs to a deleted chat */
+/* conflict, not_found: the chat ID belongs to a deleted direct chat */
+#define FAULT_DETAIL_DELETED_DIRECT "deleted_direct"
+#define FAULT_DETAIL_DELETED "deleted"     /* conflict, not_found: the chat ID belongs to another deleted chat */
 #define FAULT_DETAIL_LATE "late"           /* denied: the time limit for editing or deleting has passed */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
 #define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */

@@ -189,6 +189,8 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         const char *detail, *message;
     } messages[] = {
         { FAULT_DETAIL_DELETED, "A chat with this ID was deleted. The ID cannot be used again." },
+        { FAULT_DETAIL_DELETED_DIRECT,
+          "This direct chat was deleted, and its two users cannot have another one. Create a group instead." },
         { FAULT_DETAIL_BLOCKED, "You have blocked this user." },
         { FAULT_DETAIL_LATE, "The time limit for changing this message has passed." },
         { FAULT_DETAIL_REACTIONS,

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { Poller } from '../lib/poller.mjs';
 
 const ADMIN = Symbol('admin');
 let server;
@@ -148,7 +149,8 @@ test('a deleted chat removes its members, loses its messages and cannot be creat
   );
   assert.doesNotMatch(text + (await call('bob', 'chats', {})).text, /secret/i);
   await call('bob', 'chat.get', { chat }, 404);
-  await call('bob', 'send', { chat, body: 'late' }, 404);
+  assert.match((await call('bob', 'send', { chat, body: 'late' }, 404)).message, /was deleted/);
+  assert.doesNotMatch((await call('stranger', 'send', { chat, body: 'late' }, 404)).message, /deleted/);
   assert.match((await call(null, 'chat.create', { chat }, 409)).message, /deleted/);
 });
 
@@ -158,8 +160,12 @@ test('only an admin key deletes a direct chat, and neither writing nor unblockin
   await call('fay', 'chat.delete', { chat }, 403);
   await call(ADMIN, 'chat.delete', { chat });
   await call('gus', 'block', { user: 'fay', off: true });
-  await call('fay', 'send', { to: 'gus', body: 'again' }, 404);
-  await call(ADMIN, 'send', { chat, body: 'again' }, 404);
+  const cause = /direct chat was deleted.*Create a group/;
+  assert.match((await call('fay', 'send', { to: 'gus', body: 'again' }, 404)).message, cause);
+  assert.match((await call('gus', 'send', { chat, body: 'again' }, 404)).message, cause);
+  assert.match((await call('gus', 'chat.create', { kind: 'direct', members: ['fay'] }, 409)).message, cause);
+  assert.match((await call(ADMIN, 'send', { chat, body: 'again' }, 404)).message, cause);
+  assert.doesNotMatch((await call('stranger', 'send', { chat, body: 'again' }, 404)).message, /deleted/);
   await call(ADMIN, 'history', { chat }, 404);
   const { chats = [] } = await call(ADMIN, 'chat.list', {});
   assert.ok(chats.length > 0 && !chats.some((one) => one.chat === chat));
@@ -191,4 +197,10 @@ test('member lists and chat lists carry the avatars of users on all shards', asy
     assert.equal(one.peer_avatar, `a/${one.peer}`);
     assert.equal((await call('buyer', 'chat.get', { chat: one.chat })).peer_avatar, one.peer_avatar);
   }
+  const poller = new Poller({ port: server.port, token: (user) => server.token(user) }, 'buyer');
+  const resync = await until('resync arrives', async () => (await poller.poll()).find(({ type }) => type === 'resync'));
+  assert.deepEqual(
+    resync.chats.map((one) => one.peer_avatar),
+    chats.map((one) => one.peer_avatar),
+  );
 });

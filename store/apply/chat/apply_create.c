@@ -1,5 +1,6 @@
 /* Creates direct chats, groups and channels. */
 #include "store/apply/chat/apply_create.h"
+#include "store/apply/chat/delete_chat.h"
 
 #include <string.h>
 
@@ -66,9 +67,8 @@ static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__C
 {
     Mesh__Entry *first;
     if (chat->deleted) {
-        static char deleted[] = FAULT_DETAIL_DELETED;
         store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
-        answer->fault->detail = deleted;
+        answer->fault->detail = store_delete_chat_detail(chat);
         return;
     }
     if (chat->expired_seq > 0) {

@@ -1,6 +1,7 @@
 /* Handles new messages (send, send_more, send_judged), imported history (send_past, send_many) and read markers (read).
  * The outbox delivers the messages to the members. */
 #include "store/apply/chat/apply_send.h"
+#include "store/apply/chat/delete_chat.h"
 
 #include <string.h>
 
@@ -129,7 +130,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
 }
 
 /* Responds with an error. In a direct chat, FAULT_DENIED means that the sender blocks the peer, or may not create the
- * chat. */
+ * chat. Only former members and admin keys learn that a chat was deleted. */
 static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
     static char blocked[] = FAULT_DETAIL_BLOCKED, create[] = FAULT_DETAIL_CREATE;
@@ -137,6 +138,11 @@ static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mes
     if (fault == FAULT_DENIED && mesh_id_is_direct(send->chat)) {
         answer->fault->detail =
             may_not_create(fsm) && store_chats_cached(fsm->chats, send->chat) == NULL ? create : blocked;
+    }
+    store_chat *chat = fault == FAULT_NOT_FOUND ? store_chats_cached(fsm->chats, send->chat) : NULL;
+    if (chat != NULL && chat->deleted &&
+        (store_chat_member(chat, send->user) != NULL || store_admin_allows(fsm, send->chat, send->user))) {
+        answer->fault->detail = store_delete_chat_detail(chat);
     }
 }
 

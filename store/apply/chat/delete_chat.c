@@ -215,3 +215,9 @@ void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)
         complete = delete_rows(&s, &prefix, table == first ? at : store_key_slice(&prefix));
     }
 }
+
+char *store_delete_chat_detail(const store_chat *chat)
+{
+    static char direct[] = FAULT_DETAIL_DELETED_DIRECT, other[] = FAULT_DETAIL_DELETED;
+    return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? direct : other;
+}
