@@ -178,10 +178,10 @@ typedef enum edge_request_flag {
       "Replace the list of users whose presence the connection subscribes to.")                                        \
     X(FOCUS, focus, edge_focus_take, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                           \
       "Subscribe to a channel's posts or another chat's typing indicators and read counts, or unsubscribe.")           \
-    X(TYPING, typing, edge_chat_event_typing, SEND, WRITE, EDGE_REQUEST_ID_OPTIONAL | EDGE_REQUEST_AUDIT_AS_READ,      \
+    X(TYPING, typing, edge_handle_event_typing, SEND, WRITE, EDGE_REQUEST_ID_OPTIONAL | EDGE_REQUEST_AUDIT_AS_READ,      \
       "done", "chat",                                                                                                  \
       "Start or stop the user's typing indicator in a chat.")                                                          \
-    X(CHAT_EVENT, chat_event, edge_chat_event_take, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "done", "chat name",      \
+    X(CHAT_EVENT, chat_event, edge_handle_event_send, SEND, WRITE, EDGE_REQUEST_AUDIT_AS_READ, "done", "chat name",      \
       "Send a custom event to the viewers of a chat. It is not stored and may be lost.")                               \
     /* ---- Push notifications ---- */                                                                                 \
     X(DEVICE_PUSH, device_push, edge_handle_device_push, OWN, CONNECTION, 0, "done", "",                               \

@@ -86,6 +86,11 @@ static bool is_of_chat(const Mesh__Msg *msg)
     return is_edit(msg) || msg->body_case == MESH__MSG__BODY_CHAT_CREATE;
 }
 
+static bool is_event(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_CHAT_EVENT;
+}
+
 /* Returns the display name or status text that msg sets, or NULL if msg is addressed to a chat. */
 static const char *profile_text(const Mesh__Msg *msg)
 {
@@ -162,6 +167,9 @@ static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
 
 static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
 {
+    if (is_event(msg)) {
+        return edge_upstream_send(ctx, msg, msg->chat_event->chat, MESH__MSG__BODY_DONE);
+    }
     const char *chat = is_change(msg)    ? msg->change->chat
                        : is_edit(msg)    ? msg->chat_edit->chat
                        : is_of_chat(msg) ? msg->chat_create->chat
@@ -284,9 +292,9 @@ static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdic
         break;
     case EDGE_VERDICT_REFUSE:
         mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
-        /* Reject a display name or status directly. Unlike a message, it has no client_msg_id, so the store could
-         * not recognize it as a retry. */
-        if (profile_text(msg) != NULL) {
+        /* Reject a display name, status or custom event directly. Unlike a message, it has no client_msg_id, so the
+         * store could not recognize it as a retry. */
+        if (profile_text(msg) != NULL || is_event(msg)) {
             edge_ctx_error(ctx, FAULT_REFUSED, verdict->text[0] != '\0' ? verdict->text : NULL);
             break;
         }
@@ -400,8 +408,8 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
  * cannot obtain that claim. */
 static bool is_probe(const edge_session *s, const Mesh__Msg *msg)
 {
-    return s->app_claim && !is_change(msg) && !is_of_chat(msg) && strcmp(msg->send->peer, msg->send->user) == 0 &&
-           mesh_id_is_probe(msg->send->user);
+    return s->app_claim && !is_change(msg) && !is_of_chat(msg) && !is_event(msg) &&
+           strcmp(msg->send->peer, msg->send->user) == 0 && mesh_id_is_probe(msg->send->user);
 }
 
 /* Whether msg publishes content that needs moderation. */
@@ -409,6 +417,9 @@ static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
 {
     if (is_change(msg)) {
         return msg->change->op == MESH__CHANGE_OP__CHANGE_EDIT;
+    }
+    if (is_event(msg)) { /* an event without a name is a typing indicator */
+        return core->moderation->hook->before_custom_events != 0 && msg->chat_event->name[0] != '\0';
     }
     if (!is_of_chat(msg)) {
         return true;
@@ -429,7 +440,8 @@ static void moderate(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_r
     const edge_moderation *b = ctx->core->moderation;
     if (!may_ask(b, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
         decide_by_default(ctx, msg, on_response);
-    } else if (b->n >= EDGE_MODERATION_MAX || b->bytes >= EDGE_MODERATION_BYTES) {
+    } else if (b->n >= (is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX) ||
+               b->bytes >= EDGE_MODERATION_BYTES) {
         edge_upstream_busy(ctx);
     } else {
         hold(ctx, msg, on_response, checked);
@@ -468,7 +480,7 @@ void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on
 static bool is_valid_text(const Mesh__Msg *msg, const char *text)
 {
     mesh_slice body = { (const uint8_t *)text, strlen(text) };
-    if (is_of_chat(msg) || profile_text(msg) != NULL) {
+    if (is_of_chat(msg) || is_event(msg) || profile_text(msg) != NULL) {
         return false;
     }
     bool has_files = !is_change(msg) && msg->send->n_attachments > 0;

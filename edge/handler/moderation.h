@@ -2,9 +2,9 @@
  * changes its text, or rejects it.
  *
  * The webhook checks users' messages and edits. With the setting `before_chats`, it also checks the names and avatars
- * of groups, and with `before_profiles`, display names and status texts. Requests with an API key are exempt. The held
- * messages of a session are sent to the mesh in their original order. Other requests and other sessions do not wait
- * for them.
+ * of groups, with `before_profiles`, display names and status texts, and with `before_custom_events`, custom events.
+ * Requests with an API key are exempt. The held messages of a session are sent to the mesh in their original order.
+ * Other requests and other sessions do not wait for them.
  *
  * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
  * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. The message is then
@@ -27,6 +27,7 @@
 #include "edge/upstream/pending.h"
 
 #define EDGE_MODERATION_MAX 1000                  /* maximum held messages; further ones get FAULT_BUSY */
+#define EDGE_MODERATION_EVENTS_MAX 500            /* with this many held messages, custom events get FAULT_BUSY */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* maximum total size of the held messages */
 #define EDGE_MODERATION_FAILURES 5
 #define EDGE_MODERATION_BACKOFF_MS 1000 /* first backoff delay; doubles with each failure */
@@ -68,7 +69,8 @@ typedef struct edge_verdict { /* the webhook's decision about one message; `text
 void edge_moderation_init(edge_core *core);
 void edge_moderation_fini(edge_core *core); /* all sessions must have been freed */
 /* Charges the rate limit for msg and sends it to a router. If moderation applies to msg, it is first held for the
- * webhook's verdict. msg is a send, change, chat_edit or chat_create. On failure, responds with an error. */
+ * webhook's verdict. msg is a send, change, chat_edit, chat_create or chat_event. On failure, responds with an
+ * error. */
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
 /* Like edge_moderation_submit, for a mesh message that sets a display name or status text: `profile`, the `user_add`
  * of a sign-up, or a `state_set` with a status. The caller charges the rate limit. on_response may be NULL.

@@ -51,3 +51,12 @@ bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction)
     }
     return true;
 }
+
+bool edge_policy_allows_event(const edge_ctx *ctx)
+{
+    if (is_restricted(ctx->session, MESH_TENANT_CUSTOM_EVENTS, 0)) {
+        edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may send custom events.");
+        return false;
+    }
+    return true;
+}

@@ -1,71 +1,15 @@
-/* Handlers for `chat.event` and `typing`, and delivery of the events to viewers. */
+/* Delivers custom events to the viewers of a chat. */
 #include "edge/presence/chat_event.h"
 
 #include <string.h>
 
 #include "edge/common/features.h"
 #include "edge/common/metrics.h"
-#include "edge/limit/load_shed.h"
 #include "edge/limit/rate_user.h"
 #include "edge/presence/focus.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
-#include "edge/session/handlers.h"
-#include "edge/upstream/upstream.h"
 #include "mesh/id.h"
-#include "mesh/version.h"
-
-/* ---- from clients ---- */
-
-static void send_event(const edge_ctx *ctx, const char *chat, Mesh__ChatEvent *event)
-{
-    uint32_t after_ms;
-    event->chat = edge_upstream_qualify(ctx, chat);
-    event->user = ctx->session->user;
-    event->session = ctx->session->id;
-    MESH_MSG(msg, CHAT_EVENT, chat_event, event);
-    if (event->chat == NULL) {
-        edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", chat));
-    } else if (mesh_ring_level(ctx->core->ring) < STORE_GROUP_LEVEL_CHANNELS) {
-        edge_ctx_error(ctx, FAULT_UNAVAILABLE, "This request is available once every node of the cluster is upgraded.");
-    } else if (edge_load_shed_is_slow(ctx->core->load_shed, mesh_ring_shard_of(ctx->core->ring, event->chat),
-                                      ctx->turn->now.mono)) {
-        edge_upstream_busy(ctx);
-    } else if (!edge_rate_user_event(ctx->turn, ctx->core, ctx->session, &after_ms)) {
-        edge_session_chat_limited(ctx->turn, ctx->core, ctx->session, ctx->id, after_ms,
-                                  "Too many events. Send fewer and larger ones.", "events");
-    } else {
-        edge_upstream(ctx, &msg, event->chat, MESH__MSG__BODY_DONE);
-    }
-}
-
-void edge_chat_event_take(const edge_ctx *ctx, const Client__ChatEvent *request)
-{
-    const char *error = mesh_id_valid(request->name)
-                            ? edge_field_check_bytes(ctx, "data", request->data, EDGE_EVENT_DATA_MAX)
-                            : edge_field_check_id(ctx, "name", request->name);
-    if (error != NULL) {
-        edge_upstream_invalid(ctx, error);
-        return;
-    }
-    Mesh__ChatEvent event = MESH__CHAT_EVENT__INIT;
-    event.name = request->name;
-    event.data = request->data;
-    send_event(ctx, request->chat, &event);
-}
-
-void edge_chat_event_typing(const edge_ctx *ctx, const Client__Typing *typing)
-{
-    if (ctx->session->web == NULL || ctx->session->web->long_poll) {
-        edge_focus_typing(ctx, typing);
-        return;
-    }
-    Mesh__ChatEvent event = MESH__CHAT_EVENT__INIT;
-    event.off = typing->off;
-    send_event(ctx, typing->chat, &event);
-}
-
-/* ---- to clients ---- */
 
 typedef struct delivery {
     Client__Event event;

@@ -84,6 +84,8 @@ static const mesh_setting settings[] = {
       "Whether users may change their own display name: on or off. Your backend can always change it." },
     { "edge.reactions", MESH_SETTING_REACTIONS, "any", 0, 0,
       "What users may react with. any: any short text. emoji: exactly one emoji." },
+    { "edge.custom_events", MESH_SETTING_SWITCH, "on", 0, 0,
+      "Whether users may send custom events: on or off. Your backend can always send them." },
     INT("edge.receipts", "1", 0, 1,
         "1 enables delivery and read receipts, and clears unread badges on all of a user's devices; 0 disables both."),
     { "edge.origins", MESH_SETTING_ORIGINS, "", 0, 0,

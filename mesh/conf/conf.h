@@ -112,6 +112,8 @@ typedef struct mesh_hook_conf {
     uint32_t before_ms;
     uint32_t before_chats;    /* if 1, the moderation webhook also checks group names and avatars */
     uint32_t before_profiles; /* if 1, it also checks display names and status texts */
+    /* if 1, it also checks the custom events of users */
+    uint32_t before_custom_events;
     /* seconds without delivery after which a message triggers an `undelivered` event; 0 disables the event */
     uint32_t undelivered_s;
     char tenant[MESH_TENANT_MAX + 1]; /* tenant whose events the webhook receives; empty for all tenants */
@@ -131,6 +133,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_BACKEND_CREATES, /* only the backend may create chats */
     MESH_TENANT_CHANGE_NAME,     /* users may change their display name */
     MESH_TENANT_EMOJI_ONLY,      /* a reaction must be an emoji */
+    MESH_TENANT_CUSTOM_EVENTS,   /* users may send custom events */
     MESH_TENANT_GROUP_PRESENCE,  /* the members of a small group see each other's presence */
     MESH_TENANT_USER_SEARCH,     /* 1 if users may search for each other */
     MESH_TENANT_LIMITS

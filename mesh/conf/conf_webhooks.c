@@ -59,7 +59,7 @@ static bool purpose_valid(const mesh_hook_conf *hook)
     bool moderates = hook->before_default != MESH_MODERATION_NONE;
     return moderates ? hook->events == 0 && hook->undelivered_s == 0 && hook->tenant[0] == '\0'
                      : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0 &&
-                           hook->before_profiles == 0;
+                           hook->before_profiles == 0 && hook->before_custom_events == 0;
 }
 
 static bool are_in_conflict(const mesh_hook_conf *a, const mesh_hook_conf *b)
@@ -177,6 +177,9 @@ bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const cha
     if (is(key, "before_chats")) {
         return number_field(&hook->before_chats, 0, 1, value);
     }
+    if (is(key, "before_custom_events")) {
+        return number_field(&hook->before_custom_events, 0, 1, value);
+    }
     if (is(key, "before_profiles")) {
         return number_field(&hook->before_profiles, 0, 1, value);
     }
@@ -193,13 +196,14 @@ bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const cha
 const char *mesh_conf_webhooks_expected(const char *key)
 {
     return is(key, "events") ? "expected a space-separated list from `message changed joined left chat read reported`"
-           : is(key, "undelivered")     ? "expected 10 to 2592000 seconds"
-           : is(key, "before_ms")       ? "expected 50 to 5000 milliseconds"
-           : is(key, "before_chats")    ? "expected 0 or 1"
-           : is(key, "before_profiles") ? "expected 0 or 1"
-           : is(key, "before_default")  ? "expected allow or refuse"
-           : is(key, "tenant")          ? "expected a tenant name"
-                                        : "too long, or has indented lines below it";
+           : is(key, "undelivered")          ? "expected 10 to 2592000 seconds"
+           : is(key, "before_ms")            ? "expected 50 to 5000 milliseconds"
+           : is(key, "before_chats")         ? "expected 0 or 1"
+           : is(key, "before_profiles")      ? "expected 0 or 1"
+           : is(key, "before_custom_events") ? "expected 0 or 1"
+           : is(key, "before_default")       ? "expected allow or refuse"
+           : is(key, "tenant")               ? "expected a tenant name"
+                                             : "too long, or has indented lines below it";
 }
 
 static void dump_events(FILE *to, uint32_t events)
@@ -223,6 +227,7 @@ void mesh_conf_webhooks_dump(const mesh_hook_conf *hook, FILE *to)
                       hook->before_default == MESH_MODERATION_ALLOW ? "allow" : "refuse", hook->before_ms);
         (void)fprintf(to, "%s", hook->before_chats != 0 ? "        before_chats = 1\n" : "");
         (void)fprintf(to, "%s", hook->before_profiles != 0 ? "        before_profiles = 1\n" : "");
+        (void)fprintf(to, "%s", hook->before_custom_events != 0 ? "        before_custom_events = 1\n" : "");
     }
     if (hook->tenant[0] != '\0') {
         mesh_conf_dump_value(to, "        tenant", hook->tenant);

@@ -369,6 +369,16 @@ static json_t *moderation_of_create(const Mesh__ChatCreate *create)
     return payload;
 }
 
+static json_t *moderation_of_event(const Mesh__ChatEvent *event)
+{
+    json_t *payload = json_object();
+    put_string(payload, "kind", "event");
+    put_string(payload, "sender", mesh_qid_bare(event->user));
+    put_string(payload, "name", event->name);
+    put_string(payload, "data", event->data);
+    return payload;
+}
+
 /* Builds the moderation request for a display name or status text. These belong to no chat, so the payload has no
  * top-level `chat` and `kind` fields. */
 static void put_profile_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
@@ -411,6 +421,10 @@ void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_b
     case MESH__MSG__BODY_CHAT_CREATE:
         chat = msg->chat_create->chat;
         payload = moderation_of_create(msg->chat_create);
+        break;
+    case MESH__MSG__BODY_CHAT_EVENT:
+        chat = msg->chat_event->chat;
+        payload = moderation_of_event(msg->chat_event);
         break;
     default:
         chat = msg->send->chat;

@@ -1,5 +1,5 @@
-// Tests the tenant policies, bans from the tenant, reports over HTTP and the moderation of profiles, on a cluster with
-// two shards. The tenant `shop` has every policy, and the tenant `default` has none.
+// Tests the tenant policies, bans from the tenant, reports over HTTP and the moderation of profiles and custom
+// events, on a cluster with two shards. The tenant `shop` has every policy, and the tenant `default` has none.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -33,7 +33,7 @@ before(async () => {
   hook = createServer(async (request, response) => {
     const call = JSON.parse(Buffer.concat(await request.toArray()));
     moderated.push(call);
-    const refuses = (call.before.name ?? call.before.text) === PHONE;
+    const refuses = (call.before.data ?? call.before.name ?? call.before.text) === PHONE;
     response.end(JSON.stringify(refuses ? { refuse: 'No phone numbers.' } : {}));
   });
   await new Promise((done) => hook.listen(0, '127.0.0.1', done));
@@ -53,6 +53,7 @@ tenant
         create_chats = backend
         change_name = off
         reactions = emoji
+        custom_events = off
         group_presence = on
 hook
     moderation
@@ -61,6 +62,7 @@ hook
         before_default = refuse
         before_ms = 5000
         before_profiles = 1
+        before_custom_events = 1
 `,
   );
   const rights = 'read,send,manage,as,users,export,erase,admin';
@@ -104,10 +106,10 @@ async function fails(name, message, ...args) {
 }
 
 // Opens a WebSocket and resolves when it is welcomed or closed.
-async function connect(credential) {
+async function connect(credential, features) {
   const session = { frames: [], presence: {}, closed: undefined };
   const socket = new Connection(cluster.address(), {
-    open: () => session.send({ type: 'hello', id: 1, token: credential, device: randomUUID() }),
+    open: () => session.send({ type: 'hello', id: 1, token: credential, device: randomUUID(), features }),
     text(text) {
       for (const frame of text.split('\n').filter(Boolean).map(JSON.parse)) {
         session.frames.push(frame);
@@ -163,10 +165,43 @@ test('with reactions = emoji, a reaction must be one emoji', async () => {
   await ok(cluster.token('ann'), 'message.react', { chat: plain.chat, seq: plain.seq, reaction: '+1' });
 });
 
+test('with custom_events = off, only the backend sends custom events', async () => {
+  const { chat } = await ok(keys.shop, 'send', { to: 'ann', body: 'Hello' });
+  const event = { chat, name: 'note', data: 'text' };
+  await fails('denied', /backend may send custom events/, token('ann'), 'chat.event', event);
+  await ok(token('ann'), 'typing', { chat });
+  await ok(keys.shop, 'chat.event', event);
+  await ok(keys.shop, 'chat.event', { ...event, as: 'ann' });
+});
+
+test('with before_custom_events, the moderation webhook checks the custom events of users', async () => {
+  const { chat } = await ok(cluster.token('ida'), 'send', { to: 'jon', body: 'Hello' });
+  await ok(cluster.token('jon'), 'send', { chat, body: 'Hello' });
+  const jon = await connect(cluster.token('jon'), ['events']);
+  jon.send({ type: 'focus', id: 2, chat });
+  const event = (data) => [cluster.token('ida'), 'chat.event', { chat, name: 'note', data }];
+  const received = () => jon.frames.filter(({ type }) => type === 'chat.event').map(({ data }) => data);
+  await until('an event arrives', async () => (await ok(...event('first'))) && received().length > 0);
+  await fails('refused', /No phone numbers/, ...event(PHONE));
+  assert.deepEqual(moderated.at(-1), {
+    hook: 'moderation',
+    tenant: 'default',
+    chat,
+    kind: 'direct',
+    before: { kind: 'event', sender: 'ida', name: 'note', data: PHONE },
+  });
+  const calls = moderated.length;
+  await ok(cluster.token('ida'), 'typing', { chat });
+  await ok(keys.default, 'chat.event', { as: 'ida', chat, name: 'note', data: 'last' });
+  assert.equal(moderated.length, calls);
+  await until('the last event arrives', () => received().includes('last'));
+  assert.ok(!received().includes(PHONE));
+});
+
 test('with group_presence, the members of a small group see each other while they are members', async () => {
   const others = Array.from({ length: 8 }, (_, i) => `extra${i}`);
   const [buyer, seller, plainBuyer] = await Promise.all(
-    [token('buyer'), token('seller'), cluster.token('buyer'), cluster.token('seller')].map(connect),
+    [token('buyer'), token('seller'), cluster.token('buyer'), cluster.token('seller')].map((one) => connect(one)),
   );
   oldGroup = await ok(keys.default, 'chat.create', { members: ['buyer', 'seller'] });
   buyer.send({ type: 'watch', id: 2, users: ['seller', ...others] });
@@ -191,7 +226,7 @@ test('with group_presence, the members of a small group see each other while the
 });
 
 test('a group reveals an invited user from the acceptance of the request until its deletion', async () => {
-  const [wary, asker] = await Promise.all([token('wary'), token('asker')].map(connect));
+  const [wary, asker] = await Promise.all([token('wary'), token('asker')].map((one) => connect(one)));
   await ok(token('wary'), 'settings', { requests: true });
   wary.send({ type: 'watch', id: 2, users: ['asker'] });
   const { chat } = await ok(keys.shop, 'chat.create', { as: 'asker', members: ['wary'] });
@@ -246,6 +281,29 @@ test('a ban holds on every transport for every token, until it is lifted', async
   await ok(keys.shop, 'user.ban', { user: 'eve', off: true });
   assert.equal((await connect(old)).closed, undefined);
   assert.ok((await put(link)) < 300);
+});
+
+test('a ban ends the download URLs of that user only, until it is lifted', async () => {
+  const { chat } = await ok(keys.shop, 'chat.create', { members: ['kai', 'lea'] });
+  const file = { content_type: 'image/png', size: 3 };
+  const { url: target, ref } = await ok(token('lea'), 'upload', { chat, ...file });
+  await fetch(new URL(target, url), { method: 'PUT', body: 'abc' });
+  const { seq } = await ok(token('lea'), 'send', { chat, attachments: [{ ...file, ref, name: 'a.png' }] });
+  const [kai, lea, backend] = await Promise.all([
+    ok(token('kai'), 'download', { chat, seq, ref }),
+    ok(token('lea'), 'download', { chat, seq, ref }),
+    ok(keys.shop, 'download', { as: 'kai', chat, seq, ref }),
+  ]);
+  const get = async (link) => (await fetch(new URL(link.url, url))).text();
+  await ok(keys.shop, 'user.ban', { user: 'kai' });
+  try {
+    assert.match(await get(kai), /"name":"banned"/);
+    assert.match(await get({ url: kai.url.replace(/&user=[^&]*/, '') }), /"name":"denied"/);
+    assert.deepEqual([await get(lea), await get(backend)], ['abc', 'abc']);
+  } finally {
+    await ok(keys.shop, 'user.ban', { user: 'kai', off: true });
+  }
+  assert.equal(await get(kai), 'abc');
 });
 
 test('a ban ends at until_ms, and outlasts an erasure without its reason', async () => {
@@ -342,7 +400,7 @@ test('a ban and the presence of a group move with their slots', async () => {
   await fails('banned', /banned/, token('mover'), 'chats');
   const { bans } = await ok(keys.shop, 'user.bans');
   assert.deepEqual([bans.length, bans.filter(({ user }) => user === 'mover').length], [13, 1]);
-  const [mia] = await Promise.all([token('mia'), token('max')].map(connect));
+  const [mia] = await Promise.all([token('mia'), token('max')].map((one) => connect(one)));
   mia.send({ type: 'watch', id: 2, users: ['max'] });
   await mia.sees('max', 'online');
 });

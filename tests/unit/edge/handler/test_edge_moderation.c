@@ -385,3 +385,29 @@ TEST_WITH(group_names_and_avatars_are_moderated_if_configured, setup, world_tear
     assert_int_equal(edge_collect(w), 2);
     assert_false(has_call(w));
 }
+
+TEST_WITH(custom_events_are_moderated_if_configured_and_leave_room_for_messages, setup, world_teardown)
+{
+    world *w = *state;
+    uint64_t ticket;
+    edge_session_id id = login(w);
+    static const char event[] = "{\"id\":4,\"type\":\"chat.event\",\"chat\":\"room\",\"name\":\"note\"}";
+    send_json(w, id, event);
+    (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EVENT);
+    assert_false(has_call(w));
+
+    ((mesh_hook_conf *)(uintptr_t)w->core->moderation->hook)->before_custom_events = 1;
+    refuse_by_default(w);
+    send_json(w, id, event);
+    (void)next_of(w, MESH__MSG__BODY_CHAT_EVENT, &ticket);
+    respond(w, ticket, EDGE_VERDICT_CHANGE, "an event has no body");
+    assert_error(w, id, 4, FAULT_UNAVAILABLE);
+    assert_mesh_idle(w);
+
+    w->core->moderation->n += EDGE_MODERATION_EVENTS_MAX;
+    send_json(w, id, event);
+    assert_error(w, id, 4, FAULT_BUSY);
+    send(w, id, 5, "hi");
+    (void)next_call(w, "hi");
+    w->core->moderation->n -= EDGE_MODERATION_EVENTS_MAX;
+}
