@@ -103,8 +103,7 @@ static bool on_totals(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
 void edge_unread_totals_handle(const edge_ctx *ctx, const Client__Unread *unread)
 {
     (void)unread;
-    /* Without receipts, the user's store does not learn which messages were read, so it cannot count the unread
-     * ones. */
+    /* Without receipts, a shard below store level 8 does not report reads to the user's shard. */
     if (!ctx->core->receipts) {
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Unread totals require the setting edge.receipts = 1.");
     } else if (edge_handle_channels_ready(ctx)) {

@@ -87,7 +87,7 @@ static const mesh_setting settings[] = {
     { "edge.custom_events", MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether users may send custom events: on or off. Your backend can always send them." },
     INT("edge.receipts", "1", 0, 1,
-        "1 enables delivery and read receipts, and clears unread badges on all of a user's devices; 0 disables both."),
+        "1 enables delivery and read receipts; 0 disables them. A user's own devices always share read positions."),
     { "edge.origins", MESH_SETTING_ORIGINS, "", 0, 0,
       "Space-separated web origins (https://app.example) that may connect in addition to the edge's own host. * allows "
       "all origins; empty allows no others." },

@@ -46,11 +46,6 @@ static bool always(const Mesh__Msg *msg)
     return true;
 }
 
-static bool read_has_receipts(const Mesh__Msg *msg)
-{
-    return msg->read->receipts;
-}
-
 static bool ack_has_receipts(const Mesh__Msg *msg)
 {
     return msg->inbox_ack->receipts;
@@ -186,7 +181,7 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
     [MESH__MSG__BODY_READ] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
-        .body_level = read_level, .uses_outbox = read_has_receipts },
+        .body_level = read_level, .uses_outbox = always },
     [MESH__MSG__BODY_CHAT_NOTIFY] = {
         .kind = STORE_KIND_WRITE, .apply = store_notices_apply_chat_notify, .keyed = true,
         .validate = store_validate_chat_notify, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },

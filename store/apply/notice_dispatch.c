@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/chat/delete_chat.h"
 #include "store/apply/chat/erase_chat.h"
@@ -26,6 +27,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
         store_group_presence_apply_notice(fsm, marks);
     } else if (marks->erasing != NULL) {
         store_erase_chat_apply_notice(fsm, marks);
+    } else if (marks->user[0] != '\0' && marks->recount_seq > 0 && fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
+        store_receipts_chat_recount(fsm, marks);
     } else if (marks->user[0] != '\0') {
         store_receipts_chat_apply(fsm, marks);
         store_notices_from_user(fsm, marks);

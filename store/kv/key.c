@@ -290,6 +290,13 @@ void store_key_bans(store_key *key, mesh_slot slot, const char *chat)
     prefix(key, 'B', slot, chat);
 }
 
+void store_key_deleted(store_key *key, mesh_slot slot, const char *chat, const char *user, uint64_t node)
+{
+    prefix(key, 'U', slot, chat);
+    put_id_end(key, user);
+    put_number(key, node);
+}
+
 void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const char *user)
 {
     pair(key, 'P', slot, chat, user);

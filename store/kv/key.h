@@ -69,6 +69,8 @@ void store_key_sweep(store_key *key);
 void store_key_ban(store_key *key, mesh_slot slot, const char *chat, const char *user);
 void store_key_bans(store_key *key, mesh_slot slot, const char *chat);
 void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const char *user);
+/* Builds the key of a node in a chat's index of deleted messages. `user` is empty for deletions for everyone. */
+void store_key_deleted(store_key *key, mesh_slot slot, const char *chat, const char *user, uint64_t node);
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_reports(store_key *key);

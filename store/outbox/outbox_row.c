@@ -130,7 +130,7 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
     Mesh__Entry *copy = mesh_arena_alloc(ob->arena, sizeof *copy);
     *copy = *entry;
     copy->ref_count = 0;
-    copy->ref_imported = false;
+    copy->ref_imported = copy->ref_hidden = false;
     return copy;
 }
 

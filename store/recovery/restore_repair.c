@@ -242,6 +242,11 @@ static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint
     row->count = mesh_min(row->count, *count_p);
     row->own_count = mesh_min(row->own_count, *count_p);
     row->read_count = mesh_min(row->read_count, *count_p);
+    row->deleted_seq = mesh_min(row->deleted_seq, row->last_seq);
+    row->recounting = false;
+    while (row->n_withdrawn > 0 && row->withdrawn[row->n_withdrawn - 1] > end) {
+        row->n_withdrawn--;
+    }
     if (row->deleted_unread == 0) {
         return MESH_OK;
     }
@@ -314,7 +319,8 @@ static mesh_err on_position(repairer *m, const char *user, const char *chat, con
     bool ahead = row.last_seq > end;
     err = err == MESH_OK && row.roster_version > 0 ? rewind_notices(m, user, chat, &end, &count, &row, &ahead) : err;
     row.n_mentions = err == MESH_OK ? mentions_up_to(&row, end) : 0;
-    ahead = ahead || row.read_count > count;
+    ahead = ahead || row.read_count > count || row.deleted_seq > end ||
+            (row.n_withdrawn > 0 && row.withdrawn[row.n_withdrawn - 1] > end);
     err = err == MESH_OK && ahead && end > 0 ? rewind_row(m, user, chat, end, &count, &row) : err;
     err = err == MESH_OK ? repair_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
     if (err != MESH_OK || !ahead) {

@@ -51,6 +51,16 @@ test('a notice lists the channel without a message event, and heads makes the un
   assert.equal(server.requests.findLast(({ type }) => type === 'ack').inbox_seq, 2);
 });
 
+test('a post that is deleted while the channel is open is no longer unread', async () => {
+  const { world, server, chat } = await subscribe();
+  server.post('second');
+  await world.run(1000);
+  assert.equal(chat().unread, 2);
+  server.post(undefined, { type: 'message.delete', seq: 1 });
+  await world.run(1000);
+  assert.equal(chat().unread, 1);
+});
+
 test('a viewer receives every post once and in order, despite lost events and connections', async () => {
   for (let seed = 1; seed <= 8; seed++) {
     const { world, server, heard, stored } = await subscribe(seed);

@@ -187,20 +187,51 @@ static bool inbox_says_present(const sim_client *c)
     return !parts || strcmp(last->users[0], c->user) != 0;
 }
 
-/* Computes the unread count as docs/reference/derived-state.md describes. */
-static uint64_t unread_on_device(const channel_model *m, const sim_client *c)
+/* Returns the seq of the user's last post, or 0. */
+static uint64_t last_own_post(const sim_client *c)
 {
-    uint64_t own_seq = 0, own_count = 0, count = 0;
+    uint64_t own_seq = 0;
     for (const sim_op *op = c->ops; op; op = op->next) {
         if (op->request->body_case == CLIENT__REQUEST__BODY_SEND && sim_sent(op)) {
             own_seq = mesh_max(own_seq, sim_sent(op)->seq);
         }
     }
+    return own_seq;
+}
+
+/* Computes the unread count as docs/reference/derived-state.md describes. */
+static uint64_t unread_on_device(const channel_model *m, const sim_client *c)
+{
+    uint64_t own_seq = last_own_post(c), own_count = 0, count = 0;
     for (uint64_t seq = 1; seq <= m->log.head; seq++) {
         count += m->log.entries[seq].post;
         own_count = seq == own_seq ? count : own_count;
     }
     return count - mesh_max(own_count, sim_state(c, m->chat)->read_count);
+}
+
+/* Compares the chat list and the device with the posts that remain after the user's read position. */
+static void check_counts(const channel_model *m, sim_client *c, const Client__Summary *listed)
+{
+    uint64_t due = 0, position = mesh_max(listed->read_seq, last_own_post(c));
+    for (size_t i = 0; i < c->n_got; i++) {
+        const Client__Message *got = c->got[i].message;
+        for (size_t u = 0; got->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && u < got->n_users; u++) {
+            position = strcmp(got->users[u], c->user) == 0 ? mesh_max(position, got->seq) : position;
+        }
+    }
+    for (uint64_t seq = position + 1; seq <= m->log.head; seq++) {
+        due += m->log.entries[seq].post && !m->log.entries[seq].deleted;
+    }
+    /* A subscriber's state feed learns of deleted posts with the next read. */
+    if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER && unread_on_device(m, c) > due) {
+        answer_of(sim_read(c, m->chat, mesh_max(listed->read_seq, 1)));
+        (void)SIM_WAIT(m->s, ANSWER_MS, unread_on_device(m, c) <= due);
+    }
+    if (listed->unread != due || unread_on_device(m, c) != due) {
+        sim_violation(m->s, "channel: %s has %" PRIu64 " unread posts, but computes %" PRIu64 " and lists %" PRIu64,
+                      c->name, due, unread_on_device(m, c), listed->unread);
+    }
 }
 
 /* The inbox, the chat list and the state feed come from the user's shard. They must agree with `head`, which comes from
@@ -216,9 +247,8 @@ static void check_user_shard(const channel_model *m, sim_client *c, const Client
     if (role != (head ? head->role : CLIENT__ROLE__ROLE_NONE)) {
         sim_violation(m->s, "channel: the chat list of %s has the wrong role %d", c->user, (int)role);
     }
-    if (head && listed && unread_on_device(m, c) != listed->unread) {
-        sim_violation(m->s, "channel: %s computes %" PRIu64 " unread posts, but the server reports %" PRIu64, c->name,
-                      unread_on_device(m, c), listed->unread);
+    if (head && listed) {
+        check_counts(m, c, listed);
     }
     if (e) {
         Client__UnreadTotals sums = CLIENT__UNREAD_TOTALS__INIT;

@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/metrics.h"
@@ -78,6 +80,7 @@ static void send_read_position(store_fsm *fsm, const store_chat *chat, const cha
     marks.read_count = row->read_count;
     marks.read_ms = fsm->stamp;
     marks.seen = seen;
+    store_deleted_index_attach(fsm, chat, &marks);
     store_notice_send(fsm, &marks);
 }
 
@@ -204,6 +207,55 @@ void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__En
         notify_or_wait(&c, post->sender, author);
     }
     close_channel(&c);
+}
+
+static void withdraw(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const char *user)
+{
+    const Store__SubscriberRow *row = store_subscriber_get(fsm, fsm->arena, chat, user);
+    if (row != NULL && row->read_seq < post->seq) {
+        Mesh__Marks marks = MESH__MARKS__INIT;
+        marks.to = (char *)(uintptr_t)user;
+        marks.chat = chat->id;
+        marks.withdrawn_seq = post->seq;
+        store_notice_enqueue(fsm, &marks);
+    }
+}
+
+static bool lists(const Mesh__Entry *entry, const char *user)
+{
+    size_t i = 0;
+    while (i < entry->n_mentions && strcmp(entry->mentions[i], user) != 0) {
+        i++;
+    }
+    return i < entry->n_mentions;
+}
+
+/* Returns the author of the post that `post` replies to, or "". A stored quote does not name the author. */
+static const char *quoted_author(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
+{
+    Mesh__Entry *quoted;
+    if (post->quote == NULL) {
+        return "";
+    }
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, post->quote->seq, &quoted);
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return err == MESH_OK ? quoted->sender : "";
+}
+
+void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const Mesh__Entry *change)
+{
+    if (!chat->channel || post->count == 0 || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
+        return;
+    }
+    const char *quoted = quoted_author(fsm, chat, post);
+    for (size_t i = 0; i < post->n_mentions; i++) {
+        if (!lists(change, post->mentions[i]) && strcmp(post->mentions[i], quoted) != 0) {
+            withdraw(fsm, chat, post, post->mentions[i]);
+        }
+    }
+    if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED && mesh_qid_valid(quoted)) {
+        withdraw(fsm, chat, post, quoted);
+    }
 }
 
 /* ---- requests of subscribers ---- */

@@ -28,6 +28,8 @@ void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *u
 /* Call after appending a message. Notifies the subscribers that it mentions or replies to, and schedules a pass that
  * notifies the waiting subscribers. Does nothing if the chat is not a channel. */
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post);
+/* Call before `change`, an edit or a deletion, is applied to the post. Withdraws the mentions that it removes. */
+void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const Mesh__Entry *change);
 
 /* Applies a subscriber's `read`. read->seq must not be above the channel's head. */
 void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read *read);

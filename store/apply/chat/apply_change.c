@@ -8,11 +8,13 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/cleanup.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
 #include "store/apply/common/bans.h"
+#include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/model/fsm_state.h"
@@ -85,6 +87,7 @@ static void rewrite_message(store_fsm *fsm, change *c)
 {
     const Mesh__Entry now = store_entry_resolve_changed(c->entry);
     fsm->needs_purge = true;
+    store_notices_changing(fsm, c->chat, c->message, c->entry);
     store_entry_resolve_update_copy(fsm->arena, c->message, &now);
     store_entry_save(fsm, c->chat, c->message);
     store_entry_resolve_pending(fsm, c->chat, &now);
@@ -126,6 +129,7 @@ static mesh_fault erase(store_fsm *fsm, change *c)
 {
     put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
+    store_deleted_index_add(fsm, c->chat, c->entry, c->message->noted);
     if (c->message->noted) {
         store_cleanup_schedule(fsm, c->chat);
     }
@@ -157,6 +161,9 @@ static mesh_fault hide(store_fsm *fsm, change *c)
         store_hidden_messages_notify(fsm, c->request->chat, c->request->user, c->request->seq);
     }
     c->changed = c->changed && store_member_present(c->by);
+    if (fault == FAULT_NONE && c->changed) {
+        store_deleted_index_add(fsm, c->chat, c->entry, false);
+    }
     return fault;
 }
 

@@ -281,6 +281,8 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Read *read = msg->read;
+    /* Without receipts, the authors are not notified, but the user's own shard still needs the read position. */
+    bool syncs = read->marks || fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, read->chat, &chat);
     store_member *member = err == MESH_OK ? store_subscriber_lookup(fsm, fsm->arena, chat, read->user) : NULL;
@@ -290,7 +292,7 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (read->seq > store_member_end(member, chat->head_seq)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
-    } else if ((read->marks || member->subscriber) && store_notice_budget_spent(fsm)) {
+    } else if ((syncs || member->subscriber) && store_notice_budget_spent(fsm)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
     } else if (member->subscriber) {
         store_notices_read(fsm, chat, read);
@@ -300,10 +302,10 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                store_receipts_chat_read(fsm, chat, member, read->seq, read->marks) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
-        if (read->marks && read->seq == member->read_seq) {
+        if (syncs && read->seq == member->read_seq) {
             /* Send the read position to the user's devices even if it is unchanged, because that also clears a "marked
              * as unread" flag. */
-            store_receipts_chat_notify_member(fsm, chat, member, read->seen);
+            store_receipts_chat_notify_member(fsm, chat, member, read->marks && read->seen);
         }
         store_entry_respond_done(fsm->arena, answer);
     }

@@ -12,7 +12,7 @@
 #define ROW_WORK 10 /* units of work per deleted row; STORE_NOTICE_WORK limits the total per log entry */
 
 /* The tables whose keys start with a chat ID and a zero byte, in the order of deletion. */
-static const char tables[] = "SmdnrtWRBP";
+static const char tables[] = "SmdnrtWRBPU";
 
 static char empty[] = "";
 

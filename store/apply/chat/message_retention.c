@@ -8,6 +8,7 @@
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/redelivery.h"
+#include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/retention_clock.h"
@@ -134,6 +135,7 @@ static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entr
         drop_row(fsm, &key, 0);
     }
     drop_thread_row(fsm, chat, entry);
+    store_deleted_index_expire(fsm, chat, entry);
     chat->expired_seq = entry->seq;
     chat->expired_count = entry->count;
     mesh_stats_add(fsm->stats, STORE_M_EXPIRED, 1);
@@ -142,6 +144,7 @@ static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entr
 static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     drop_thread_row(fsm, chat, entry);
+    store_deleted_index_expire(fsm, chat, entry);
     fsm->needs_purge = true;
     store_retention_rules_tombstone(entry);
     store_entry_save(fsm, chat, entry);

@@ -7,7 +7,9 @@
 #include "store/apply/common/webhook_queue.h"
 
 #include "mesh/num.h"
+#include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 
 #define NONE UINT64_MAX
@@ -241,7 +243,8 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         marks.others_delivered_seq = delivered != NONE ? delivered : 0;
         marks.others_read_seq = read != NONE ? read : 0;
     }
-    if (marks.read_count > 0 || member->n_spans > 1) {
+    store_deleted_index_attach(fsm, chat, &marks); /* a former subscriber has not received the deletions */
+    if (marks.read_count > 0 || marks.recount_seq > 0 || member->n_spans > 1) {
         store_notice_send(fsm, &marks);
     }
 }
@@ -337,6 +340,26 @@ static void apply_hide(store_fsm *fsm, store_chat *chat, store_member *member, u
         store_chat_save_member(chat, member, fsm->rows);
         store_receipts_chat_end(fsm, chat, &change);
     }
+}
+
+void store_receipts_chat_recount(store_fsm *fsm, const Mesh__Marks *ask)
+{
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, ask->to, &chat);
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    if (err != MESH_OK || chat->head_seq < ask->recount_seq) {
+        return; /* the chat was restored from a backup, and the user's shard would reject every recount */
+    }
+    const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, ask->user);
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = ask->user;
+    marks.chat = chat->id;
+    marks.recount_seq = chat->head_seq;
+    marks.recount_from = ask->recount_from;
+    if (member != NULL && store_member_present(member)) {
+        marks.recount_deleted = store_deleted_index_after(fsm, fsm->arena, chat, ask->user, ask->recount_from);
+    }
+    store_notice_send(fsm, &marks);
 }
 
 void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)

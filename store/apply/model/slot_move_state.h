@@ -38,7 +38,7 @@
 #define STORE_SLOT_MOVE_BACKLOG_MAX 20000
 #define STORE_SLOT_RETRY_MS 50 /* retry delay for a request whose slot is on another shard */
 /* The tables whose rows move with their slot, one letter each, in ascending order. */
-#define STORE_SLOT_TABLES "BHIJKNPRSTWabcdhijklmnpqrtuvwyz"
+#define STORE_SLOT_TABLES "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz"
 
 /* The state of a slot on this shard, according to the shard's own log:
  *   BY_MAP -> LEAVING -> GONE -> ARRIVING -> HELD -> LEAVING ...

@@ -114,6 +114,7 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     store_key_user_chat(&key, user->slot, user->id, chat->chat);
     mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
     chat->own_count = err == MESH_OK ? store_unread_seen(&row, NULL) : 0;
+    chat->position = err == MESH_OK ? store_unread_position(&row, NULL) : 0;
     chat->mentions = err == MESH_OK ? (uint32_t)row.n_mentions : 0;
     chat->request = err == MESH_OK && row.request % 2 == 1;
     chat->imported_ms = store_import_order_ms(&row);

@@ -29,6 +29,11 @@ static bool is_new_mention(store_fsm *fsm, store_user *user, const Mesh__Marks *
             return false;
         }
     }
+    for (size_t i = 0; i < position->n_withdrawn; i++) {
+        if (position->withdrawn[i] == notice->mention_seq) {
+            return false;
+        }
+    }
     const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, marks->chat);
     return notice->count > store_unread_position(position, item != NULL ? item->row.chat : NULL);
 }

@@ -30,12 +30,37 @@ static void raise_to(uint64_t *value, uint64_t to, bool *changed)
 /* Drops the mentions up to seq, which are now read. */
 static void drop_mentions(Store__UserChatRow *position, uint64_t seq)
 {
-    size_t read = 0;
-    while (read < position->n_mentions && position->mentions[read] <= seq) {
-        read++;
+    for (; position->n_mentions > 0 && position->mentions[0] <= seq; position->n_mentions--) {
+        position->mentions++;
     }
-    position->mentions += read;
-    position->n_mentions -= read;
+    for (; position->n_withdrawn > 0 && position->withdrawn[0] <= seq; position->n_withdrawn--) {
+        position->withdrawn++;
+    }
+}
+
+/* Adds seq to a sorted list of at most STORE_MENTIONS_MAX seqs, or removes it. */
+static void set_seq(store_fsm *fsm, uint64_t **list_p, size_t *n_p, uint64_t seq, bool on)
+{
+    size_t n = 0, old = *n_p;
+    const uint64_t *list = *list_p;
+    uint64_t *seqs = mesh_arena_alloc(fsm->arena, (old + 1) * sizeof *seqs);
+    for (size_t i = 0; i < old && list[i] < seq; i++) {
+        seqs[n++] = list[i];
+    }
+    size_t rest = n < old && list[n] == seq ? n + 1 : n;
+    if (on && (rest > n || old < STORE_MENTIONS_MAX)) {
+        seqs[n++] = seq;
+    }
+    for (size_t i = rest; i < old; i++) {
+        seqs[n++] = list[i];
+    }
+    *list_p = seqs;
+    *n_p = n;
+}
+
+static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq, bool on)
+{
+    set_seq(fsm, &position->mentions, &position->n_mentions, seq, on);
 }
 
 static void set_mentions(store_state_item *item, const Store__UserChatRow *position)
@@ -67,15 +92,15 @@ static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Mark
         fsm->error = MESH_CORRUPT;
         return false;
     }
-    size_t before = position->n_mentions;
+    size_t before = position->n_mentions + position->n_withdrawn;
     uint64_t cleared = fsm->level >= STORE_GROUP_LEVEL_REFERENCES ? marks->cleared_seq : 0;
     drop_mentions(position, mesh_max(state != NULL ? state->read_seq : marks->read_seq, cleared));
     bool holds_position = position->deleted_unread > 0 || (state == NULL && store_entry_user_has_chat(position));
-    bool moved = holds_position && store_unread_advance(position, marks->read_count);
+    bool moved = holds_position && store_unread_read(fsm, user, marks->chat, position, marks->read_count);
     bool learned = fsm->level >= STORE_GROUP_LEVEL_CHANNELS && !position->has_position && position->last_seq > 0 &&
                    marks->read_count >= position->count;
     position->has_position = position->has_position || learned;
-    if (moved || learned || position->n_mentions < before) {
+    if (moved || learned || position->n_mentions + position->n_withdrawn < before) {
         store_rows_pack(fsm->rows, &key, position, STORE_ROW_HOT);
     }
     return true;
@@ -101,6 +126,47 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
         raise_to(&chat->read_count, store_unread_seen(&position, chat), &item->changed);
     }
     set_mentions(item, &position);
+}
+
+/* Removes a subscriber's mention. The row keeps the seq, because the notice of the mention may arrive later. */
+static void withdraw_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq)
+{
+    if (position->n_withdrawn == STORE_MENTIONS_MAX) {
+        position->withdrawn++;
+        position->n_withdrawn--;
+    }
+    set_seq(fsm, &position->withdrawn, &position->n_withdrawn, seq, true);
+    set_mention(fsm, position, seq, false);
+}
+
+/* Applies a recount or a withdrawn mention. `item` is NULL for a user who has never attached a device. */
+static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, store_state_item *item)
+{
+    if ((marks->recount_seq == 0 && marks->withdrawn_seq == 0) || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
+        return;
+    }
+    Store__UserChatRow position;
+    store_key key;
+    store_key_user_chat(&key, user->slot, user->id, marks->chat);
+    if (store_entry_user_chat(fsm, fsm->arena, &key, true, &position) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return;
+    }
+    if (!store_entry_user_has_chat(&position)) {
+        return;
+    }
+    if (marks->withdrawn_seq > 0) {
+        withdraw_mention(fsm, &position, marks->withdrawn_seq);
+    } else {
+        store_unread_on_recount(fsm, user, marks, item != NULL ? item->row.chat : NULL, &position);
+    }
+    store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
+    if (item != NULL && position.deleted_unread > 0) {
+        raise_to(&item->row.chat->read_count, store_unread_seen(&position, item->row.chat), &item->changed);
+    }
+    if (item != NULL) {
+        set_mentions(item, &position);
+    }
 }
 
 /* Converts a placeholder user who has written in the chat to a regular user. A placeholder has no state feed in
@@ -147,6 +213,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
     }
     store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, marks->chat);
     if (item == NULL) {
+        apply_correction(fsm, user, marks, NULL);
         return; /* a placeholder user has no state feed */
     }
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
@@ -155,6 +222,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
         apply_read_position(fsm, user, marks, item);
         store_push_read(fsm, user);
     }
+    apply_correction(fsm, user, marks, item);
     if (marks->seen) {
         store_last_seen_update(fsm, user, marks->read_ms);
     }
@@ -176,25 +244,6 @@ static bool is_mentioned(const Mesh__Entry *entry, const char *user)
         is = strcmp(entry->mentions[i], user) == 0;
     }
     return is;
-}
-
-/* Adds seq to the user's sorted list of unread mentions, or removes it. */
-static void set_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq, bool on)
-{
-    size_t n = 0, old = position->n_mentions;
-    uint64_t *mentions = mesh_arena_alloc(fsm->arena, (old + 1) * sizeof *mentions);
-    for (size_t i = 0; i < old && position->mentions[i] < seq; i++) {
-        mentions[n++] = position->mentions[i];
-    }
-    size_t rest = n < old && position->mentions[n] == seq ? n + 1 : n;
-    if (on && (rest > n || old < STORE_MENTIONS_MAX)) {
-        mentions[n++] = seq;
-    }
-    for (size_t i = rest; i < old; i++) {
-        mentions[n++] = position->mentions[i];
-    }
-    position->mentions = mentions;
-    position->n_mentions = n;
 }
 
 /* Returns the seq of the message that the entry changes, or else the entry's own seq. */

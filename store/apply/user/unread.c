@@ -5,6 +5,7 @@
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 
 /* The read position is the highest of the values in the row and in the state feed, because a read normally updates
@@ -97,11 +98,8 @@ bool store_unread_advance(Store__UserChatRow *row, uint64_t count)
     return true;
 }
 
-void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count)
+static void list_deleted(mesh_arena *arena, Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count)
 {
-    if (!is_unread(row, state, count)) {
-        return;
-    }
     size_t n = row->n_deleted_counts + 1, at = deleted_up_to(row, count);
     uint64_t *counts = mesh_arena_alloc(arena, n * sizeof *counts);
     for (size_t i = 0; i < n; i++) {
@@ -110,13 +108,86 @@ void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh_
     row->read_count = store_unread_position(row, state);
     row->n_deleted_counts = mesh_min(n, STORE_UNREAD_DELETED_MAX);
     row->deleted_counts = counts + (n - row->n_deleted_counts);
+}
+
+void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count)
+{
+    if (!is_unread(row, state, count)) {
+        return;
+    }
+    list_deleted(arena, row, state, count);
     /* A message that no longer fits into deleted_counts can be counted twice: once when it is deleted for this user,
      * and again when it is deleted for everyone. Never count more deletions than there are messages after the read
      * position, or a future message would not show as unread. */
     row->deleted_unread += row->read_count + row->deleted_unread < row->count ? 1 : 0;
 }
 
+/* ---- recounts ---- */
+
+/* Returns true if deleted_counts may lack a deleted message after the read position. */
+static bool is_incomplete(const Store__UserChatRow *row)
+{
+    return row->recounting || row->deleted_unread > row->n_deleted_counts;
+}
+
+static void ask_recount(store_fsm *fsm, const store_user *user, const char *chat, const Mesh__ChatState *state,
+                        Store__UserChatRow *row)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)chat;
+    marks.user = (char *)(uintptr_t)user->id;
+    marks.recount_seq = mesh_max(row->deleted_seq, 1);
+    marks.recount_from = store_unread_position(row, state);
+    row->recounting = true;
+    store_notice_enqueue(fsm, &marks); /* deferred until the caller has saved the row */
+}
+
+bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat, Store__UserChatRow *row,
+                       uint64_t count)
+{
+    bool incomplete = is_incomplete(row), moved = store_unread_advance(row, count);
+    if (moved && incomplete && fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
+        ask_recount(fsm, user, chat, NULL, row);
+    }
+    return moved;
+}
+
+void store_unread_on_recount(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
+                             const Mesh__ChatState *state, Store__UserChatRow *row)
+{
+    uint64_t position = store_unread_position(row, state);
+    if (marks->recount_from == position && marks->recount_seq >= row->deleted_seq) {
+        row->read_count = position;
+        row->deleted_unread = mesh_max(row->deleted_unread, marks->recount_deleted);
+        row->deleted_seq = marks->recount_seq;
+        row->recounting = false;
+    } else if (row->recounting || marks->recount_deleted > 0) {
+        ask_recount(fsm, user, marks->chat, state, row);
+    }
+}
+
 /* ---- new entries ---- */
+
+static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__Entry *entry,
+                           const Mesh__ChatState *state, Store__UserChatRow *row)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_OPERATIONS || !is_unread(row, state, entry->ref_count)) {
+        store_unread_delete(fsm->arena, row, state, entry->ref_count);
+        return;
+    }
+    bool counted = entry->seq <= row->deleted_seq; /* a recount has overtaken this entry */
+    bool may_be_counted = entry->ref_hidden && is_incomplete(row);
+    row->deleted_seq = mesh_max(row->deleted_seq, entry->seq);
+    if (!counted && !may_be_counted) {
+        store_unread_delete(fsm->arena, row, state, entry->ref_count);
+        return;
+    }
+    list_deleted(fsm->arena, row, state, entry->ref_count);
+    row->deleted_unread = mesh_max(row->deleted_unread, row->n_deleted_counts);
+    if (!counted && !row->recounting) {
+        ask_recount(fsm, user, entry->chat, state, row);
+    }
+}
 
 void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *row)
 {
@@ -128,7 +199,7 @@ void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
      * own_count, so advance here only if the list of deleted unread messages must be cleared. */
     if (store_unread_is_cleared_by(entry, user->id) &&
         (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || row->deleted_unread > 0)) {
-        (void)store_unread_advance(row, entry->count);
+        (void)store_unread_read(fsm, user, entry->chat, row, entry->count);
     }
     if (!deletes && !ends_membership(entry, user->id)) {
         return;
@@ -138,7 +209,7 @@ void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     uint64_t before = deletes ? store_unread_seen(row, state) : 0;
     if (deletes) {
         row->count = entry->count;
-        store_unread_delete(fsm->arena, row, state, entry->ref_count);
+        apply_deletion(fsm, user, entry, state, row);
     }
     uint64_t seen = store_unread_seen(row, state);
     if (state != NULL && seen > before && seen > state->read_count) {

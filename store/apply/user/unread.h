@@ -8,6 +8,11 @@
  * increases, the state feed publishes the new value as `read_count`. The user's row for the chat lists the deleted
  * messages, so that they are not subtracted twice when the read position passes them.
  *
+ * That list is limited, and a subscriber receives no deletions. If the row may lack a deleted message, the user's shard
+ * keeps a lower bound for `seen` and asks the chat for a recount (store/apply/common/deleted_index.h). It accepts a
+ * recount that is for the current read position and includes every deletion that the row has counted. Otherwise it
+ * asks again.
+ *
  * In all functions, `state` is the chat's item in the state feed, or NULL if there is none. */
 #ifndef STORE_UNREAD_H
 #define STORE_UNREAD_H
@@ -33,6 +38,12 @@ bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState 
 
 /* Moves the read position forward to `count`. Returns true if the row changed. */
 bool store_unread_advance(Store__UserChatRow *row, uint64_t count);
+/* Like store_unread_advance, and asks the chat for a recount if the row does not list all deleted unread messages. */
+bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat, Store__UserChatRow *row,
+                       uint64_t count);
+/* Applies the recount in a notice from the chat. The caller saves the row. */
+void store_unread_on_recount(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
+                             const Mesh__ChatState *state, Store__UserChatRow *row);
 /* Records the deletion of the message at position `count`. Does nothing if the message was read or its deletion is
  * already recorded. The row borrows from arena. */
 void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count);

@@ -64,7 +64,8 @@ export class ChannelServer extends Server {
     if (this.removed.has(user)) return { type: 'chats' };
     const { entries, count } = this.channel;
     const last = entries.findLast(({ kind }) => kind === 'text');
-    const summary = { chat: CHANNEL, kind: 'group', channel: true, name: 'News', role: 'member', unread: count };
+    const unread = count - entries.filter(({ kind }) => kind === 'deleted').length;
+    const summary = { chat: CHANNEL, kind: 'group', channel: true, name: 'News', role: 'member', unread };
     return { type: 'chats', chats: [{ ...summary, last: last && this.now(this.channel, last) }] };
   }
 }

@@ -141,7 +141,12 @@ export class Channels {
    * @param {Message[]} entries
    */
   entriesApplied(entries) {
-    for (const { chat, kind } of entries) if (kind !== 'text') this.#heads.touch(chat);
+    for (const { chat, kind } of entries) {
+      // A subscriber gets no `state` update for a deleted post, so fetch the unread count.
+      const record = this.#options.cache.get(chat);
+      if (kind === 'deleted' && record && readsLog(record) && record.count > record.seen) this.#heads.expire(chat);
+      else if (kind !== 'text') this.#heads.touch(chat);
+    }
     if (entries.some(({ chat }) => this.#options.cache.get(chat)?.outdated)) this.#heads.schedule();
     this.#refocus();
   }

@@ -20,7 +20,7 @@ export function applyRemoval(chat) {
 
 /**
  * Applies a channel notice from the inbox. A notice does not contain the new posts, and later posts may cause no
- * further notice, so it gives only a lower bound for the unread count.
+ * further notice, so it gives only an estimate of the unread count.
  * @param {ChatRecord} chat Modified in place.
  * @param {import('../protocol.js').ChannelNotice} notice
  * @param {number} inboxSeq

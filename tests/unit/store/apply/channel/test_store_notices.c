@@ -3,6 +3,8 @@
 #include "store/apply/common/entry.h"
 #include "store/channel_passes.h"
 #include "store/core_state.h"
+#include "tests/fixtures/store/copies.h"
+#include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
 #include "tests/fixtures/store/two_shards.h"
 
@@ -24,27 +26,28 @@ static Mesh__Msg *create_channel(harness *r, const char *subscribers)
 }
 
 /* The channel and bob, its subscriber, are on different shards. */
-typedef struct cast {
+typedef struct audience {
     pair *p;
     harness *chats, *bobs;
     const char *bob;
-} cast;
+} audience;
 
 /* Lets the next pass start, and delivers its notices. */
-static void run_pass(cast *c)
+static void run_pass(audience *c)
 {
     for (mesh_ms ms = 0; ms <= STORE_NOTICE_PASS_EVERY_MS; ms += 250) {
         pair_settle(c->p);
     }
 }
 
-static cast cast_new(void)
+static audience audience_new(void)
 {
-    cast c = { .p = pair_new() };
+    audience c = { .p = pair_new() };
     c.chats = pair_of(c.p, NEWS);
     unsigned other = c.chats == c.p->shards[0] ? 1 : 0;
     c.bobs = c.p->shards[other];
     c.bob = pair_name_on_shard(c.p, "bob", other);
+    cast_raise_level(c.p);
     fixture_hello(c.bobs, c.bob, "phone", 0, UINT64_MAX);
     ASSERT_KIND(create_channel(c.chats, c.bob), SENT);
     pair_settle(c.p);
@@ -110,7 +113,7 @@ static const char *notices(harness *r, const char *user)
 }
 
 /* Builds the user's chat list as a router does, and returns its first item or NULL. */
-static const Mesh__Summary *listed(cast *c)
+static const Mesh__Summary *listed(audience *c)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     Mesh__Heads heads = MESH__HEADS__INIT;
@@ -133,7 +136,7 @@ static uint64_t metric(const harness *r, enum store_metric which)
 
 TEST(a_subscriber_gets_one_notice_until_the_next_read)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     post(c.chats);
     run_pass(&c);
     post(c.chats);
@@ -155,7 +158,7 @@ TEST(a_subscriber_gets_one_notice_until_the_next_read)
 
 TEST(a_read_that_misses_the_last_post_is_notified)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     post(c.chats);
     run_pass(&c);
     post(c.chats);
@@ -167,7 +170,7 @@ TEST(a_read_that_misses_the_last_post_is_notified)
 
 TEST(notify_all_is_notified_by_every_pass_but_passes_are_spaced)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     ASSERT_KIND(set_notify(c.chats, c.bob, MESH__NOTIFY__NOTIFY_ALL), DONE);
     for (int i = 0; i < 3; i++) {
         post(c.chats);
@@ -186,7 +189,7 @@ TEST(notify_all_is_notified_by_every_pass_but_passes_are_spaced)
 
 TEST(mentions_and_replies_are_notified_at_once_and_counted_once)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     set_rules(c.chats, MESH__NOTIFY__NOTIFY_MENTIONS, MESH__ROLE__ROLE_MEMBER);
     post_as(c.chats, c.bob, "", 0);
     post(c.chats);
@@ -203,9 +206,60 @@ TEST(mentions_and_replies_are_notified_at_once_and_counted_once)
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, NEWS)->mentions, 1);
 }
 
+static void delete_post(audience *c, uint64_t seq)
+{
+    ASSERT_KIND(change_do(c->chats, "ann", NEWS, MESH__CHANGE_OP__CHANGE_DELETE, seq), SENT);
+}
+
+TEST(deleted_posts_are_not_unread)
+{
+    audience c = audience_new();
+    for (unsigned i = 0; i < 6; i++) { /* seqs 2 to 7 */
+        post(c.chats);
+    }
+    delete_post(&c, 2);
+    delete_post(&c, 5);
+    assert_int_equal(listed(&c)->unread, 4);
+    ASSERT_KIND(fixture_read(c.chats, c.bob, NEWS, 3), DONE);
+    pair_settle(c.p);
+    assert_int_equal(listed(&c)->unread, 3);
+    assert_int_equal(6 - fixture_chat_state(c.bobs, c.bob, NEWS)->read_count, 3);
+    delete_post(&c, 6);
+    ASSERT_KIND(change_role(c.chats, "ann", NEWS, c.bob, MESH__ROLE__ROLE_ADMIN), SENT);
+    delete_post(&c, 7);
+    pair_settle(c.p);
+    assert_int_equal(listed(&c)->unread, 1);
+    assert_int_equal(6 - fixture_chat_state(c.bobs, c.bob, NEWS)->read_count, 1);
+}
+
+TEST(a_deletion_or_an_edit_withdraws_a_mention)
+{
+    audience c = audience_new();
+    set_rules(c.chats, MESH__NOTIFY__NOTIFY_MENTIONS, MESH__ROLE__ROLE_MEMBER);
+    post_as(c.chats, c.bob, "", 0);
+    post_as(c.chats, "ann", c.bob, 0); /* seq 4 */
+    post_as(c.chats, "ann", c.bob, 3);
+    post_as(c.chats, "ann", c.bob, 0);
+    pair_settle(c.p);
+    assert_int_equal(listed(&c)->mentions, 3);
+    delete_post(&c, 4);
+    ASSERT_KIND(change_edit(c.chats, "ann", NEWS, 5, "still a reply"), SENT);
+    ASSERT_KIND(change_edit(c.chats, "ann", NEWS, 6, "no mention"), SENT);
+    pair_settle(c.p);
+    assert_int_equal(listed(&c)->mentions, 1);
+    delete_post(&c, 5);
+    post_as(c.chats, "ann", c.bob, 0); /* seq 11 */
+    delete_post(&c, 11);
+    c.p->lost = 3; /* the mention arrives again after its withdrawal */
+    pair_settle(c.p);
+    assert_int_equal(listed(&c)->unread, 1);
+    assert_int_equal(listed(&c)->mentions, 0);
+    assert_int_equal(fixture_chat_state(c.bobs, c.bob, NEWS)->mentions, 0);
+}
+
 TEST(a_wider_rule_reaches_subscribers_who_were_not_waiting)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     set_rules(c.chats, MESH__NOTIFY__NOTIFY_MENTIONS, MESH__ROLE__ROLE_NONE);
     post(c.chats);
     run_pass(&c);
@@ -217,7 +271,7 @@ TEST(a_wider_rule_reaches_subscribers_who_were_not_waiting)
 
 TEST(a_removed_subscriber_is_told_and_leaves_the_queue)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     ASSERT_KIND(fixture_edit(c.chats, "ann", NEWS, fixture_id(c.chats), MESH__EDIT_OP__EDIT_REMOVE, c.bob), SENT);
     assert_int_equal(fixture_rows(c.chats, "W"), 1); /* only the row that describes the queue */
     post(c.chats);
@@ -242,7 +296,7 @@ static void set_role(harness *r, const char *user, Mesh__Role role)
 
 TEST(a_subscriber_gets_entries_while_promoted_and_notices_again_afterwards)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     set_role(c.chats, c.bob, MESH__ROLE__ROLE_ADMIN);
     post(c.chats);
     run_pass(&c);
@@ -260,7 +314,7 @@ TEST(a_subscriber_gets_entries_while_promoted_and_notices_again_afterwards)
 
 TEST(read_all_reads_past_the_last_notice)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     post(c.chats);
     run_pass(&c);
     post(c.chats);
@@ -273,7 +327,7 @@ TEST(read_all_reads_past_the_last_notice)
 
 #define MANY (10 * STORE_PASS_STEP_USERS)
 
-static void add_many(cast *c)
+static void add_many(audience *c)
 {
     char names[MANY * 6] = "";
     for (size_t i = 0, n = 0; i < MANY; i++) {
@@ -284,7 +338,7 @@ static void add_many(cast *c)
 }
 
 /* The subscribers have no devices, so only their chat rows record the notice. */
-static unsigned count_notified(cast *c, uint64_t seq)
+static unsigned count_notified(audience *c, uint64_t seq)
 {
     unsigned n = 0;
     for (unsigned i = 0; i < MANY; i++) {
@@ -302,7 +356,7 @@ static unsigned count_notified(cast *c, uint64_t seq)
 
 TEST(a_pass_is_paced_and_survives_a_restart_and_a_slot_move)
 {
-    cast c = cast_new();
+    audience c = audience_new();
     add_many(&c);
     uint64_t before = metric(c.chats, STORE_M_CHANNEL_NOTICES);
     post(c.chats);

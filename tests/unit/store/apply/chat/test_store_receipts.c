@@ -37,6 +37,7 @@ TEST(no_receipt_rows_are_written_unless_requested)
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 1), DONE);
+    assert_int_equal(fixture_rows(r, "k"), 0);
     Mesh__Read read = MESH__READ__INIT;
     read.user = fixture_qualify(r, "bob");
     read.chat = chat;
@@ -44,8 +45,9 @@ TEST(no_receipt_rows_are_written_unless_requested)
     MESH_MSG(msg, READ, read, &read);
     msg.key = chat;
     ASSERT_KIND(fixture_call(r, &msg), DONE);
-    assert_int_equal(fixture_rows(r, "k"), 0);
-    assert_int_equal(fixture_rows(r, "l"), 0);
+    assert_int_equal(fixture_chat_state(r, "bob", chat)->read_seq, 1); /* the only row is the reader's own */
+    assert_int_equal(fixture_rows(r, "k"), 1);
+    assert_int_equal(fixture_rows(r, "l"), 1);
     fixture_destroy(r);
 }
 

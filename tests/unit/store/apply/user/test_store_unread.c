@@ -4,7 +4,9 @@
 #include "mesh/rand.h"
 #include "store/apply/user/unread.h"
 #include "tests/fixtures/store/blocks.h"
+#include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/two_shards.h"
 
 static uint64_t seq_of(const Mesh__Msg *answer)
 {
@@ -46,6 +48,18 @@ static harness *with_group(const char *users, const char **chat_p)
     return r;
 }
 
+/* Sends `read` as an edge does with edge.receipts = 0. */
+static Mesh__Msg *read_without_receipts(harness *r, const char *user, const char *chat, uint64_t seq)
+{
+    Mesh__Read read = MESH__READ__INIT;
+    read.user = fixture_qualify(r, user);
+    read.chat = mesh_arena_strdup(r->arena, chat);
+    read.seq = seq;
+    MESH_MSG(msg, READ, read, &read);
+    msg.key = read.chat;
+    return fixture_call(r, &msg);
+}
+
 /* ---- random operations ---- */
 
 #define STEPS 60
@@ -75,7 +89,7 @@ static void step(harness *r, const char *chat, model *m, mesh_rand *rand)
         m->position = m->head = seq_of(fixture_edit(r, "ann", "room", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"));
         m->away = false;
     } else if (op == 7) {
-        ASSERT_KIND(fixture_read(r, "bob", chat, seq), DONE);
+        ASSERT_KIND(coin ? fixture_read(r, "bob", chat, seq) : read_without_receipts(r, "bob", chat, seq), DONE);
         m->position = mesh_max(m->position, seq);
     } else if (op == 8) {
         m->head = seq_of(coin ? fixture_edit(r, "ann", "room", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "bob")
@@ -132,34 +146,68 @@ TEST(more_deletions_than_the_row_remembers_are_all_subtracted)
     uint64_t last = say(r, "ann", chat, "");
     expect(r, chat, 0, 2, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, first), DONE);
-    expect(r, chat, 0, 2, 0); /* one too many, but not more than before */
+    expect(r, chat, 0, 1, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, last - 1), DONE);
     expect(r, chat, 0, 1, 0);
     fixture_destroy(r);
 }
 
-/* The reading device knows its own read, and the state feed has only the deletions. */
-TEST(without_receipts_the_reading_device_and_a_new_one_agree)
+#define SPAM 600 /* spans three leaves of the chat's index of deleted messages */
+
+/* Deletions, `for_me` deletions and partial reads race between two shards, and some notices arrive twice. */
+TEST(a_spam_cleanup_is_exact_after_every_partial_read)
+{
+    for (uint64_t seed = 1; seed <= 2; seed++) {
+        pair *p = pair_new();
+        const char *chat = "default/room";
+        harness *chats = pair_of(p, chat);
+        unsigned other = chats == p->shards[0] ? 1 : 0;
+        harness *bobs = p->shards[other];
+        const char *bob = pair_name_on_shard(p, "bob", other);
+        bool gone[SPAM + 2] = { false };
+        uint64_t position = 1;
+        mesh_rand rand = { seed };
+        cast_raise_level(p);
+        fixture_hello(bobs, bob, "phone", 0, UINT64_MAX);
+        ASSERT_KIND(fixture_create(chats, "ann", "room", fixture_id(chats), bob, MESH__HISTORY_RULE__HISTORY_ALL),
+                    SENT);
+        for (unsigned i = 0; i < SPAM; i++) {
+            say(chats, "ann", chat, "");
+        }
+        for (unsigned round = 0; round < 20; round++) {
+            for (unsigned i = 0; i < 40; i++) {
+                uint64_t op = mesh_rand_next(&rand) % 16, seq = 2 + mesh_rand_next(&rand) % SPAM;
+                if (op == 0 && round >= 6) {
+                    position += seq % 16;
+                    ASSERT_KIND(fixture_read(chats, bob, chat, position), DONE);
+                    continue;
+                }
+                seq_of(op % 2 == 0 ? change_do(chats, bob, chat, MESH__CHANGE_OP__CHANGE_HIDE, seq)
+                                   : change_do(chats, "ann", chat, MESH__CHANGE_OP__CHANGE_DELETE, seq));
+                gone[seq] = true;
+            }
+            p->lost = round % 3;
+            pair_settle(p);
+            uint64_t unread = 0;
+            for (uint64_t seq = position + 1; seq < SPAM + 2; seq++) {
+                unread += gone[seq] ? 0 : 1;
+            }
+            assert_int_equal(SPAM - fixture_chat_state(bobs, bob, chat)->read_count, unread);
+        }
+        pair_destroy(p);
+    }
+}
+
+TEST(without_receipts_a_read_reaches_only_the_readers_devices)
 {
     const char *chat;
     harness *r = with_group("ann bob", &chat);
-    uint64_t seqs[5];
-    for (size_t i = 0; i < 5; i++) {
-        seqs[i] = say(r, "ann", chat, "");
-    }
-    Mesh__Read read = MESH__READ__INIT;
-    read.user = fixture_qualify(r, "bob");
-    read.chat = fixture_qualify(r, "room");
-    read.seq = seqs[1];
-    MESH_MSG(msg, READ, read, &read);
-    msg.key = read.chat;
-    ASSERT_KIND(fixture_call(r, &msg), DONE);
-    for (size_t i = 0; i < 5; i++) {
-        seq_of(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_DELETE, seqs[4 - i]));
-        uint64_t seen = mesh_max(fixture_chat_state(r, "bob", chat)->read_count, 2);
-        assert_int_equal(fixture_summary(r, "bob", chat)->unread, 5 - seen);
-    }
-    assert_int_equal(fixture_summary(r, "bob", chat)->unread, 0);
+    uint64_t first = say(r, "ann", chat, "bob"), second = say(r, "ann", chat, "");
+    say(r, "ann", chat, "bob");
+    ASSERT_KIND(read_without_receipts(r, "bob", chat, first), DONE);
+    seq_of(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_DELETE, second));
+    expect(r, chat, 0, 1, 1);
+    assert_int_equal(fixture_chat_state(r, "ann", chat)->others_read_seq, 0);
     fixture_destroy(r);
 }
 

@@ -1,0 +1,26 @@
+/* A chat's index of deleted messages (table 'U'). It tells how many messages after a read position are deleted.
+ *
+ * A message is identified by its `count`. The chat has one tree for the messages that were deleted for everyone, and
+ * one per user for the other messages that this user deleted with `for_me`. A tree has three levels of sums, so an
+ * update or a query touches at most three of its rows. A row without deletions does not exist.
+ *
+ * Only deletions from STORE_GROUP_LEVEL_OPERATIONS on are indexed. Errors are reported in fsm->error. */
+#ifndef STORE_DELETED_INDEX_H
+#define STORE_DELETED_INDEX_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Adds the message that the new entry `deletion` deletes. If that is a deletion for everyone and `noted` is set, the
+ * message also leaves the trees of the users, and deletion->ref_hidden records whether one of them had it. */
+void store_deleted_index_add(store_fsm *fsm, const store_chat *chat, Mesh__Entry *deletion, bool noted);
+/* Call for each entry that expires. If it is a deletion, removes its message from the index. */
+void store_deleted_index_expire(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
+
+/* Returns how many messages after the first `count` are deleted for everyone or for the user. */
+uint64_t store_deleted_index_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user,
+                                   uint64_t count);
+/* Adds a recount to a notice that carries a read position to a current member or a subscriber. Does nothing if no
+ * message after that position is deleted. */
+void store_deleted_index_attach(store_fsm *fsm, const store_chat *chat, Mesh__Marks *marks);
+
+#endif
