@@ -410,6 +410,7 @@ test('a group from before group_presence shares presence once a member reads it'
     await cluster.term(name);
     cluster.start(name, { env: { STORE_GROUP_PRESENCE: 'on' } });
   }
+  await until('both shards respond', async () => (await call(keys.shop, 'user.bans')).status === 200);
   await cluster.wait();
   const buyer = await connect(cluster.token('buyer'));
   buyer.send({ type: 'watch', id: 2, users: ['seller'] });
