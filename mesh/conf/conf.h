@@ -10,6 +10,7 @@
  *           endpoint = tcp://127.0.0.1:7101  # listen address (or host name, or [IPv6]); not for edges or operators
  *           public_key = <z85, 40 chars>
  *           shard = 0                        # stores only: 1, 3 or 5 per shard; shards are numbered from 0
+ *           zone = eu-1a                     # failure domain; no zone may hold a majority of a shard's stores
  *           url = https://eu1.chat.example   # edges only: public URL, returned by GET /v1/connect
  *           region = eu                      # edges only: clients are sent to edges of their region first
  *           admin = 7901                     # admin port, PORT or HOST:PORT (mesh/admin/admin.h)
@@ -60,6 +61,7 @@ typedef struct mesh_node_conf {
     char admin[MESH_ADMIN_MAX];          /* admin port as HOST:PORT or PORT; empty if none */
     char url[MESH_NODE_URL_MAX + 1];     /* edges only: public HTTP(S) URL; empty if not advertised */
     char region[MESH_NODE_NAME_MAX + 1]; /* edges only: same syntax as a node name, or empty */
+    char zone[MESH_NODE_NAME_MAX + 1];   /* failure domain: same syntax as a node name, or empty */
 } mesh_node_conf;
 
 typedef struct mesh_conf mesh_conf;
@@ -162,7 +164,7 @@ const char *mesh_conf_path(const mesh_conf *conf); /* the loaded file; empty if 
  * call. */
 typedef void mesh_conf_problem(void *arg, const char *what);
 /* Checks that the config describes a working cluster: all roles are present, each shard has 1, 3 or 5 stores, shards
- * are numbered from 0 without gaps, and nodes have keys where links need them. Reads no files. Returns the number of
+ * are numbered from 0 without gaps and survive the loss of a zone, and nodes have keys where links need them. Reads no files. Returns the number of
  * problems. */
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.

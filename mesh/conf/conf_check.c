@@ -69,6 +69,32 @@ static size_t count_stores(const check *c, uint32_t shard)
     return n;
 }
 
+/* Checks that a replicated shard keeps its majority when a zone fails. A shard without any zones is not checked. */
+static void check_zones(check *c, uint32_t shard)
+{
+    mesh_peer stores[MESH_REPLICAS_MAX];
+    size_t n = mesh_conf_stores(c->conf, shard, stores);
+    for (size_t i = 0; n > 1 && i < n; i++) {
+        const mesh_node_conf *node = mesh_conf_node(c->conf, stores[i]);
+        size_t same = 0;
+        for (size_t k = 0; k < n; k++) {
+            same += strcmp(mesh_conf_node(c->conf, stores[k])->zone, node->zone) == 0;
+        }
+        if (node->zone[0] == '\0' && same < n) {
+            report(c, "node %s: has no zone, but another store of shard %u has one; set it on all of them or on none",
+                   node->name, shard);
+            return;
+        }
+        if (node->zone[0] != '\0' && same > n / 2) {
+            report(c,
+                   "node %s: zone %s has %zu of the %zu stores of shard %u, so its failure would stop the shard; "
+                   "place at most %zu in one zone",
+                   node->name, node->zone, same, n, shard, n / 2);
+            return;
+        }
+    }
+}
+
 static void check_shards(check *c)
 {
     if (count(c, MESH_STORE) > 0 &&
@@ -85,6 +111,7 @@ static void check_shards(check *c)
             report(c, "node %s: shard %u has %zu stores; a shard must have 1, 3 or %d", node->name, node->shard, n,
                    MESH_REPLICAS_MAX);
         }
+        check_zones(c, node->shard);
         if (node->shard > 1 && first_store(c, node->shard - 1) == NULL) {
             report(c, "node %s: has shard %u, but no store has shard %u; number shards from 0 without gaps", node->name,
                    node->shard, node->shard - 1);

@@ -211,6 +211,9 @@ static bool node_key(mesh_node_conf *node, const char *key, const char *value, b
     if (streq(key, "url")) {
         return copy_field(node->url, sizeof node->url, value);
     }
+    if (streq(key, "zone")) {
+        return copy_field(node->zone, sizeof node->zone, value);
+    }
     if (streq(key, "region")) {
         return copy_field(node->region, sizeof node->region, value);
     }
@@ -233,7 +236,7 @@ static mesh_err add_node(load *l, const mesh_node_conf *node, const char *where)
                       "%s: invalid node: the name must be 1 to %d characters from [a-z0-9-]; routers, stores and push "
                       "nodes need an endpoint (tcp:// or inproc://), other roles must not have one; public_key must be "
                       "40 z85 characters in quotes; admin must be PORT, HOST:PORT or [IPv6]:PORT; only edges may have "
-                      "url (http:// or https://) and region ([a-z0-9-])",
+                      "url (http:// or https://) and region ([a-z0-9-]); zone has the syntax of a name",
                       where, MESH_NODE_NAME_MAX);
     }
 }
@@ -416,6 +419,9 @@ static void dump_node(FILE *to, const mesh_node_conf *node)
     }
     if (node->url[0] != '\0') {
         mesh_conf_dump_value(to, "        url", node->url);
+    }
+    if (node->zone[0] != '\0') {
+        mesh_conf_dump_value(to, "        zone", node->zone);
     }
     if (node->region[0] != '\0') {
         mesh_conf_dump_value(to, "        region", node->region);

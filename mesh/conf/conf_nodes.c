@@ -54,7 +54,8 @@ static bool public_place_valid(const mesh_node_conf *node)
 mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node)
 {
     if (!mesh_conf_name_valid(node->name) || (unsigned)node->role >= MESH_ROLES || !endpoint_valid(node) ||
-        !public_key_valid(node->public_key) || !admin_valid(node) || !public_place_valid(node)) {
+        !public_key_valid(node->public_key) || !admin_valid(node) || !public_place_valid(node) ||
+        (node->zone[0] != '\0' && !mesh_conf_name_valid(node->zone))) {
         return MESH_MALFORMED;
     }
     for (size_t i = 0; i < conf->n_nodes; i++) {
