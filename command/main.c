@@ -5,52 +5,62 @@
 #include <sys/stat.h>
 
 #include "command/node/args.h"
+#include "command/node/suggest.h"
 #include "mesh/version.h"
 
 /* To add a subcommand:
  *   1. Write cmd_<name>.c in one of the three folders, with `int cmd_<name>_run(int argc, char **argv)`. argv[0] is
  *      the subcommand's name. Return the exit status: 0 on success, 1 on failure, CMD_EXIT_USAGE on a usage error.
- *   2. Add a row here with the name, the function and the text for `parley help`. The row also declares the function.
+ *   2. Add a row to a group, with the name, the function and the text for `parley help`. It declares the function.
  *   3. Regenerate docs/reference/commands.md and add a test in tests/live. */
-#define COMMANDS(ROW)                                                                                                  \
+#define COMMANDS(GROUP, ROW)                                                                                           \
+    GROUP("Set up")                                                                                                    \
+    ROW("init", cmd_init_run, "create the config and keys of a new cluster")                                           \
+    ROW("config", cmd_config_run, "validate a config file, or print its settings, its nodes or the defaults")          \
+    ROW("size", cmd_size_run, "calculate the nodes, machines, memory, disk and network that a workload needs")         \
+    GROUP("Run")                                                                                                       \
     ROW("serve", cmd_serve_run, "run a complete server in a single process")                                           \
     ROW("edge", cmd_node_edge, "run an edge node, which accepts client connections")                                   \
     ROW("router", cmd_node_router, "run a router node, which routes messages between edges and stores")                \
     ROW("store", cmd_node_store, "run a store node; `store salvage` and `store new-era` are offline recovery tools")   \
     ROW("push", cmd_push_run,                                                                                          \
         "run a push node; `push keys`, `check`, `why` and `test` set up and debug push notifications")                 \
-    ROW("init", cmd_init_run, "create the config and keys of a new cluster")                                           \
-    ROW("config", cmd_config_run, "validate a config file, or print its settings, its nodes or the defaults")          \
+    GROUP("Monitor and maintain")                                                                                      \
+    ROW("status", cmd_status_run, "print the state and key metrics of each node")                                      \
+    ROW("cluster", cmd_cluster_run,                                                                                    \
+        "show cluster status; drain, add and remove nodes; move slots; run a rolling restart")                         \
+    ROW("console", cmd_console_run, "serve a local web dashboard for the cluster")                                     \
+    ROW("probe", cmd_probe_run, "send echo messages through every edge and shard, and export the results")             \
+    ROW("wait", cmd_wait_run, "wait until the cluster delivers a test message")                                        \
+    ROW("hooks", cmd_hooks_run, "show webhook delivery status and backlog")                                            \
+    GROUP("Back up")                                                                                                   \
+    ROW("backup", cmd_backup_run, "back up a running cluster, or verify a backup")                                     \
+    ROW("restore", cmd_restore_run, "restore a backup into a new cluster")                                             \
+    GROUP("Manage users and access")                                                                                   \
     ROW("token", cmd_token_run, "create a login token (JWT) for a user")                                               \
     ROW("key", cmd_key_run, "create, list and revoke API keys for your backend")                                       \
     ROW("revoke", cmd_revoke_run, "revoke a user's tokens and close the sessions that use them")                       \
-    ROW("status", cmd_status_run, "print the state and key metrics of each node")                                      \
-    ROW("backup", cmd_backup_run, "back up a running cluster, or verify a backup")                                     \
-    ROW("restore", cmd_restore_run, "restore a backup into a new cluster")                                             \
-    ROW("reports", cmd_reports_run, "list and resolve user reports about messages")                                    \
     ROW("user", cmd_user_run, "export or erase a user's data")                                                         \
-    ROW("hooks", cmd_hooks_run, "show webhook delivery status and backlog")                                            \
-    ROW("console", cmd_console_run, "serve a local web dashboard for the cluster")                                     \
-    ROW("cluster", cmd_cluster_run,                                                                                    \
-        "show cluster status; drain, add and remove nodes; move slots; run a rolling restart")                         \
-    ROW("wait", cmd_wait_run, "wait until the cluster delivers a test message")                                        \
-    ROW("probe", cmd_probe_run, "send echo messages through every edge and shard, and export the results")             \
+    ROW("reports", cmd_reports_run, "list and resolve user reports about messages")                                    \
+    GROUP("Try and test")                                                                                              \
     ROW("chat", cmd_chat_run, "run the terminal chat client")                                                          \
     ROW("replay", cmd_replay_run, "replay IRC logs through a cluster and verify every delivery")                       \
     ROW("load", cmd_load_run, "load-test a cluster: measure throughput and latency, and verify every delivery")        \
-    ROW("size", cmd_size_run, "calculate the nodes, machines, memory, disk and network that a workload needs")         \
+    GROUP("About parley")                                                                                              \
     ROW("version", main_version, "print the version")                                                                  \
     ROW("help", main_help, "list the commands, or show the options of COMMAND")
 
 #define DECLARATION(name, run, help) int run(int argc, char **argv);
-COMMANDS(DECLARATION)
+#define NO_DECLARATION(title)
+COMMANDS(NO_DECLARATION, DECLARATION)
 
+#define HEADING(title) { NULL, NULL, title },
 #define ENTRY(name, run, help) { name, run, help },
 static const struct {
-    const char *name;
+    const char *name; /* NULL for the heading of a group */
     int (*run)(int argc, char **argv);
     const char *help;
-} commands[] = { COMMANDS(ENTRY) };
+} commands[] = { COMMANDS(HEADING, ENTRY) };
 #define N_COMMANDS (sizeof commands / sizeof *commands)
 
 int main_version(int argc, char **argv)
@@ -63,10 +73,19 @@ int main_version(int argc, char **argv)
 
 static int run(int argc, char **argv)
 {
+    cmd_suggest nearest = { .typed = argv[0] };
     for (size_t i = 0; i < N_COMMANDS; i++) {
+        if (commands[i].name == NULL) {
+            continue;
+        }
         if (strcmp(commands[i].name, argv[0]) == 0) {
             return commands[i].run(argc, argv);
         }
+        cmd_suggest_consider(&nearest, commands[i].name);
+    }
+    if (nearest.best != NULL) {
+        return cmd_args_fail("unknown command '%s'; did you mean '%s'? (run `parley help` for a list)", argv[0],
+                             nearest.best);
     }
     return cmd_args_fail("unknown command '%s' (run `parley help` for a list)", argv[0]);
 }
@@ -89,7 +108,11 @@ int main_help(int argc, char **argv)
     }
     puts("usage: parley COMMAND [options]      (run `parley help COMMAND` for details)");
     for (size_t i = 0; i < N_COMMANDS; i++) {
-        printf("  %-8s %s\n", commands[i].name, commands[i].help);
+        if (commands[i].name == NULL) {
+            printf("\n%s:\n", commands[i].help);
+        } else {
+            printf("  %-8s %s\n", commands[i].name, commands[i].help);
+        }
     }
     return 0;
 }

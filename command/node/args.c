@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "command/node/suggest.h"
+
 int cmd_args_fail(const char *format, ...)
 {
     va_list list;
@@ -59,6 +61,20 @@ static const cmd_option *find_option(const cmd_args *args, const char *name, siz
     return NULL;
 }
 
+static int fail_unknown_option(const cmd_args *args, const char *word)
+{
+    char name[CMD_SUGGEST_MAX + 1];
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="), word + 2);
+    cmd_suggest nearest = { .typed = name };
+    for (const cmd_option *o = args->options; o->name; o++) {
+        cmd_suggest_consider(&nearest, o->name);
+    }
+    if (nearest.best != NULL) {
+        return cmd_args_fail("unknown option %s (usage: %s); did you mean --%s?", word, args->usage, nearest.best);
+    }
+    return cmd_args_fail("unknown option %s (usage: %s)", word, args->usage);
+}
+
 /* Parses the option argv[*i] and advances *i if its value is the next argument. Returns 0 or an exit status. */
 static int parse_option(const cmd_args *args, int argc, char **argv, int *i)
 {
@@ -66,7 +82,7 @@ static int parse_option(const cmd_args *args, int argc, char **argv, int *i)
     size_t size = strcspn(name, "=");
     const cmd_option *option = find_option(args, name, size);
     if (!option) {
-        return cmd_args_fail("unknown option %s (usage: %s)", argv[*i], args->usage);
+        return fail_unknown_option(args, argv[*i]);
     }
     if (!option->value_name) {
         *option->value = "";

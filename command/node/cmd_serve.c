@@ -268,7 +268,7 @@ int cmd_serve_run(int argc, char **argv)
     program[n > 0 ? n : 0] = '\0';
     mesh_admin *admin_server;
     code = 1;
-    if (cmd_roles_admin(admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, true, &admin_server)) {
+    if (cmd_roles_admin(admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, &admin_server)) {
         code = run_all(dir, conf, admin_server, n > 0 ? program : "parley");
     }
     mesh_admin_destroy(&admin_server);

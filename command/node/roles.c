@@ -22,13 +22,10 @@ bool cmd_roles_set_store_path(mesh_conf *conf, const char *dir)
     return ok;
 }
 
-bool cmd_roles_admin(const char *at, size_t nodes, bool edge, mesh_admin **admin_p)
+bool cmd_roles_admin(const char *at, size_t nodes, mesh_admin **admin_p)
 {
     *admin_p = NULL;
-    if (at[0] == '\0') {
-        return !edge || mesh_admin_new("127.0.0.1:0", nodes, admin_p) == MESH_OK || *admin_p == NULL;
-    }
-    return mesh_admin_new(at, nodes, admin_p) == MESH_OK;
+    return at[0] == '\0' || mesh_admin_new(at, nodes, admin_p) == MESH_OK;
 }
 
 int cmd_roles_run(mesh_role role, const mesh_conf *conf, mesh_peer self, mesh_admin *admin)

@@ -35,6 +35,26 @@ test('help COMMAND prints the same as COMMAND --help, for every command', () => 
   );
 });
 
+test('help lists every command under the heading of a group', () => {
+  const groups = command('--help').stdout.trimEnd().split('\n\n').slice(1);
+  assert.ok(groups.length >= 5);
+  for (const group of groups) assert.match(group, /^[A-Z][a-z ]+:(\n {2}\w+ +.+){2,8}$/);
+});
+
+test('a mistyped command or option gets the nearest name as a suggestion, and runs nothing', () => {
+  const suggested = (...words) => {
+    const { status, stderr } = command(...words);
+    assert.equal(status, 2);
+    return /did you mean '?([\w-]+)/.exec(stderr)?.[1];
+  };
+  const typos = { stauts: 'status', server: 'serve', bakup: 'backup', INIT: 'init', conf: 'config', kye: 'key' };
+  for (const [typo, name] of Object.entries(typos)) assert.equal(suggested(typo), name);
+  for (const far of ['', 'x', 'ls', 'nonsense', 's'.repeat(5000)]) assert.equal(suggested(far), undefined);
+  assert.equal(suggested('help', 'clutser'), 'cluster');
+  assert.equal(suggested('init', '--replica=3'), '--replicas');
+  assert.equal(suggested('init', '--colour'), undefined);
+});
+
 test('size reads back the costs that it prints, and names an unusable costs file', () => {
   const dir = mkdtempSync(join(tmpdir(), 'parley-help-'));
   const costs = join(dir, 'costs.json');
@@ -53,7 +73,7 @@ test('Tab completes commands, subcommands, options and node names', () => {
   const dir = mkdtempSync(join(tmpdir(), 'parley-help-'));
   execFileSync(parley, ['init', '--data', join(dir, 'data'), '--edges', '1', '--routers', '2']);
   assert.deepEqual(completions(''), commands());
-  assert.deepEqual(completions('re'), ['revoke', 'restore', 'reports', 'replay']);
+  assert.deepEqual(completions('re'), ['restore', 'revoke', 'reports', 'replay']);
   assert.deepEqual(completions('help', 'ser'), ['serve']);
   assert.deepEqual(completions('config', ''), ['check', 'show', 'nodes', 'get', 'defaults']);
   assert.deepEqual(completions('push', ''), ['keys', 'check', 'why', 'test']);
