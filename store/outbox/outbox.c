@@ -30,6 +30,11 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
 {
     size_t n;
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
+    /* A delivery that moved here with its slot is old, so its message may have been edited since. */
+    if (store_outbox_withhold(ob, ob->fsm->arena, pending->entry) == MESH_CORRUPT) {
+        ob->fsm->error = MESH_CORRUPT;
+        return;
+    }
     const store_share *shares = pending->entry->n_marks > 0
                                     ? store_outbox_share_notices(ob, pending->entry, STORE_SPLIT_ALL, &n)
                                     : store_outbox_share(ob, pending->entry->chat, pending->entry->seq, STORE_SPLIT_ALL,
@@ -58,7 +63,8 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
         return;
     }
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_pending);
-    row->ts_ms = store_retention_rules_stored_ms(fsm->pending[0].entry);
+    /* An old entry that is delivered again has waited only since this log entry, unless it moved here with a slot. */
+    row->ts_ms = fsm->adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
     for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
         if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {
             dispatch(ob, row, i, &fsm->pending[i], now, out);

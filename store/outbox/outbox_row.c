@@ -96,17 +96,24 @@ const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id)
     return row->items[POSITION(id)];
 }
 
+mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Mesh__Entry *entry)
+{
+    store_chat *chat;
+    if (entry->edited_seq == 0 && entry->quote == NULL) {
+        return MESH_OK;
+    }
+    mesh_err err = store_chats_get(ob->fsm->chats, entry->chat, &chat);
+    if (err == MESH_OK) {
+        store_entry_resolve_send(arena, chat, entry);
+    }
+    return err;
+}
+
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq)
 {
-    store_chat *members;
     Mesh__Entry *entry;
     mesh_err err = store_entry_read(ob->fsm, ob->arena, mesh_ring_slot(ob->fsm->ring, chat), chat, seq, &entry);
-    if (err == MESH_OK && (entry->edited_seq > 0 || entry->quote != NULL)) {
-        err = store_chats_get(ob->fsm->chats, chat, &members);
-        if (err == MESH_OK) {
-            store_entry_resolve_send(ob->arena, members, entry);
-        }
-    }
+    err = err == MESH_OK ? store_outbox_withhold(ob, ob->arena, entry) : err;
     if (err == MESH_NOT_FOUND) {
         store_entry_log_missing(ob->fsm, chat, seq);
     } else if (err != MESH_OK) {

@@ -14,7 +14,7 @@
 /* An outbox row with pending items. It is deleted when `left` reaches 0. */
 typedef struct store_outbox_row {
     uint64_t index;
-    uint64_t ts_ms;    /* timestamp of its first entry */
+    uint64_t ts_ms;    /* time since which its items have waited */
     size_t left;       /* items still pending on some route, plus one while the row is being loaded */
     uint32_t routes[]; /* per item: the number of routes on which it is pending */
 } store_outbox_row;
@@ -106,6 +106,9 @@ MESH_MUST mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_sl
                                        const Store__OutboxRow **row_p);
 /* Returns the item with this ID, valid until another row is read. On corruption, returns NULL and sets fsm->error. */
 const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
+/* Removes the text of an edit that a recipient of the entry must not see (store_entry_resolve_send). The entry then
+ * borrows from arena. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
+MESH_MUST mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Mesh__Entry *entry);
 /* Reads a chat entry into the arena. Returns NULL if it does not exist, or on corruption, which also sets
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);

@@ -1,4 +1,5 @@
 /* Tests that old text leaves other shards after an expiry, an upgrade and a salvage. */
+#include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 #include "store/retention_scan.h"
 #include "tests/fixtures/store/copies.h"
@@ -53,6 +54,24 @@ TEST(expired_text_leaves_the_edited_copy_of_a_former_member)
     pass_hours(&c, 13);
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
     assert_true(cast_inbox(&c, c.members[0], 3)->off);
+    pair_destroy(c.p);
+}
+
+TEST(announced_expiry_does_not_look_like_a_stalled_delivery)
+{
+    cast c = cast_new(1, 1);
+    cast_post(&c, CANARY);
+    c.home->now.wall += 30 * HOUR_MS;
+    Mesh__Expire expire = MESH__EXPIRE__INIT;
+    expire.id = c.chat;
+    expire.keep_days = 1;
+    MESH_MSG(msg, EXPIRE, expire, &expire);
+    msg.key = c.chat;
+    store_leader_log(c.home->core, &msg);
+    fixture_sleep(c.home, 10);
+    const mesh_stats *stats = store_core_stats(c.home->core);
+    assert_true(mesh_stats_get(stats, STORE_M_OUTBOX_WINDOW) > 0);
+    assert_true(mesh_stats_get(stats, STORE_M_OUTBOX_AGE_MS) < 1000);
     pair_destroy(c.p);
 }
 

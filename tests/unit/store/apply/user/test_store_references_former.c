@@ -78,3 +78,29 @@ TEST(delete_for_me_of_a_former_member_reaches_the_state_feed)
         pair_destroy(c.p);
     }
 }
+
+TEST(delivery_that_moved_with_its_chat_withholds_an_edit_from_a_former_member)
+{
+    cast c = cast_new(1, 1);
+    c.p->deaf = true;
+    cast_post(&c, "first");
+    cast_done(&c, change_reply(c.home, c.ann, c.group, 2, "a reply"));
+    cast_remove(&c, c.members[0]);
+    cast_done(&c, change_edit(c.home, c.ann, c.group, 2, "after you left"));
+    c.p->seen[0] = c.home->n_seen; /* the router loses these deliveries */
+    c.p->deaf = false;
+    pair_move(c.p, c.chat, 1);
+    size_t checked = 0;
+    for (size_t i = 0; i < c.there->n_seen; i++) {
+        const Mesh__Msg *msg = c.there->seen[i].msg;
+        const Mesh__Entry *entry = msg->body_case == MESH__MSG__BODY_DELIVER ? msg->deliver->entry : NULL;
+        if (entry != NULL && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
+            assert_int_equal(entry->quote != NULL ? entry->quote->body.len : entry->body.len, 0);
+            checked++;
+        }
+    }
+    assert_true(checked >= 2);
+    assert_string_equal(cast_text_at(&c, c.members[0], 2), "");
+    assert_string_equal(cast_text_at(&c, c.ann, 2), "after you left");
+    pair_destroy(c.p);
+}
