@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/webhook_queue.h"
 
 /* Loads the report row for message seq, or returns an empty item if there is none. The row with seq 0 is special: it
@@ -82,13 +84,25 @@ static mesh_err count(store_fsm *fsm, const char *chat, bool *below_limit_p)
     return err;
 }
 
-static mesh_err keep(store_fsm *fsm, const Mesh__Report *report, const Mesh__Entry *entry)
+/* Reduces the entry's quote to a reference. The quoted message was not reported, so its text must remain deletable. */
+static void strip_quote(mesh_arena *arena, Mesh__Entry *entry)
+{
+    if (entry->quote != NULL) {
+        Mesh__Quote *quote = mesh_arena_alloc(arena, sizeof *quote);
+        entry->quote = store_entry_resolve_row(entry, quote).quote;
+    }
+}
+
+static mesh_err keep(store_fsm *fsm, const Mesh__Report *report, Mesh__Entry *entry)
 {
     Mesh__ReportItem *item;
     bool below_limit = true;
     mesh_err err = load(fsm, report->chat, report->seq, &item);
     if (err == MESH_OK && item->entry == NULL) {
-        item->entry = (Mesh__Entry *)(uintptr_t)entry;
+        if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
+            strip_quote(fsm->arena, entry);
+        }
+        item->entry = entry;
         err = count(fsm, report->chat, &below_limit);
     }
     if (err == MESH_OK && below_limit) {
@@ -181,6 +195,20 @@ static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, const Mesh__Repo
     return store_kv_iter_status(it);
 }
 
+/* Fills in the quotes of reported replies from the current state of the quoted messages. */
+static mesh_err fill_quotes(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportPage *page)
+{
+    mesh_err err = MESH_OK;
+    for (size_t i = 0; i < page->n_items && err == MESH_OK; i++) {
+        Mesh__Entry *entry = page->items[i]->entry;
+        if (entry != NULL && entry->quote != NULL && !entry->quote->closed) {
+            strip_quote(arena, entry);
+            err = store_entry_resolve_fill(fsm, arena, entry);
+        }
+    }
+    return err;
+}
+
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer)
 {
     store_key prefix;
@@ -199,7 +227,7 @@ void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRe
     mesh__report_page__init(page);
     mesh_err err = read_page(it, arena, ask, page);
     store_kv_iter_destroy(&it);
-    if (err != MESH_OK) {
+    if (err != MESH_OK || fill_quotes(fsm, arena, page) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

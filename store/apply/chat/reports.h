@@ -2,7 +2,9 @@
  *
  * Each reported message has one row: table 'q', chat, seq -> mesh.ReportItem. The row is kept until the operator
  * resolves it (`parley reports --done`), even if the message is edited, deleted or expired. A group owner therefore
- * cannot remove a reported message from the reports by setting a one-day retention period. */
+ * cannot remove a reported message from the reports by setting a one-day retention period.
+ *
+ * A reported reply does not keep the text that it quotes. The list shows the current state of the quoted message. */
 #ifndef STORE_REPORTS_H
 #define STORE_REPORTS_H
 

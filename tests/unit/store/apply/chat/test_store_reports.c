@@ -1,7 +1,7 @@
 /* Tests abuse reports: their contents, who may file them, and listing and resolving them. */
 #include "store/apply/chat/reports.h"
 #include "store/core_state.h"
-#include "tests/fixtures/store/store.h"
+#include "tests/fixtures/store/copies.h"
 
 static Mesh__Msg *report(harness *r, const char *user, const char *chat, uint64_t seq, const char *reason)
 {
@@ -58,6 +58,22 @@ TEST(report_stores_the_message_and_the_reasons)
     assert_string_equal(page->items[0]->complaints[0]->reason, "insults me");
     assert_string_equal(page->items[0]->complaints[1]->user, "default/cat");
     fixture_destroy(r);
+}
+
+TEST(report_of_a_reply_does_not_keep_the_quoted_text)
+{
+    cast c = cast_new(1, 0);
+    cast_post(&c, CANARY);
+    cast_done(&c, change_reply(c.home, c.members[0], c.group, 2, "rude words"));
+    ASSERT_KIND(report(c.home, c.ann, c.group, 3, ""), DONE);
+    assert_int_equal(all(c.home)->items[0]->entry->quote->body.len, strlen(CANARY));
+    cast_done(&c, change_do(c.home, c.ann, c.group, DELETE, 2));
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    const Mesh__Entry *reply = all(c.home)->items[0]->entry;
+    assert_string_equal(change_text(c.home, reply), "rude words");
+    assert_true(reply->quote->deleted);
+    assert_int_equal(reply->quote->body.len, 0);
+    pair_destroy(c.p);
 }
 
 TEST(reporting_requires_access_to_the_message)
