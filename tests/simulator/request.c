@@ -117,7 +117,9 @@ static void check_sent(const sim_op *op, const Client__Sent *sent)
     sim *s = op->by->s;
     /* A former subscriber may not see any entry, so the ack of a repeated chat.leave describes none. */
     bool left = op->by->channels && sent->dup && op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE;
-    if (sent->state != CLIENT__SENT_STATE__SENT_STATE_SENT || !sent->seq || (!sent->message_id && !left)) {
+    /* A former member's request that changes nothing is acknowledged with an earlier entry, which may have expired. */
+    bool expired = s->aged && sent->dup && op->request->body_case != CLIENT__REQUEST__BODY_SEND;
+    if (sent->state != CLIENT__SENT_STATE__SENT_STATE_SENT || !sent->seq || (!sent->message_id && !left && !expired)) {
         sim_violation(s, "%s got an ack without a seq or message ID", op->by->name);
     }
     const Client__Request *r = op->request;
