@@ -129,11 +129,11 @@ static mesh_fault erase(store_fsm *fsm, change *c)
 {
     put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
-    store_deleted_index_add(fsm, c->chat, c->entry, c->message->noted);
     if (c->message->noted) {
         store_cleanup_schedule(fsm, c->chat);
     }
-    store_reactions_clear(fsm, (store_message_ref){ c->chat, c->message });
+    bool hidden = store_reactions_clear(fsm, (store_message_ref){ c->chat, c->message });
+    store_deleted_index_add(fsm, c->chat, c->entry, hidden);
     rewrite_message(fsm, c);
     if (store_chat_has_pin(c->chat, c->request->seq)) {
         store_chat_unpin(c->chat, c->request->seq);

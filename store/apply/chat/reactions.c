@@ -241,17 +241,18 @@ mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref at)
 /* The iterator below does not see the per-member reaction rows that were written earlier in this log entry, so those
  * rows remain. That is harmless: they contain no message text and are never read again. In a channel, at most
  * STORE_REACTIONS_CLEARED rows are deleted here, and a cleanup pass later deletes all that remain. */
-void store_reactions_clear(store_fsm *fsm, store_message_ref at)
+bool store_reactions_clear(store_fsm *fsm, store_message_ref at)
 {
     Store__NoteRow note;
     store_key key;
     if (!at.message->noted) {
-        return;
+        return false;
     }
     if (load_note(fsm, fsm->arena, at.chat->slot, at.chat->id, at.message->seq, &note) != MESH_OK) {
         (void)broken(fsm);
-        return;
+        return false;
     }
+    bool hidden = note.hidden > 0;
     note.n_reactions = 0;
     note.hidden = 0;
     save_note(fsm, at, &note);
@@ -268,6 +269,7 @@ void store_reactions_clear(store_fsm *fsm, store_message_ref at)
         fsm->error = MESH_CORRUPT;
     }
     store_kv_iter_destroy(&it);
+    return hidden;
 }
 
 /* ---- reading ---- */

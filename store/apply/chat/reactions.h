@@ -27,8 +27,9 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const c
 mesh_fault store_reactions_hide(store_fsm *fsm, store_message_ref note, const char *user, bool *changed);
 /* Increments the reply count of the thread that starts at this message. */
 mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref note);
-/* Deletes the reactions of a message that was deleted for everyone. */
-void store_reactions_clear(store_fsm *fsm, store_message_ref note);
+/* Deletes the reactions of a message that was deleted for everyone. Returns true if a member had deleted the message
+ * with `for_me`. */
+bool store_reactions_clear(store_fsm *fsm, store_message_ref note);
 
 /* Fills in the reactions and reply count as this user sees them, or marks the message as deleted if the user has hidden
  * it. Errors: MESH_CORRUPT. */

@@ -105,14 +105,14 @@ static tree tree_of(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *d
     return (tree){ fsm, fsm->arena, chat, deletion->n_users > 0 ? deletion->users[0] : everyone };
 }
 
-void store_deleted_index_add(store_fsm *fsm, const store_chat *chat, Mesh__Entry *deletion, bool noted)
+void store_deleted_index_add(store_fsm *fsm, const store_chat *chat, Mesh__Entry *deletion, bool hidden)
 {
     if (!is_indexed(fsm, deletion)) {
         return;
     }
     tree t = tree_of(fsm, chat, deletion);
     (void)set(&t, deletion->ref_count, true);
-    for (size_t i = 0; noted && deletion->n_users == 0 && i < chat->n_members; i++) {
+    for (size_t i = 0; hidden && deletion->n_users == 0 && i < chat->n_members; i++) {
         t.user = chat->members[i]->user;
         deletion->ref_hidden = set(&t, deletion->ref_count, false) || deletion->ref_hidden;
     }

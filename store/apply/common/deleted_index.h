@@ -10,9 +10,9 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Adds the message that the new entry `deletion` deletes. If that is a deletion for everyone and `noted` is set, the
+/* Adds the message that the new entry `deletion` deletes. If that is a deletion for everyone and `hidden` is set, the
  * message also leaves the trees of the users, and deletion->ref_hidden records whether one of them had it. */
-void store_deleted_index_add(store_fsm *fsm, const store_chat *chat, Mesh__Entry *deletion, bool noted);
+void store_deleted_index_add(store_fsm *fsm, const store_chat *chat, Mesh__Entry *deletion, bool hidden);
 /* Call for each entry that expires. If it is a deletion, removes its message from the index. */
 void store_deleted_index_expire(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
