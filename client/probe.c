@@ -13,6 +13,7 @@ typedef struct probe {
     mesh_loop *loop;
     client_session *session;
     mesh_ms until;
+    bool (*give_up)(void);
     uint64_t send_id;
     char chat[MESH_ID_MAX + 1]; /* ID of the chat that holds the probe message; empty until the ack arrives */
     uint64_t sent_seq;
@@ -62,7 +63,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (!p->session) {
         return MESH_NEVER; /* no session exists during startup and shutdown */
     }
-    bool stopped = client_session_state(p->session) == CLIENT_STOPPED;
+    bool stopped = client_session_state(p->session) == CLIENT_STOPPED || (p->give_up && p->give_up());
     if (through(p) || stopped || now.mono >= p->until || mesh_loop_stopping()) {
         mesh_loop_stop(p->loop);
     }
@@ -72,9 +73,10 @@ static mesh_ms turn(void *arg, mesh_time now)
 
 static const client_handler handler = { .live = on_live, .answer = on_answer, .message = on_message };
 
-mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, char *why, size_t why_size)
+mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, bool (*give_up)(void), char *why,
+                      size_t why_size)
 {
-    probe p = { .until = mesh_clock_now().mono + limit_ms };
+    probe p = { .until = mesh_clock_now().mono + limit_ms, .give_up = give_up };
     uint64_t seed = mesh_rand_seed();
     /* A random device ID. The server allows one connection per device, so probes with the same ID would disconnect
      * each other. */

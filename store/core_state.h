@@ -64,8 +64,9 @@ struct store_core {
     /* A pending durability check: once the kv write sample_ticket is durable, so are the rows up to log index
      * sample_applied. */
     uint64_t sample_applied, sample_ticket;
-    uint64_t trimmed;  /* the index passed to the last store_consensus_trim */
-    mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
+    uint64_t trimmed;                  /* the index passed to the last store_consensus_trim */
+    bool new_era_due, new_era_applied; /* progress of the new era after a lost log tail (store/lost_tail.h) */
+    mesh_ms forget_ms;                 /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
     mesh_err error;
     mesh_buf scratch;

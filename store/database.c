@@ -19,6 +19,7 @@
 #include "mesh/rand.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
+#include "store/refound.h"
 
 #define MIB (1024 * 1024)
 #define WHY_SIZE 1024
@@ -240,13 +241,17 @@ static void fail(store_database *d, int status)
     mesh_loop_stop(d->loop);
 }
 
-/* Like open_once, but if the data is corrupt and other replicas exist, quarantines it and opens an empty database. Also
- * returns MESH_FULL if there are too many quarantines (logged). */
+/* Like open_once, but if the data is corrupt and other replicas exist, quarantines it and opens an empty database. The
+ * only store of a shard instead tries to do without a damaged log file. Also returns MESH_FULL if there are too many
+ * quarantines (logged). */
 static mesh_err open_or_quarantine(store_database *d, mesh_time now, char *why)
 {
     mesh_err err = open_once(d, now, why);
     if (err == MESH_CORRUPT && !d->alone) {
         err = quarantine(d, now, why);
+        err = err == MESH_OK ? open_once(d, now, why) : err;
+    } else if (err == MESH_CORRUPT && strstr(why, ".raft") != NULL) {
+        err = store_refound_damaged_log(d->conf, d->self, d->path, kv_options(d));
         err = err == MESH_OK ? open_once(d, now, why) : err;
     }
     return err;
@@ -427,6 +432,11 @@ mesh_out *store_database_out(const store_database *d)
 const char *store_database_path(const store_database *d)
 {
     return d->path;
+}
+
+bool store_database_lacks_space(const store_database *d)
+{
+    return d->disk_full || d->space_low;
 }
 
 mesh_ms store_database_turn(store_database *d, mesh_time now)

@@ -40,6 +40,8 @@ store_core *store_database_core(const store_database *database); /* valid until 
 /* Returns the outgoing messages. The pointer is valid until the next store_database_turn. */
 mesh_out *store_database_out(const store_database *database);
 const char *store_database_path(const store_database *database);
+/* Returns true if the disk is full or has less than `store.free_min_mib` free. */
+bool store_database_lacks_space(const store_database *database);
 
 /* These three forward link events to the core. A core that is opened later is notified of the links that are already
  * up.

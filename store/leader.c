@@ -1,8 +1,8 @@
 /* The leader role: submits the batch, applies committed entries, sends responses and serves linearizable reads.
  *
- * A new leader first appends an entry of its own (Genesis for a new database, otherwise a no-op). Once that entry is
- * applied, so is every write that was ever acknowledged. The leader is then ready: it loads the outbox from its rows,
- * grants fresh leases, and sends `Leading` to every router.
+ * A new leader first appends an entry of its own (Genesis for a new database or a new era, otherwise a no-op). Once
+ * that entry is applied, so is every write that was ever acknowledged. The leader is then ready: it loads the outbox
+ * from its rows, grants fresh leases, and sends `Leading` to every router.
  *
  * When leadership ends, all waiting requests get FAULT_NOT_LEADER. Submitted entries may be lost or may still commit.
  * Retrying the request on the next leader resolves this.
@@ -24,6 +24,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
+#include "store/lost_tail.h"
 
 /* Deletions of delivered outbox rows wait this long to share a log entry with other writes. After that, they get an
  * entry of their own. */
@@ -200,21 +201,43 @@ void store_leader_check(store_core *core)
     }
 }
 
-/* Appends the new leader's first entry: Genesis for a new database, otherwise a no-op. */
-static void log_opening(store_core *core)
+static void log_genesis(store_core *core, bool renew)
 {
-    core->opening_sent = true;
-    if (core->fsm->era != 0) {
-        store_leader_log_noop(core);
-        return;
-    }
     Mesh__Genesis genesis = MESH__GENESIS__INIT;
     do {
         genesis.era = mesh_rand_next(&core->rand);
     } while (genesis.era == 0);
     genesis.cluster = (char *)(uintptr_t)mesh_conf_str(core->conf, "cluster.name");
+    genesis.renew = renew;
     MESH_MSG(msg, GENESIS, genesis, &genesis);
     store_leader_log(core, &msg);
+}
+
+/* Starts a new era if one is due (store/lost_tail.h). During a rolling upgrade, it waits for the feature level. */
+static void log_new_era(store_core *core)
+{
+    if (core->new_era_due && core->fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
+        core->new_era_due = false;
+        mesh_log(MESH_WARN, "new_era", "shard=%u next=%s", core->fsm->shard,
+                 "the end of the log may be lost, so all devices of this shard resync");
+        log_genesis(core, true);
+    }
+}
+
+/* Appends the new leader's first entry: Genesis for a new database, otherwise a no-op. */
+static void log_opening(store_core *core)
+{
+    core->opening_sent = true;
+    core->new_era_due = store_consensus_voters(core->cons) == 1 && store_lost_tail_noted(core->kv);
+    if (!core->new_era_due) {
+        store_lost_tail_clear(core->kv);
+    }
+    if (core->fsm->era != 0) {
+        store_leader_log_noop(core);
+    } else {
+        log_genesis(core, false);
+    }
+    log_new_era(core);
 }
 
 static void become_ready(store_core *core)
@@ -254,6 +277,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     if (msg->body_case == MESH__MSG__BODY_EXPIRE || msg->body_case == MESH__MSG__BODY_TICK) {
         store_retention_scan_applied(core->expiry);
     }
+    if (msg->body_case == MESH__MSG__BODY_GENESIS && msg->genesis->renew) {
+        core->new_era_applied = true;
+    }
     if (msg->body_case == MESH__MSG__BODY_CHANNEL_PASS) {
         store_channel_passes_applied(&core->passes);
     }
@@ -271,6 +297,10 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
 /* Propagates the effects of a locally submitted entry that was just applied. */
 static void applied_own(store_core *core, uint64_t index)
 {
+    if (core->new_era_applied) {
+        core->new_era_applied = false;
+        store_lost_tail_clear(core->kv);
+    }
     if (!core->ready) {
         /* This also loads the outbox from the database, including any outbox row that this entry wrote. */
         become_ready(core);
@@ -494,6 +524,7 @@ mesh_ms store_leader_turn(store_core *core)
     if (core->ready) {
         next = store_outbox_turn(core->outbox, core->now, core->out);
         log_level(core);
+        log_new_era(core);
         log_ring(core);
         log_move(core);
         next = mesh_earlier(next, store_slot_move_turn(core->slot_move, core->up, core->now, core->out));

@@ -11,6 +11,7 @@
 #include "store/serve.h"
 
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,6 +39,13 @@ typedef struct serve {
     store_database *database;
     mesh_peer_levels levels;
 } serve;
+
+static atomic_bool lacks_space;
+
+bool store_serve_lacks_space(void)
+{
+    return atomic_load(&lacks_space);
+}
 
 /* ---- between link and core ---- */
 
@@ -154,6 +162,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     bool more = (s->state != SERVE_FINISH || !s->alone) && mesh_link_receive(s->link, now);
     mesh_ms next = mesh_link_tick(s->link, now);
     next = mesh_earlier(next, store_database_turn(s->database, now));
+    atomic_store_explicit(&lacks_space, store_database_lacks_space(s->database), memory_order_relaxed);
     mesh_link_send(s->link, store_database_out(s->database), now);
     if (s->state == SERVE_GRACE) {
         next = mesh_earlier(next, s->grace_until);

@@ -19,4 +19,7 @@
  *   2  the data was rejected; nothing was changed, and the log names the file and the remedy */
 int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin);
 
+/* Returns true while the store of this process rejects writes for lack of disk space. Any thread may call it. */
+bool store_serve_lacks_space(void);
+
 #endif

@@ -21,6 +21,7 @@
 #include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/loop.h"
+#include "store/serve.h"
 
 #define START_MS 30000
 /* Period in milliseconds over which the edge disconnects its clients at shutdown. In a cluster, a long period
@@ -101,13 +102,19 @@ static bool port_is_free(const mesh_conf *conf)
     return !taken;
 }
 
+/* Returns true once a test message was delivered. A store without disk space cannot accept that message, which is no
+ * reason to exit: it serves reads if it can, and resumes by itself when space is freed. */
 static bool await_message(const char *dir, const mesh_conf *conf)
 {
     client_url url = cmd_data_edge(conf);
     char why[256];
     char *token = cmd_data_app_token(dir, CLIENT_PROBE_USER, NULL);
-    mesh_err err = token ? client_probe(&url, token, START_MS, why, sizeof why) : MESH_IO;
+    mesh_err err = token ? client_probe(&url, token, START_MS, store_serve_lacks_space, why, sizeof why) : MESH_IO;
     free(token);
+    if (err == MESH_CLOSED && store_serve_lacks_space() && !mesh_loop_stopping()) {
+        fputs("warning: the disk is full, so writes are rejected until space is freed\n", stderr);
+        return true;
+    }
     if (token && err != MESH_OK && !mesh_loop_stopping()) {
         cmd_args_fail("the test message was not delivered: %s", why);
     }

@@ -9,11 +9,12 @@
 #include <string.h>
 
 #include "store/apply/model/fsm_state.h"
+#include "store/apply/slot_rows.h"
 
 void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;
-    if (fsm->era != 0) {
+    if (fsm->era != 0 && !msg->genesis->renew) {
         return; /* the shard is already initialized, so a repeated genesis has no effect */
     }
     Store__ShardRow row = STORE__SHARD_ROW__INIT;
@@ -23,6 +24,12 @@ void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     store_key_shard(&key);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     fsm->era = row.era;
+    for (mesh_slot slot = 0; msg->genesis->renew && slot < MESH_SLOTS; slot++) {
+        if (fsm->eras[slot] != 0) { /* the slot came from another shard and kept its era */
+            fsm->eras[slot] = 0;
+            store_slot_save(fsm, slot);
+        }
+    }
 }
 
 void store_apply_ring_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

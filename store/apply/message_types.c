@@ -61,6 +61,11 @@ static uint32_t slot_rows_level(const Mesh__Msg *msg)
     return msg->slot_rows->level;
 }
 
+static uint32_t genesis_level(const Mesh__Msg *msg)
+{
+    return msg->genesis->renew ? STORE_GROUP_LEVEL_OPERATIONS : 0;
+}
+
 static uint32_t ring_level(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_RING ? msg->ring->level : msg->ring_set->level;
@@ -338,7 +343,7 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_UNREAD_LOAD] = {
         .apply = store_totals_apply_load, .keyed = true, .validate = store_validate_unread_ask,
         .level = STORE_GROUP_LEVEL_OPERATIONS },
-    [MESH__MSG__BODY_GENESIS] = { .apply = store_apply_genesis, .validate = always },
+    [MESH__MSG__BODY_GENESIS] = { .apply = store_apply_genesis, .validate = always, .body_level = genesis_level },
     [MESH__MSG__BODY_RING_SET] = { .apply = store_apply_ring_set, .validate = always, .body_level = ring_level },
     [MESH__MSG__BODY_OUTBOX_DONE] = {
         .apply = store_apply_outbox_done, .validate = always, .body_level = outbox_done_level },

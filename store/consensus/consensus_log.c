@@ -371,9 +371,13 @@ mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p)
 void consensus_log_clear(store_kv *kv, store_kv_batch *batch)
 {
     store_kv_iter *it = store_kv_iter_new(kv, KEY(log_prefix));
+    log_key lowest = key_of(1), highest = key_of(UINT64_MAX);
+    /* Deleting both ends of the index range makes the log start over in a new file, even if it has no entries. */
+    store_kv_batch_delete(batch, KEY(lowest.bytes));
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
         store_kv_batch_delete(batch, store_kv_iter_key(it));
     }
+    store_kv_batch_delete(batch, KEY(highest.bytes));
     mesh_err err = store_kv_iter_status(it);
     /* Ignoring a read error is safe: if an unreadable entry stays in the log, the next start rejects the database. */
     (void)err;
@@ -393,8 +397,8 @@ bool consensus_log_is_empty(store_kv *kv)
 }
 
 /* Loads the row at the iterator as the next log entry. Returns a description of the problem, or NULL if the row is
- * valid. */
-static const char *load_row(const store_kv_iter *it, consensus_log *log, uint64_t snapshot_index)
+ * valid. Entries up to index not_needed may be absent. */
+static const char *load_row(const store_kv_iter *it, consensus_log *log, uint64_t not_needed)
 {
     mesh_slice key = store_kv_iter_key(it);
     consensus_entry entry;
@@ -403,7 +407,7 @@ static const char *load_row(const store_kv_iter *it, consensus_log *log, uint64_
     }
     uint64_t index = mesh_get_u64be(key.data + sizeof log_prefix);
     if (log->terms.n == 0) {
-        if (index == 0 || index > snapshot_index + 1) {
+        if (index == 0 || index > not_needed + 1) {
             return "a missing first entry";
         }
         log->first = index;
@@ -424,7 +428,8 @@ static const char *load_row(const store_kv_iter *it, consensus_log *log, uint64_
     return NULL;
 }
 
-mesh_err consensus_log_load(store_kv *kv, consensus_log *log, consensus_snapshot *snapshot, char *why, size_t why_size)
+mesh_err consensus_log_load(store_kv *kv, uint64_t applied, consensus_log *log, consensus_snapshot *snapshot, char *why,
+                            size_t why_size)
 {
     mesh_err err = snapshot_get(kv, snapshot);
     if (err != MESH_OK) {
@@ -436,7 +441,7 @@ mesh_err consensus_log_load(store_kv *kv, consensus_log *log, consensus_snapshot
     const char *wrong = NULL;
     store_kv_iter *it = store_kv_iter_new(kv, KEY(log_prefix));
     for (store_kv_iter_first(it); store_kv_iter_valid(it) && wrong == NULL; store_kv_iter_next(it)) {
-        wrong = load_row(it, log, snapshot->index);
+        wrong = load_row(it, log, mesh_max(snapshot->index, applied));
         if (wrong != NULL) {
             break;
         }

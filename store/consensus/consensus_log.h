@@ -79,9 +79,10 @@ MESH_MUST mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p); /* Errors: 
 bool consensus_log_is_empty(store_kv *kv);                     /* true if there are no entries and no snapshot */
 void consensus_log_clear(store_kv *kv, store_kv_batch *batch); /* deletes all entries */
 /* Scans all entries and reads the snapshot metadata. Errors: MESH_CORRUPT if the log has a gap, a decreasing term or an
- * unreadable row; MESH_IO. */
-MESH_MUST mesh_err consensus_log_load(store_kv *kv, consensus_log *log, consensus_snapshot *snapshot, char *why,
-                                      size_t why_size);
+ * unreadable row; MESH_IO. Raft needs all entries after the snapshot and passes 0 as `applied`. A repair needs only
+ * those after the applied index. */
+MESH_MUST mesh_err consensus_log_load(store_kv *kv, uint64_t applied, consensus_log *log, consensus_snapshot *snapshot,
+                                      char *why, size_t why_size);
 /* Reads one entry. entry points into row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 MESH_MUST mesh_err consensus_log_read(store_kv *kv, uint64_t index, mesh_buf *row, consensus_entry *entry);
 

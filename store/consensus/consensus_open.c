@@ -160,7 +160,7 @@ static mesh_err next_term(store_consensus *cons, consensus_hard *hard)
 
 static mesh_err load_old(store_consensus *cons, consensus_hard *hard, uint64_t applied, char *why, size_t why_size)
 {
-    mesh_err err = consensus_log_load(cons->kv, &cons->log, &cons->snapshot, why, why_size);
+    mesh_err err = consensus_log_load(cons->kv, 0, &cons->log, &cons->snapshot, why, why_size);
     if (err == MESH_OK && (err = consensus_confirmed_load(cons)) != MESH_OK) {
         snprintf(why, why_size, "the confirmed indexes cannot be read");
     }

@@ -58,7 +58,7 @@ static mesh_err read_log(store_kv *kv, uint64_t applied, store_raft_summary *sum
     consensus_log log;
     consensus_snapshot snapshot = { 0 };
     consensus_log_init(&log, STORE_LOG_TRAIL);
-    mesh_err err = consensus_log_load(kv, &log, &snapshot, why, why_size);
+    mesh_err err = consensus_log_load(kv, applied, &log, &snapshot, why, why_size);
     /* An applied index beyond the end of the log is valid, because only committed entries are applied. It occurs after
      * a snapshot install or after a damaged log tail was truncated. */
     if (err == MESH_OK && applied < snapshot.index) {

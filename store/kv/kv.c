@@ -75,7 +75,7 @@ mesh_err store_kv_open(const char *path, const store_kv_options *options, store_
         err = store_kv_database_open(&kv->base, path, options, why, why_size);
     }
     if (err == MESH_OK) {
-        err = store_kv_log_open(kv, why, why_size);
+        err = store_kv_log_open(kv, options->log_damage, why, why_size);
     }
     if (err == MESH_OK) {
         err = store_kv_purge_open(kv, why, why_size);

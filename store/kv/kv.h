@@ -41,10 +41,24 @@ typedef struct store_kv store_kv;
 typedef struct store_kv_iter store_kv_iter;
 typedef struct store_kv_batch store_kv_batch;
 
+/* Damage that an open found in the Raft log files (store_kv_options.log_damage). */
+typedef struct store_kv_log_damage {
+    bool found;
+    bool at_end;   /* the newest entries are damaged or missing, in a way that a crash cannot cause */
+    char why[512]; /* the file and offset */
+} store_kv_log_damage;
+
+/* The key of an empty row that store_kv_open writes if entries may be missing from the end of the Raft log: it has cut
+ * a torn write, or the newest file is missing. The row stays until the owner deletes it (store/lost_tail.h). */
+#define STORE_KV_LOST_TAIL_KEY ((mesh_slice){ (const uint8_t *)"\0T", 2 })
+
 typedef struct store_kv_options {
     uint64_t write_buffer; /* size of LevelDB's memtable, in bytes */
     uint64_t block_cache;  /* size of LevelDB's block cache, in bytes */
     int max_open_files;
+    /* NULL to reject damaged Raft log files. Otherwise the open describes the damage here and loads only the last
+     * run of intact entries. If it found damage, the caller must delete the whole log before it appends an entry. */
+    store_kv_log_damage *log_damage;
 } store_kv_options;
 
 /* Opens or creates the database in directory path, whose parent must exist. An interrupted switch is completed first

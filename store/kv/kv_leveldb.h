@@ -174,7 +174,7 @@ void store_kv_queue_close(store_kv *kv); /* call after the threads have exited *
 /* ---- kv_log_begin.c ---- */
 
 /* Opens the Raft log, if it has been initialized. Errors: as store_kv_open. */
-MESH_MUST mesh_err store_kv_log_open(store_kv *kv, char *why, size_t why_size);
+MESH_MUST mesh_err store_kv_log_open(store_kv *kv, store_kv_log_damage *damage, char *why, size_t why_size);
 /* Adds the row that records the number of the first log file. */
 void store_kv_log_put_file(store_kv_batch *batch, uint64_t number);
 

@@ -187,7 +187,13 @@ mesh_err kv_log_sync(kv_log *log)
     memset(mesh_buf_grow(&log->frame, pad), KV_LOG_END, pad);
     log->head.size = (uint32_t)log->frame.size;
     kv_log_frame_write(&log->crc, log->frame.data, &log->head);
+    size_t before = log->end;
     mesh_err err = write_frame(log);
+    if (err == MESH_NO_SPACE) {
+        /* Remove the partial frame, which is certainly unacknowledged. The next open could not know that, and would
+         * report a lost tail. That is also the only consequence if this call fails. */
+        (void)!ftruncate(log->fd, (off_t)before);
+    }
     mesh_buf_clear(&log->frame);
     return err;
 }
@@ -287,18 +293,23 @@ static mesh_err continue_file(kv_log *log, const kv_log_end *end, char *why, siz
     return err;
 }
 
-mesh_err kv_log_open(const char *dir, uint64_t first, kv_log **log_p, kv_log_places **places_p, char *why,
-                     size_t why_size)
+mesh_err kv_log_open(const kv_log_source *source, kv_log **log_p, kv_log_places **places_p, char *why, size_t why_size)
 {
     kv_log_end end = { 0 };
     kv_log *log = mesh_alloc(sizeof *log);
-    kv_log_places *places = kv_log_places_new(dir);
-    log->dir = mesh_strdup(dir);
+    kv_log_places *places = kv_log_places_new(source->dir);
+    log->dir = mesh_strdup(source->dir);
     log->fd = -1;
-    log->number = first > 0 ? first : 1;
+    log->number = source->first > 0 ? source->first : 1;
     store_kv_crc_init(&log->crc);
-    mesh_err err = first > 0 ? kv_log_load(dir, first, &log->crc, places, &end, why, why_size) : MESH_OK;
-    if (err == MESH_OK && end.number > 0) {
+    mesh_err err = source->first > 0 ? kv_log_load(source, &log->crc, places, &end, why, why_size) : MESH_OK;
+    if (err == MESH_OK && end.lost[0] != '\0') {
+        snprintf(why, why_size, "%s", end.lost);
+        err = source->lost_tail(source->arg, end.lost);
+    }
+    if (err == MESH_OK && end.number > 0 && source->damage != NULL && source->damage->found) {
+        log->number = end.number + 1; /* leave the damaged files as they are */
+    } else if (err == MESH_OK && end.number > 0) {
         err = continue_file(log, &end, why, why_size);
     }
     mesh_buf_fini(&end.frame);

@@ -18,10 +18,12 @@
  *
  * Opening the log handles these failures:
  *   - The very last frame is incomplete: the file ends inside it, or one of its sectors is all zeros. A crash can
- *     cause this. The frame was never acknowledged, so it is truncated.
+ *     cause this. The frame is truncated. It was acknowledged only if the disk lost a synced write, which looks
+ *     the same, so the owner is notified first (kv_log_lost_tail).
  *   - The last frame is complete in the page cache, but its sync failed, and the kernel does not retry such pages.
  *     Opening the log therefore always rewrites the last frame.
  *   - Everything else is MESH_CORRUPT: a missing file or entry, a checksum mismatch, or a valid frame after a bad one.
+ *     A repair can ask to skip such damage instead (store_kv_options.log_damage).
  *
  * Two threads use a log. The writer thread appends (kv_log), and the loop thread keeps the index of entry positions
  * (kv_log_places). */
@@ -32,6 +34,7 @@
 
 #include "mesh/buf.h"
 #include "mesh/err.h"
+#include "store/kv/kv.h"
 
 #define KV_LOG_FILE_BYTES (16u * 1024 * 1024) /* size at which writing continues in the next file */
 
@@ -49,9 +52,20 @@ typedef struct kv_log_place {
  * file name. */
 MESH_MUST mesh_err kv_log_check(const char *dir, char *why, size_t why_size);
 
-/* Loads and verifies the log files, starting with number `first`. If first is 0, the log is not initialized and any
- * existing files are ignored. Errors: MESH_CORRUPT, MESH_IO, MESH_NO_SPACE; why contains the file name. */
-MESH_MUST mesh_err kv_log_open(const char *dir, uint64_t first, kv_log **log_p, kv_log_places **places_p, char *why,
+/* Must durably record that entries may be missing from the end of the log, because the open is about to remove the
+ * evidence. reason contains the file name. An error fails the open. */
+typedef mesh_err kv_log_lost_tail(void *arg, const char *reason);
+
+typedef struct kv_log_source {
+    const char *dir;
+    uint64_t first;              /* number of the first file; if 0, the log is not initialized and files are ignored */
+    store_kv_log_damage *damage; /* as store_kv_options.log_damage */
+    kv_log_lost_tail *lost_tail;
+    void *arg;
+} kv_log_source;
+
+/* Loads and verifies the log files. Errors: MESH_CORRUPT, MESH_IO, MESH_NO_SPACE; why contains the file name. */
+MESH_MUST mesh_err kv_log_open(const kv_log_source *source, kv_log **log_p, kv_log_places **places_p, char *why,
                                size_t why_size);
 void kv_log_close(kv_log **log_p);
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/log.h"
 #include "store/kv/kv_leveldb.h"
 
 #define SYNC_BYTES (1024u * 1024) /* the migration syncs after this many payload bytes */
@@ -22,7 +23,23 @@ void store_kv_log_put_file(store_kv_batch *batch, uint64_t number)
     store_kv_batch_put(batch, (mesh_slice){ file_key, sizeof file_key }, (mesh_slice){ value, sizeof value });
 }
 
-mesh_err store_kv_log_open(store_kv *kv, char *why, size_t why_size)
+/* A kv_log_lost_tail. The background threads have not started yet, so it writes to LevelDB directly. */
+static mesh_err note_lost_tail(void *arg, const char *reason)
+{
+    store_kv *kv = arg;
+    char *message = NULL;
+    mesh_slice key = STORE_KV_LOST_TAIL_KEY;
+    leveldb_put(kv->base.db, kv->base.write, (const char *)key.data, key.size, "", 0, &message);
+    mesh_err err = store_kv_leveldb_error(message);
+    if (err == MESH_OK) {
+        mesh_log(
+            MESH_WARN, "log_tail_cut", "reason=%s next=%s", reason,
+            "normal after a power failure; acknowledged data is lost only if the disk did not keep a synced write");
+    }
+    return err;
+}
+
+mesh_err store_kv_log_open(store_kv *kv, store_kv_log_damage *damage, char *why, size_t why_size)
 {
     char *message = NULL;
     size_t size = 0;
@@ -34,7 +51,10 @@ mesh_err store_kv_log_open(store_kv *kv, char *why, size_t why_size)
         err = err != MESH_OK ? err : MESH_CORRUPT;
     } else {
         kv->log_file = value != NULL ? mesh_get_u64be((const uint8_t *)value) : 0;
-        err = kv_log_open(kv->path, kv->log_file, &kv->log, &kv->places, why, why_size);
+        kv_log_source source = {
+            .dir = kv->path, .first = kv->log_file, .damage = damage, .lost_tail = note_lost_tail, .arg = kv
+        };
+        err = kv_log_open(&source, &kv->log, &kv->places, why, why_size);
     }
     if (value != NULL) {
         leveldb_free(value);

@@ -15,7 +15,9 @@
 
 typedef struct loader {
     const store_kv_crc *crc;
-    kv_log_places *places; /* NULL to only verify the files */
+    kv_log_places *places;       /* NULL to only verify the files */
+    store_kv_log_damage *damage; /* NULL to reject damage instead of skipping it */
+    bool gap;                    /* damage was skipped since the last valid frame */
     mesh_buf file;
     char path[KV_LOG_PATH];
     uint64_t number;
@@ -27,6 +29,10 @@ typedef struct loader {
 
 static void take_frame(loader *l, const kv_log_head *head)
 {
+    if (l->gap) { /* the lost frames may have replaced any earlier entry */
+        kv_log_places_cut_head(l->places, kv_log_places_last(l->places) + 1);
+        l->gap = false;
+    }
     kv_log_places_cut_tail(l->places, head->index);
     size_t at = l->end + KV_LOG_HEAD;
     for (uint32_t i = 0; i < head->count; i++) {
@@ -43,17 +49,17 @@ static bool read_frame(const loader *l, size_t at, kv_log_head *head)
     return kv_log_frame_read(l->crc, l->number, rest, head);
 }
 
-/* Returns true if a valid frame follows the bad frame at l->end. Every frame is synced before the next is written, so a
- * later valid frame proves that the bad one was once durable and was not torn by a crash. */
-static bool valid_frame_after(const loader *l)
+/* Returns the offset of the first valid frame after the bad frame at l->end, or 0 if there is none. Every frame is
+ * synced before the next is written, so a later valid frame proves that the bad one was not torn by a crash. */
+static size_t valid_frame_after(const loader *l)
 {
     kv_log_head head;
     for (size_t at = l->end + 8; at + KV_LOG_HEAD <= l->file.size; at += 8) {
         if (read_frame(l, at, &head)) {
-            return true;
+            return at;
         }
     }
-    return false;
+    return 0;
 }
 
 /* Returns true if the file ends inside the frame at l->end. A frame that is complete except for a corrupt size field
@@ -118,15 +124,25 @@ static bool follows(const kv_log_places *places, uint64_t index)
     return kv_log_places_file(places, last) == 0 || index <= last + 1;
 }
 
-/* Loads one log file. `newest` is true if no later file has entries. Only the newest file may end in a frame that was
- * torn by a crash. */
-static mesh_err load_file(loader *l, bool newest)
+/* Returns err, unless it is MESH_CORRUPT and the loader skips damage. Then records l->why and returns MESH_OK. */
+static mesh_err skip(loader *l, mesh_err err)
+{
+    if (err != MESH_CORRUPT || l->damage == NULL) {
+        return err;
+    }
+    l->gap = l->damage->found = true;
+    snprintf(l->damage->why, sizeof l->damage->why, "%s", l->why);
+    return MESH_OK;
+}
+
+/* Loads the valid frames from l->end onward. */
+static mesh_err load_frames(loader *l)
 {
     kv_log_head head;
-    mesh_err err = read_file(l);
-    while (err == MESH_OK && read_frame(l, l->end, &head)) {
-        if (l->places != NULL && !follows(l->places, head.index)) {
-            return refuse(l, "missing entries", "");
+    while (read_frame(l, l->end, &head)) {
+        if (l->places != NULL && !l->gap && !follows(l->places, head.index) &&
+            skip(l, refuse(l, "missing entries", "")) != MESH_OK) {
+            return MESH_CORRUPT;
         }
         if (l->places != NULL) {
             take_frame(l, &head);
@@ -134,14 +150,30 @@ static mesh_err load_file(loader *l, bool newest)
         l->last = l->end;
         l->end += head.size;
     }
-    if (err != MESH_OK || l->end == l->file.size) {
-        return err;
+    return MESH_OK;
+}
+
+/* Loads one log file. `newest` is true if no later file has entries. Only the newest file may end in a frame that was
+ * torn by a crash. */
+static mesh_err load_file(loader *l, bool newest)
+{
+    mesh_err err = read_file(l);
+    if (err != MESH_OK) {
+        mesh_buf_clear(&l->file);
+        return skip(l, err);
     }
-    if (valid_frame_after(l)) {
-        return refuse(l, "corrupt frame", ", valid records follow");
+    while ((err = load_frames(l)) == MESH_OK && l->end < l->file.size) {
+        size_t next = valid_frame_after(l);
+        if (next == 0) {
+            bool torn = newest && (is_cut(l) || has_blank_sector(l));
+            return torn ? MESH_OK : skip(l, refuse(l, "corrupt frame", ", no valid records follow"));
+        }
+        if (skip(l, refuse(l, "corrupt frame", ", valid records follow")) != MESH_OK) {
+            return MESH_CORRUPT;
+        }
+        l->end = next;
     }
-    return newest && (is_cut(l) || has_blank_sector(l)) ? MESH_OK
-                                                        : refuse(l, "corrupt frame", ", no valid records follow");
+    return err;
 }
 
 /* Finds the highest number of a non-empty log file, or 0 if there is none. */
@@ -202,7 +234,7 @@ mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size)
     while (err == MESH_OK && read_frame(&l, l.end, &head)) {
         l.end += head.size;
     }
-    if (err == MESH_OK && l.end < l.file.size && !valid_frame_after(&l)) {
+    if (err == MESH_OK && l.end < l.file.size && valid_frame_after(&l) == 0) {
         err = truncate(l.path, (off_t)l.end) == 0 ? MESH_OK : mesh_file_error();
         snprintf(cut, cut_size, "%s: corrupt frame at offset %zu; the rest of %zu bytes", l.path, l.end, l.file.size);
     }
@@ -210,24 +242,46 @@ mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size)
     return err;
 }
 
-mesh_err kv_log_load(const char *dir, uint64_t first, const store_kv_crc *crc, kv_log_places *places, kv_log_end *end,
+static bool exists(const char *dir, uint64_t number)
+{
+    char path[KV_LOG_PATH];
+    return kv_log_path(path, dir, number) && access(path, F_OK) == 0;
+}
+
+mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_log_places *places, kv_log_end *end,
                      char *why, size_t why_size)
 {
-    loader l = { .crc = crc, .places = places, .why = why, .why_size = why_size };
+    const char *dir = source->dir;
+    loader l = { .crc = crc, .places = places, .damage = source->damage, .why = why, .why_size = why_size };
     uint64_t used;
     mesh_err err = find_used(dir, &used);
     if (err != MESH_OK) {
         snprintf(why, why_size, "%s: %s", dir, strerror(errno));
         return err;
     }
-    /* Also load the empty file that must follow the last used file. If it is missing, files were lost. */
-    uint64_t last = used >= first ? used + 1 : first;
-    for (l.number = first; err == MESH_OK && l.number <= last; l.number++) {
+    for (l.number = source->first; err == MESH_OK && l.number <= used; l.number++) {
         err = kv_log_path(l.path, dir, l.number) ? load_file(&l, l.number == used) : MESH_IO;
-        if (err == MESH_OK && l.number == used) {
-            *end = (kv_log_end){ .number = used, .at = l.end };
+    }
+    if (err == MESH_OK && used >= source->first) {
+        *end = (kv_log_end){ .number = used, .at = l.end };
+        if (!l.gap) {
             mesh_buf_put(&end->frame, l.file.data + l.last, l.end - l.last);
         }
+        if (!l.gap && l.end < l.file.size) {
+            snprintf(end->lost, sizeof end->lost, "%.400s: incomplete frame at offset %zu of %zu", l.path, l.end,
+                     l.file.size);
+        }
+    }
+    /* An empty file must follow the last used one. If it is missing and so is its successor, it was probably still
+     * empty, but both may have been lost. If its successor exists, it had entries. */
+    bool intact_end = !l.gap && used >= source->first && !exists(dir, l.number + 1);
+    if (err == MESH_OK) {
+        err = kv_log_path(l.path, dir, l.number) ? load_file(&l, false) : MESH_IO;
+    }
+    if (err == MESH_OK && l.gap && intact_end) {
+        snprintf(end->lost, sizeof end->lost, "%s", l.damage->why);
+    } else if (err == MESH_OK && l.gap) {
+        l.damage->at_end = true;
     }
     mesh_buf_fini(&l.file);
     return err;

@@ -31,10 +31,11 @@ typedef struct kv_log_end { /* the position at which appending resumes */
     uint64_t number;        /* the last non-empty file; 0 if none */
     size_t at;              /* offset after its last complete frame, which may be before the end of the file */
     mesh_buf frame;         /* a copy of that frame; empty if the file has none */
+    char lost[512];         /* why entries may be missing after that frame; "" if none are */
 } kv_log_end;
 
-/* Loads the files starting with number `first`. The caller frees end->frame, even on error. Errors: as kv_log_open. */
-MESH_MUST mesh_err kv_log_load(const char *dir, uint64_t first, const store_kv_crc *crc, kv_log_places *places,
+/* Loads the files without changing them. The caller frees end->frame, even on error. Errors: as kv_log_open. */
+MESH_MUST mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_log_places *places,
                                kv_log_end *end, char *why, size_t why_size);
 
 #endif

@@ -56,15 +56,26 @@ mesh_err store_kv_leveldb_error(char *message)
     return err;
 }
 
+static mesh_err check_log(const char *path, store_kv_log_damage *damage, char *why, size_t why_size)
+{
+    mesh_err err = kv_log_check(path, why, why_size);
+    if (err == MESH_CORRUPT && damage != NULL) {
+        damage->found = true;
+        snprintf(damage->why, sizeof damage->why, "%s", why);
+        return MESH_OK;
+    }
+    return err;
+}
+
 /* Rejects a corrupt database that LevelDB would open. If CURRENT is missing, LevelDB would create a new database and
  * hide the existing data. store/kv/kv_files.h and kv_log.h describe the other checks. Errors: MESH_CORRUPT, MESH_IO. */
-static mesh_err check_files(const char *path, char *why, size_t why_size)
+static mesh_err check_files(const char *path, store_kv_log_damage *damage, char *why, size_t why_size)
 {
     char name[STORE_KV_PATH];
     snprintf(name, sizeof name, "%s/CURRENT", path);
     if (access(name, F_OK) == 0) {
         mesh_err err = store_kv_files_check(path, why, why_size);
-        return err == MESH_OK ? kv_log_check(path, why, why_size) : err;
+        return err == MESH_OK ? check_log(path, damage, why, why_size) : err;
     }
     char found[256];
     if (store_kv_files_any(path, found, sizeof found)) {
@@ -125,7 +136,7 @@ mesh_err store_kv_database_open(kv_database *base, const char *path, const store
     *base = (kv_database){ 0 };
     mesh_err err = check_permissions(path, why, why_size);
     err = err == MESH_OK ? store_kv_fault_check(path, why, why_size) : err;
-    err = err == MESH_OK ? check_files(path, why, why_size) : err;
+    err = err == MESH_OK ? check_files(path, options->log_damage, why, why_size) : err;
     if (err != MESH_OK) {
         return err;
     }

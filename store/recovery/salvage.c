@@ -18,6 +18,7 @@
 #include "store/kv/kv.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_log.h"
+#include "store/lost_tail.h"
 #include "store/recovery/salvage_check.h"
 
 #define PATH_MAX_HERE 4096
@@ -92,7 +93,7 @@ static mesh_err repair_file(const char *file, bool newest, FILE *report)
 }
 
 /* Truncates a damaged last frame of the Raft log. Rows that its entries have already produced are kept. */
-static mesh_err repair_raft_log(const char *path, FILE *report)
+static mesh_err repair_raft_log(const char *path, bool *lost_tail_p, FILE *report)
 {
     char cut[PATH_MAX_HERE + 128];
     mesh_err err = kv_log_repair(path, cut, sizeof cut);
@@ -100,11 +101,12 @@ static mesh_err repair_raft_log(const char *path, FILE *report)
         fprintf(report, "refused: %s\n", cut[0] != '\0' ? cut : strerror(errno));
     } else if (cut[0] != '\0') {
         fprintf(report, "cut: %s\n", cut);
+        *lost_tail_p = true;
     }
     return err;
 }
 
-static mesh_err repair(const char *path, FILE *report)
+static mesh_err repair(const char *path, bool *lost_tail_p, FILE *report)
 {
     char file[PATH_MAX_HERE], why[PATH_MAX_HERE + 64];
     store_kv_files_range logs;
@@ -124,7 +126,7 @@ static mesh_err repair(const char *path, FILE *report)
     if (n >= 0) {
         free(names);
     }
-    err = err == MESH_OK ? repair_raft_log(path, report) : err;
+    err = err == MESH_OK ? repair_raft_log(path, lost_tail_p, report) : err;
     if (err == MESH_OK) {
         err = store_kv_files_check(path, why, sizeof why);
         if (err != MESH_OK) {
@@ -134,10 +136,12 @@ static mesh_err repair(const char *path, FILE *report)
     return err;
 }
 
-static mesh_err open_copy(const char *path, store_kv **kv_p, FILE *report)
+static mesh_err open_copy(const char *path, store_kv_log_damage *damage, store_kv **kv_p, FILE *report)
 {
     char why[PATH_MAX_HERE + 256];
-    store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 64u << 20, .max_open_files = 500 };
+    store_kv_options options = {
+        .write_buffer = 64u << 20, .block_cache = 64u << 20, .max_open_files = 500, .log_damage = damage
+    };
     mesh_err err = store_kv_open(path, &options, kv_p, why, sizeof why);
     if (err != MESH_OK) {
         fprintf(report, "refused: %s\n", why);
@@ -145,12 +149,42 @@ static mesh_err open_copy(const char *path, store_kv **kv_p, FILE *report)
     return err;
 }
 
-static mesh_err check_copy(const char *path, FILE *acks, FILE *report)
+/* Opens the copy once before the replay, so that a LevelDB error is not reported as a replay failure. A replay deletes
+ * the log, so with one, damaged log files are not an error yet. */
+static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, FILE *report)
+{
+    store_kv_log_damage damage = { 0 };
+    store_kv *kv = NULL;
+    mesh_err err = open_copy(path, replays ? &damage : NULL, &kv, report);
+    if (err == MESH_OK && damage.found) {
+        fprintf(report, "damaged: %s\n", damage.why);
+    }
+    *lost_tail_p = *lost_tail_p || damage.at_end || (err == MESH_OK && store_lost_tail_noted(kv));
+    store_kv_close(&kv);
+    return err;
+}
+
+/* The rows are consistent at any log position, so only the operator's list can show what a lost tail contained. */
+static void report_totals(const salvage_totals *totals, bool has_acks, bool lost_tail, FILE *report)
+{
+    if (!has_acks) {
+        fputs("unchecked: without --acks, messages that were lost from the end of the log cannot be counted\n", report);
+    }
+    fprintf(report, "salvaged: %" PRIu64 " rows, ", totals->rows);
+    if (lost_tail && !has_acks) {
+        fprintf(report, "an unknown number missing (the end of the log is lost; %" PRIu64 " found missing before it)\n",
+                totals->missing);
+    } else {
+        fprintf(report, "%" PRIu64 " missing\n", totals->missing);
+    }
+}
+
+static mesh_err check_copy(const char *path, bool lost_tail, FILE *acks, FILE *report)
 {
     char why[512] = "";
     salvage_totals totals;
     store_kv *kv = NULL;
-    mesh_err err = open_copy(path, &kv, report);
+    mesh_err err = open_copy(path, NULL, &kv, report);
     if (err != MESH_OK) {
         return err;
     }
@@ -173,7 +207,7 @@ static mesh_err check_copy(const char *path, FILE *acks, FILE *report)
                 " entries at the end of the log are not applied yet; the store applies them at startup\n",
                 totals.unapplied);
     }
-    fprintf(report, "salvaged: %" PRIu64 " rows, %" PRIu64 " missing\n", totals.rows, totals.missing);
+    report_totals(&totals, acks != NULL, lost_tail, report);
     return MESH_OK;
 }
 
@@ -181,17 +215,15 @@ mesh_err store_salvage_run(const char *from, const char *to, store_salvage_repla
                            FILE *report)
 {
     char why[512] = "";
-    store_kv *kv = NULL;
+    bool lost_tail = false;
     mesh_err err = copy_database(from, to, report);
-    err = err == MESH_OK ? repair(to, report) : err;
-    /* Open the copy once before the replay, so that a LevelDB error is not reported as a replay failure. */
-    err = err == MESH_OK ? open_copy(to, &kv, report) : err;
-    store_kv_close(&kv);
+    err = err == MESH_OK ? repair(to, &lost_tail, report) : err;
+    err = err == MESH_OK ? inspect_copy(to, replay != NULL, &lost_tail, report) : err;
     if (err == MESH_OK && replay != NULL) {
         err = replay(arg, to, why, sizeof why);
         if (err != MESH_OK) {
             fprintf(report, "refused: %s: %s\n", to, why);
         }
     }
-    return err == MESH_OK ? check_copy(to, acks, report) : err;
+    return err == MESH_OK ? check_copy(to, lost_tail, acks, report) : err;
 }

@@ -48,7 +48,8 @@ MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *
  *   5. Writes a new era.
  *
  * report receives a line "missing chat=… seq=…" or "missing user=… inbox_seq=…" for each missing entry, and finally
- * "salvaged: N rows, M missing". Errors: MESH_CORRUPT for damage other than a torn last write (report names the file
+ * "salvaged: N rows, M missing". If the end of the log is lost and acks is NULL, M is "an unknown number".
+ * Errors: MESH_CORRUPT for damage other than to the last write or to applied log entries (report names the file
  * and offset, and the copy is left as it is); MESH_CONFLICT if `to` exists or `from` is open; MESH_MALFORMED for an
  * invalid line in acks; MESH_IO; MESH_NO_SPACE. */
 MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_salvage_replay *replay, void *arg,

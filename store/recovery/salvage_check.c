@@ -341,7 +341,7 @@ static mesh_err check_log(checker *c)
         snprintf(c->why, c->why_size, "no hard state: this is not a store's database, or all its data is lost");
         err = MESH_CORRUPT;
     }
-    err = err == MESH_OK ? consensus_log_load(c->kv, &log, &snapshot, c->why, c->why_size) : err;
+    err = err == MESH_OK ? consensus_log_load(c->kv, 0, &log, &snapshot, c->why, c->why_size) : err;
     store_key_applied(&key);
     if (err == MESH_OK && store_kv_get(c->kv, store_key_slice(&key), &value) == MESH_OK &&
         mesh_wire_unpack(&store__applied_row__descriptor, mesh_buf_slice(&value), c->arena, &row) == MESH_OK) {

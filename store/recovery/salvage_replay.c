@@ -17,6 +17,7 @@
 #include "store/core.h"
 #include "store/recovery/salvage.h"
 #include "store/recovery/salvage_single.h"
+#include "store/refound.h"
 #include "store/replica/group.h"
 
 #define REPLAY_MS 60000
@@ -161,11 +162,16 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
     store_kv_options options = { .write_buffer = (uint64_t)mesh_conf_int(conf, "store.write_buffer_mib") * MIB,
                                  .block_cache = (uint64_t)mesh_conf_int(conf, "store.block_cache_mib") * MIB,
                                  .max_open_files = (int)mesh_conf_int(conf, "store.max_open_files") };
+    store_kv_log_damage damage = { 0 };
+    options.log_damage = &damage; /* the log is deleted below, so only its unapplied entries must be intact */
     store_kv *kv = NULL;
     store_raft_summary summary = { 0 };
     mesh_peer self = MESH_NO_PEER;
     mesh_err err = store_kv_open(path, &options, &kv, why, why_size);
-    err = err == MESH_OK ? store_salvage_inspect(kv, &summary, why, why_size) : err;
+    err = err == MESH_OK ? store_refound_inspect(kv, &summary, why, why_size) : err;
+    if (err == MESH_CORRUPT && damage.found) {
+        snprintf(why, why_size, "%s", damage.why);
+    }
     err = err == MESH_OK ? find_self(r, &summary, &self, why, why_size) : err;
     err = err == MESH_OK ? store_salvage_single(r, self, &summary, kv, why, why_size) : err;
     err = err == MESH_OK ? lead(conf, self, kv, why, why_size) : err;

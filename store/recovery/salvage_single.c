@@ -1,123 +1,13 @@
-/* Turns a copy of one replica into a new single-voter Raft group, before salvage starts a core on it.
- *
- * No quorum is available to say which entries are committed, so the log is applied directly, as if they were. The log
- * is then deleted and the new group's rows are written in one batch. After a crash, the copy is therefore either the
- * old replica's database or the new group's. */
+/* Turns a copy of one replica into a new single-voter Raft group and reports on it, before salvage starts a core on it.
+ */
 #include "store/recovery/salvage_single.h"
 
 #include <inttypes.h>
 
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/wire.h"
-#include "store.pb-c.h"
-#include "store/apply/fsm.h"
-#include "store/apply/model/fsm_state.h"
-#include "store/apply/model/metrics.h"
-#include "store/consensus/consensus_log.h"
-#include "store/kv/key.h"
-#include "store/replica/group.h"
-
-/* The value of TYPE_COMMAND in store/consensus/consensus_log.c. Log entries of other types have nothing to apply. */
-#define ENTRY_COMMAND 1
-
-mesh_err store_salvage_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size)
-{
-    mesh_buf value = { 0 };
-    mesh_arena *arena = mesh_arena_new();
-    ProtobufCMessage *row;
-    store_key key;
-    uint64_t applied = 0;
-    store_key_applied(&key);
-    mesh_err err = store_kv_get(kv, store_key_slice(&key), &value);
-    if (err == MESH_OK) {
-        bool reads = mesh_wire_unpack(&store__applied_row__descriptor, mesh_buf_slice(&value), arena, &row) == MESH_OK;
-        applied = reads ? ((const Store__AppliedRow *)row)->index : 0;
-        err = reads ? MESH_OK : MESH_CORRUPT;
-    } else if (err == MESH_NOT_FOUND) {
-        err = MESH_OK;
-    }
-    if (err != MESH_OK) {
-        snprintf(why, why_size, "the applied index cannot be read");
-    } else {
-        err = store_consensus_inspect(kv, applied, summary, why, why_size);
-    }
-    mesh_arena_destroy(&arena);
-    mesh_buf_fini(&value);
-    return err;
-}
-
-typedef struct replayed {
-    uint64_t proven, unproven; /* numbers of command entries that are, and are not, provably committed */
-} replayed;
-
-static void no_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
-{
-    (void)arg;
-    (void)at;
-    (void)msg;
-    (void)answer;
-}
-
-/* Applies the log, waiting for each entry to be durable so that the write queue stays small. */
-static mesh_err apply(store_fsm *fsm, const store_raft_summary *summary, bool cut, replayed *n, char *why,
-                      size_t why_size)
-{
-    mesh_buf row = { 0 };
-    mesh_err err = MESH_OK;
-    for (uint64_t index = fsm->applied + 1; index <= summary->last && err == MESH_OK; index++) {
-        consensus_entry entry;
-        err = consensus_log_read(fsm->kv, index, &row, &entry);
-        if (err == MESH_OK && entry.type == ENTRY_COMMAND) {
-            bool proven = index <= summary->proven;
-            n->proven += proven;
-            n->unproven += !proven;
-            if (proven || !cut) {
-                err = store_fsm_apply(fsm, index, entry.term, entry.payload, no_answer, NULL);
-                err = err == MESH_OK ? store_kv_wait(fsm->kv, fsm->ticket) : err;
-            }
-        }
-        if (err != MESH_OK) {
-            snprintf(why, why_size, "entry %" PRIu64 " of the log, up to %" PRIu64 ", cannot be applied: %s", index,
-                     summary->last, mesh_err_name(err));
-            err = err == MESH_NOT_FOUND ? MESH_CORRUPT : err;
-        }
-    }
-    mesh_buf_fini(&row);
-    return err;
-}
-
-/* Writes the rows of the new Raft group in one batch. The group starts from the highest term that the old replica
- * knew. With a lower term, a returning replica of the old group would ignore the new leader's message that it is no
- * longer a member. */
-static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *summary, store_fsm *fsm)
-{
-    char address[STORE_GROUP_ADDRESS];
-    uint64_t index = mesh_max(fsm->applied, 1); /* if nothing was applied, use entry 1, the configuration */
-    store_consensus_conf founder = { .raft_id = mesh_rand_seed() | 1, .cluster = mesh_conf_str(conf, "cluster.name") };
-    founder.address = store_group_address(node, founder.raft_id, address);
-    store_kv_batch *batch = store_kv_batch_new();
-    Store__AppliedRow applied = STORE__APPLIED_ROW__INIT;
-    mesh_buf value = { 0 };
-    store_key key;
-    applied.index = index;
-    applied.term = summary->term;
-    applied.last_id = fsm->last_id;
-    applied.level = fsm->level;
-    store_key_applied(&key);
-    mesh_wire_pack(&applied, &value);
-    store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&value));
-    consensus_log_clear(fsm->kv, batch);
-    consensus_ahead_put(batch, false);
-    store_consensus_found_put(&founder, index, summary->term, batch);
-    mesh_err err = store_kv_wait(fsm->kv, store_kv_write(fsm->kv, batch, true));
-    mesh_buf_fini(&value);
-    store_kv_batch_destroy(&batch);
-    return err;
-}
+#include "store/refound.h"
 
 static void report_all(const store_salvage_replica *r, const char *node, uint32_t shard,
-                       const store_raft_summary *summary, const replayed *n, uint64_t index)
+                       const store_raft_summary *summary, const store_refounded *n)
 {
     FILE *out = r->report;
     if (out == NULL) {
@@ -135,34 +25,21 @@ static void report_all(const store_salvage_replica *r, const char *node, uint32_
     fprintf(out,
             "founded: the copy is a group of one voter, %s, at entry %" PRIu64
             ". Replace the data of %s with it; the other stores of shard %u must start with empty directories\n",
-            node, index, node, shard);
+            node, n->index, node, shard);
 }
 
 mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_raft_summary *summary,
                               store_kv *kv, char *why, size_t why_size)
 {
     const mesh_node_conf *node = mesh_conf_node(r->conf, self);
-    mesh_stats *stats = store_metrics_new();
-    store_fsm *fsm = NULL;
-    replayed n = { 0 };
+    store_refounded n;
     if (summary->last == 0) {
         snprintf(why, why_size, "this replica had just joined its group and had not received any data yet");
-        mesh_stats_destroy(&stats);
         return MESH_CORRUPT;
     }
-    mesh_err err = store_fsm_new(r->conf, node->shard, kv, stats, &fsm, why, why_size);
-    err = err == MESH_OK ? apply(fsm, summary, r->cut, &n, why, why_size) : err;
-    if (err == MESH_OK) {
-        err = put_group(r->conf, node->name, summary, fsm);
-        if (err != MESH_OK) {
-            snprintf(why, why_size, "the new group cannot be written: %s", mesh_err_name(err));
-        } else if (!summary->alone) {
-            report_all(r, node->name, node->shard, summary, &n, fsm->applied);
-        }
+    mesh_err err = store_refound(r->conf, self, summary, r->cut, kv, &n, why, why_size);
+    if (err == MESH_OK && !summary->alone) {
+        report_all(r, node->name, node->shard, summary, &n);
     }
-    if (fsm != NULL) {
-        store_fsm_destroy(&fsm);
-    }
-    mesh_stats_destroy(&stats);
     return err;
 }

@@ -5,9 +5,6 @@
 #include "store/consensus/consensus.h"
 #include "store/recovery/salvage.h"
 
-/* Reads the applied index from the rows and calls store_consensus_inspect with it. Errors: as
- * store_consensus_inspect. */
-MESH_MUST mesh_err store_salvage_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size);
 /* Applies the provably committed entries and, unless r->cut is set, the rest of the log. Then deletes the log and
  * founds a new group with self as its only voter. Errors: as store_salvage_replay_replica. */
 MESH_MUST mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self,

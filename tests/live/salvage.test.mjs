@@ -181,9 +181,9 @@ async function badInside(kind, part, copy) {
   assert.match(stdout + stderr, new RegExp(`${log.split('/').at(-1)}.*offset`), stdout + stderr);
 }
 
-test('a corrupt record followed by valid ones is rejected by the store and by salvage', async () => {
+// damaged_log.test.mjs covers the Raft log, where the result depends on whether the entry was applied.
+test('a corrupt LevelDB record followed by valid ones is rejected by the store and by salvage', async () => {
   await badInside('.log', 1 / 100, join(cluster.data, 'copy3'));
-  await badInside('.raft', 1 / 2, join(cluster.data, 'copy4'));
 });
 
 test('the intact files contain every acknowledged message, and the cluster shuts down cleanly', async () => {

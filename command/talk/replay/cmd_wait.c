@@ -39,7 +39,7 @@ int cmd_wait_run(int argc, char **argv)
     }
     mesh_loop_signals();
     char why[256];
-    mesh_err err = client_probe(&target, token, seconds * 1000, why, sizeof why);
+    mesh_err err = client_probe(&target, token, seconds * 1000, NULL, why, sizeof why);
     free(token);
     if (err != MESH_OK) {
         fprintf(stderr, "parley: the test message was not delivered through %s:%d: %s\n", target.host, target.port,

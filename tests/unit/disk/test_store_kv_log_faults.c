@@ -8,6 +8,7 @@
 
 #include "mesh/file.h"
 #include "mesh/num.h"
+#include "store/lost_tail.h"
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/shell.h"
 
@@ -157,6 +158,7 @@ TEST(entry_cut_short_by_a_full_disk_is_discarded)
         atomic_store(&disk.room, -1);
         kv = kv_steps_open_ok(path);
         kv_log_steps_expect_range(kv, 1, 1);
+        assert_false(store_lost_tail_noted(kv)); /* a full disk must not make devices resync */
     }
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 2, 2, "fits")), MESH_OK);
     store_kv_close(&kv);

@@ -15,7 +15,7 @@
 #include "tests/fixtures/fixture.h"
 
 static char root[64];
-static const store_kv_options options = { 1u << 20, 4u << 20, 200 };
+static const store_kv_options options = { .write_buffer = 1u << 20, .block_cache = 4u << 20, .max_open_files = 200 };
 static const char stamp[] = "20260101T000000Z";
 
 /* ---- killing the process before file system change number kill_at ---- */

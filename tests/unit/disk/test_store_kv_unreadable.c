@@ -16,7 +16,7 @@
 #define ROW_BYTES 1000
 
 static char root[64];
-static const store_kv_options options = { 1u << 20, 4096, 200 };
+static const store_kv_options options = { .write_buffer = 1u << 20, .block_cache = 4096, .max_open_files = 200 };
 
 static int shell(const char *format, const char *path)
 {

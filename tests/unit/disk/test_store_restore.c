@@ -130,9 +130,11 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
     p.store = mesh_conf_find(p.conf, "store2");
     p.who = mesh_conf_find(p.conf, who);
     store_transfer_conf gives = { .conf = p.conf, .self = p.store, .boot = 3 };
-    store_fetch_conf gets = {
-        .conf = p.conf, .self = p.who, .path = path, .options = { 4u << 20, 4u << 20, 200 }, .seed = 5
-    };
+    store_fetch_conf gets = { .conf = p.conf,
+                              .self = p.who,
+                              .path = path,
+                              .options = { .write_buffer = 4u << 20, .block_cache = 4u << 20, .max_open_files = 200 },
+                              .seed = 5 };
     p.asks = mesh_out_new(mesh_conf_nodes(p.conf));
     p.answers = mesh_out_new(mesh_conf_nodes(p.conf));
     p.arena = mesh_arena_new();

@@ -150,7 +150,7 @@ static store_kv *open_made(const char *store)
 {
     char path[256];
     store_kv *kv;
-    store_kv_options options = { 4u << 20, 4u << 20, 200 };
+    store_kv_options options = { .write_buffer = 4u << 20, .block_cache = 4u << 20, .max_open_files = 200 };
     snprintf(path, sizeof path, "%s/%s", place, store);
     assert_int_equal(store_kv_open(path, &options, &kv, restore_fixture_why, WHY), MESH_OK);
     return kv;

@@ -358,7 +358,8 @@ TEST(salvage_cuts_off_a_corrupt_last_raft_frame)
     assert_non_null(strstr(why, "no valid records follow"));
     assert_int_equal(salvage_replica(store_at(0), false), MESH_OK);
     salvage_fixture_expect_report("cut: ");
-    salvage_fixture_expect_report(" 0 missing\n");
+    salvage_fixture_expect_report(
+        "an unknown number missing (the end of the log is lost; 0 found missing before it)\n");
     char whole[200];
     snprintf(whole, sizeof whole, "%s.whole", store_at(0));
     expect_same_rows(salvage_fixture_at_root("to"), whole);
