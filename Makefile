@@ -78,6 +78,14 @@ $(B)/command/operator/cmd_console.o: command/operator/console.html
 $(B)/edge/openapi/openapi_descriptions.o: $(B)/proto/client_descriptions.h
 $(B)/command/size/costs.o: command/size/costs.json
 
+# The commit that `parley version` and the status commands show. Set it yourself when building outside a Git clone.
+GIT_COMMIT ?= $(if $(wildcard .git),$(shell git rev-parse --short=8 HEAD 2>/dev/null))
+GIT_COMMIT := $(GIT_COMMIT)
+$(B)/command/main.o: private CPPFLAGS += -DGIT_COMMIT='"$(GIT_COMMIT)"'
+$(B)/command/main.o: $(GIT_COMMIT:%=$(B)/commit/%)
+$(GIT_COMMIT:%=$(B)/commit/%):
+	@rm -rf $(@D) && mkdir -p $(@D) && touch $@
+
 $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 	@rm -f $@
 	$(call show,AR) ar rcs $@ $^

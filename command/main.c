@@ -6,7 +6,12 @@
 
 #include "command/node/args.h"
 #include "command/node/suggest.h"
+#include "mesh/commit.h"
 #include "mesh/version.h"
+
+#ifndef GIT_COMMIT /* set by the Makefile if it is known */
+#define GIT_COMMIT ""
+#endif
 
 /* To add a subcommand:
  *   1. Write cmd_<name>.c in one of the three folders, with `int cmd_<name>_run(int argc, char **argv)`. argv[0] is
@@ -27,6 +32,7 @@
         "run a push node; `push keys`, `check`, `why` and `test` set up and debug push notifications")                 \
     GROUP("Monitor and maintain")                                                                                      \
     ROW("status", cmd_status_run, "print the state and key metrics of each node")                                      \
+    ROW("doctor", cmd_doctor_run, "check the settings, keys, disks, clocks and certificates of all nodes")             \
     ROW("cluster", cmd_cluster_run,                                                                                    \
         "show cluster status; drain, add and remove nodes; move slots; run a rolling restart")                         \
     ROW("console", cmd_console_run, "serve a local web dashboard for the cluster")                                     \
@@ -67,7 +73,7 @@ int main_version(int argc, char **argv)
 {
     (void)argc;
     (void)argv;
-    puts("parley " MESH_VERSION);
+    puts(GIT_COMMIT[0] != '\0' ? "parley " MESH_VERSION " (commit " GIT_COMMIT ")" : "parley " MESH_VERSION);
     return 0;
 }
 
@@ -122,6 +128,7 @@ int main(int argc, char **argv)
     /* Create files that only this user can access, because they hold messages, keys and configs. The umask also
      * applies to files that libraries create. */
     (void)umask(077);
+    mesh_commit_set(GIT_COMMIT);
     if (argc < 2) {
         return cmd_args_fail("no command given (run `parley help` for a list)");
     }

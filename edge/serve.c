@@ -16,9 +16,11 @@
 #include "edge/auth/key_files.h"
 #include "edge/auth/password_worker.h"
 #include "edge/common/timezones.h"
+#include "edge/facts.h"
 #include "edge/handler/moderation.h"
 #include "edge/http/http_media.h"
 #include "edge/listener.h"
+#include "edge/media/media_sharing.h"
 #include "edge/media_gc.h"
 #include "edge/moderation_client.h"
 #include "edge/net/tls.h"
@@ -48,9 +50,11 @@ typedef struct serve {
     mesh_ms stop_at;
     edge_reload *reload;
     edge_timezones zones;
-    edge_media *media;       /* NULL if file storage is disabled */
-    edge_media_conns *files; /* NULL unless files are stored in a directory */
-    edge_media_gc *media_gc; /* NULL if file storage is disabled */
+    edge_media *media;           /* NULL if file storage is disabled */
+    edge_media_conns *files;     /* NULL unless files are stored in a directory */
+    edge_media_gc *media_gc;     /* NULL if file storage is disabled */
+    edge_media_sharing *sharing; /* NULL unless files are stored in a directory */
+    size_t max_sockets;
     mesh_loop *loop;
     edge_password_worker *passwords;
     edge_moderation_client *moderation; /* NULL if there is no moderation webhook */
@@ -127,6 +131,13 @@ static void print_stats(void *arg, mesh_buf *out)
     edge_media_conns_print_stats(s->files, s->name, out);
     mesh_hint_socket_print_stats(s->hints, s->name, out);
     mesh_link_print_stats(s->link, s->name, out);
+}
+
+static void print_facts(void *arg, mesh_buf *out)
+{
+    serve *s = arg;
+    edge_facts_print(s->core, s->media, s->max_sockets, out);
+    edge_media_sharing_report(s->sharing, out);
 }
 
 static const char *not_ready_reason(void *arg)
@@ -346,6 +357,7 @@ static void start_files(serve *s)
             .uv = uv, .media = s->media, .release = on_release, .release_arg = s, .check_user = check_uploader
         };
         s->files = edge_media_conns_new(&conf);
+        s->sharing = edge_media_sharing_new(uv, edge_media_get_dir(s->media), s->name);
     }
 }
 
@@ -374,6 +386,7 @@ static mesh_err start_sockets(serve *s)
                                 .origins = mesh_conf_str(s->conf, "edge.origins"),
                                 .http = s->http,
                                 .admin_url = s->admin != NULL ? mesh_admin_url(s->admin) : NULL };
+    s->max_sockets = conf.max_sockets;
     edge_core_set_sockets(s->core, conf.max_sockets);
     mesh_err err = mesh_ip_filter_parse(mesh_conf_str(s->conf, "edge.trusted_proxies"), &conf.proxies);
     assert(err == MESH_OK); /* validated when the config was loaded */
@@ -401,7 +414,7 @@ static void log_unsafe_setting(void *arg, const char *what)
 static mesh_err start(serve *s, mesh_peer self)
 {
     static const mesh_link_handler handler = {
-        .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
+        .message = on_message, .up = on_up, .down = on_down, .stats = print_stats, .facts = print_facts
     };
     edge_key_files_warn(s->conf, log_unsafe_setting, NULL);
     edge_jwt_keys *keys = NULL;
@@ -448,6 +461,7 @@ static void stop(serve *s)
     s->state = SERVE_STOPPED;
     if (s->core) {
         edge_media_gc_destroy(&s->media_gc);
+        edge_media_sharing_destroy(&s->sharing);
         edge_media_conns_destroy(&s->files);
         edge_ws_destroy(&s->ws); /* Close the WebSockets first: they refer to the core and to the listener. */
         edge_listener_destroy(&s->listener);

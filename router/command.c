@@ -65,6 +65,7 @@ static void relay_to_edge(router_command *commands, mesh_peer from, mesh_peer ed
     uint64_t corr = ++commands->last_corr;
     commands->list[corr % ROUTER_COMMANDS_MAX] = (command){ from, edge, msg->corr, corr };
     Mesh__Stats stats = MESH__STATS__INIT;
+    stats.facts = msg->operate->facts;
     MESH_MSG(ask, STATS, stats, &stats);
     MESH_MSG(drain, OPERATE, operate, msg->operate);
     Mesh__Msg *onward = msg->operate->op == MESH__OPERATE_OP__OPERATE_STATS ? &ask : &drain;

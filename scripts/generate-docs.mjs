@@ -31,7 +31,20 @@ const COMMAND_PAGES = [
   {
     file: 'commands-cluster.md',
     title: 'Commands: nodes and clusters',
-    names: ['init', 'config', 'edge', 'router', 'store', 'push', 'status', 'cluster', 'console', 'probe', 'size'],
+    names: [
+      'init',
+      'config',
+      'edge',
+      'router',
+      'store',
+      'push',
+      'status',
+      'doctor',
+      'cluster',
+      'console',
+      'probe',
+      'size',
+    ],
   },
   {
     file: 'commands-data.md',

@@ -18,6 +18,7 @@
 #include "command/node/data.h"
 #include "command/operator/metrics.h"
 #include "command/operator/operator.h"
+#include "command/operator/view.h"
 #include "mesh/alloc.h"
 #include "mesh/loop.h"
 
@@ -152,6 +153,8 @@ static void ask_edges(node_metrics *a)
 
 static int print_all(const node_metrics *a)
 {
+    cmd_view *view = cmd_view_new(a->conf, a->texts);
+    char build[CMD_VIEW_BUILD_SIZE];
     int down = 0;
     for (size_t i = 0; i < mesh_conf_nodes(a->conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(a->conf, (mesh_peer)i);
@@ -161,11 +164,13 @@ static int print_all(const node_metrics *a)
         printf("%-10s %-7s %s", node->name, mesh_role_name(node->role), a->texts[i] ? "up  " : "down");
         if (a->texts[i]) {
             print_metrics(node, a->texts[i]);
+            printf("  version %s", cmd_view_build(cmd_view_node(view, (mesh_peer)i), build));
         } else {
             down++;
         }
         putchar('\n');
     }
+    cmd_view_destroy(&view);
     return down ? 1 : 0;
 }
 

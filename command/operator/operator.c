@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "command/node/args.h"
 #include "command/node/data.h"
@@ -34,8 +35,9 @@ struct cmd_operator {
     mesh_ms opened, polled_at;
     uint64_t round; /* incremented for each poll and each command */
     bool polling;
-    bool *up;     /* whether the link to each node is connected */
-    char **texts; /* metrics text of each node */
+    bool *up;                  /* whether the link to each node is connected */
+    char **texts;              /* metrics text of each node */
+    cmd_operator_facts *facts; /* facts of each node; NULL unless they were requested */
     uint64_t order_corr;
     cmd_operator_response answer;
     const cmd_operator_task *task; /* set while cmd_operator_run is active */
@@ -62,6 +64,7 @@ static void ask_edge(cmd_operator *op, mesh_peer router, size_t edge)
 {
     Mesh__Operate command = MESH__OPERATE__INIT;
     command.op = MESH__OPERATE_OP__OPERATE_STATS;
+    command.facts = op->facts != NULL;
     command.node = (char *)(uintptr_t)mesh_conf_node(op->conf, (mesh_peer)edge)->name;
     MESH_MSG(msg, OPERATE, operate, &command);
     msg.corr = corr_of(op, edge);
@@ -71,6 +74,7 @@ static void ask_edge(cmd_operator *op, mesh_peer router, size_t edge)
 static void ask(cmd_operator *op, mesh_peer peer)
 {
     Mesh__Stats stats = MESH__STATS__INIT;
+    stats.facts = op->facts != NULL;
     MESH_MSG(msg, STATS, stats, &stats);
     msg.corr = corr_of(op, peer);
     mesh_out_put(op->out, peer, &msg);
@@ -81,11 +85,23 @@ static void ask(cmd_operator *op, mesh_peer peer)
     }
 }
 
+static void take_facts(cmd_operator_facts *facts, ProtobufCBinaryData bytes)
+{
+    facts->text = mesh_alloc(bytes.len + 1);
+    if (bytes.len > 0) {
+        memcpy(facts->text, bytes.data, bytes.len);
+    }
+    facts->received = mesh_clock_now().wall;
+}
+
 static void take_text(cmd_operator *op, const Mesh__Msg *msg)
 {
     size_t node = (size_t)(msg->corr & 0xffff) - 1;
     if (op->polling && msg->corr >> 16 == op->round && node < mesh_conf_nodes(op->conf) && op->texts[node] == NULL) {
         op->texts[node] = mesh_strdup(msg->stats_text->text);
+        if (op->facts != NULL) {
+            take_facts(&op->facts[node], msg->stats_text->facts);
+        }
     }
 }
 
@@ -197,6 +213,10 @@ const char *const *cmd_operator_poll(cmd_operator *op)
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         free(op->texts[i]);
         op->texts[i] = NULL;
+        if (op->facts != NULL) {
+            free(op->facts[i].text);
+            op->facts[i] = (cmd_operator_facts){ .asked = mesh_clock_now().wall };
+        }
     }
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         if (op->up[i]) {
@@ -206,6 +226,14 @@ const char *const *cmd_operator_poll(cmd_operator *op)
     drive(op, op->polled_at + CMD_OPERATOR_POLL_TIMEOUT_MS, all_responded);
     op->polling = false;
     return (const char *const *)op->texts;
+}
+
+const cmd_operator_facts *cmd_operator_request_facts(cmd_operator *op)
+{
+    if (op->facts == NULL) {
+        op->facts = mesh_alloc(mesh_conf_nodes(op->conf) * sizeof *op->facts + 1);
+    }
+    return op->facts;
 }
 
 /* ---- commands ---- */
@@ -276,7 +304,7 @@ void cmd_operator_run(cmd_operator *op, const cmd_operator_task *task)
  * need no keys. Returns false after printing an error. */
 static bool open_links(cmd_operator *op, const char *dir, bool local)
 {
-    static const mesh_link_handler handler = { on_message, on_up, on_down, NULL };
+    static const mesh_link_handler handler = { .message = on_message, .up = on_up, .down = on_down };
     mesh_peer self = mesh_conf_find(op->conf, "operator");
     if (self == MESH_NO_PEER || mesh_conf_node(op->conf, self)->role != MESH_OPERATOR) {
         cmd_args_fail("%s/cluster.conf has no operator node", dir);
@@ -351,7 +379,9 @@ void cmd_operator_close(cmd_operator **op_p)
     }
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
         free(op->texts[i]);
+        free(op->facts != NULL ? op->facts[i].text : NULL);
     }
+    free(op->facts);
     mesh_out_destroy(&op->out);
     mesh_conf_destroy(&op->conf);
     free(op->texts);

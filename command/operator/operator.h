@@ -30,6 +30,12 @@ const mesh_conf *cmd_operator_conf(const cmd_operator *op); /* borrowed */
 /* Polls the metrics of every node. Returns an array indexed by node, with NULL for nodes that timed out. The array is
  * valid until the next poll. */
 const char *const *cmd_operator_poll(cmd_operator *op);
+typedef struct cmd_operator_facts {
+    char *text;              /* see mesh/conf/facts.h; NULL if the node did not respond, empty if it is too old */
+    mesh_ms asked, received; /* wall-clock times of this host */
+} cmd_operator_facts;
+/* Makes all later polls also request each node's facts. Returns an array indexed by node, which each poll updates. */
+const cmd_operator_facts *cmd_operator_request_facts(cmd_operator *op);
 /* Sends a command to a node and waits for the response. Commands for an edge are relayed by a router. */
 cmd_operator_response cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp command, const char *node);
 /* Requests a slot's move to `shard`. `leader` is the leader of the shard that currently owns the slot. */

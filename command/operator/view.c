@@ -35,6 +35,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
     n->up = text != NULL;
     if (cmd_metrics_next(&at, "parley_build_info", &sample)) {
         (void)cmd_metrics_label(&sample, "version", n->version, sizeof n->version);
+        (void)cmd_metrics_label(&sample, "commit", n->commit_id, sizeof n->commit_id);
         n->config_differs = strcmp(cmd_metrics_label(&sample, "config", config, sizeof config), sum) != 0;
     }
     n->uptime_s = cmd_metrics_sum(text, "parley_uptime_seconds", NULL);

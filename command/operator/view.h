@@ -19,6 +19,7 @@ typedef struct cmd_node_view {
     const mesh_node_conf *node; /* borrowed from the config */
     bool up;
     char version[32];
+    char commit_id[16]; /* the source commit of its build; empty if unknown */
     uint64_t uptime_s, started_ms;
     uint64_t epoch;      /* epoch of the node's ring */
     bool in_ring;        /* routers only: the router is in the hash ring that the leader of shard 0 maintains */
@@ -61,6 +62,9 @@ const char *cmd_view_problem(const cmd_view *view, size_t i);
 size_t cmd_view_serious(const cmd_view *view);
 
 /* ---- view_print.c ---- */
+#define CMD_VIEW_BUILD_SIZE 48
+/* Formats the version and commit of a node, such as 0.1.0+1a2b3c4d. Returns out. */
+const char *cmd_view_build(const cmd_node_view *node, char out[CMD_VIEW_BUILD_SIZE]);
 void cmd_view_text(const cmd_view *view, mesh_buf *out); /* human-readable summary */
 void cmd_view_json(const cmd_view *view, mesh_buf *out); /* one JSON object on one line */
 

@@ -33,14 +33,34 @@ static const char *admin(const mesh_node_conf *node, char out[MESH_ADMIN_MAX + 1
     return out;
 }
 
+const char *cmd_view_build(const cmd_node_view *n, char out[CMD_VIEW_BUILD_SIZE])
+{
+    snprintf(out, CMD_VIEW_BUILD_SIZE, "%s%s%s", n->version, n->commit_id[0] != '\0' ? "+" : "", n->commit_id);
+    return out;
+}
+
+static void text_verdict(const cmd_view *view, mesh_buf *out)
+{
+    size_t n = cmd_view_problems(view);
+    if (n == 0) {
+        mesh_buf_puts(out, "green: all nodes are up (parley doctor checks their settings, keys and hosts)\n");
+    } else {
+        mesh_buf_printf(out, "red: %zu problem%s\n", n, n == 1 ? "" : "s");
+    }
+    for (size_t i = 0; i < n; i++) {
+        mesh_buf_printf(out, "! %s\n", cmd_view_problem(view, i));
+    }
+}
+
 static void text_node(const cmd_node_view *n, mesh_buf *out)
 {
-    char up[32], shard[16] = "-";
+    char up[32], build[CMD_VIEW_BUILD_SIZE], shard[16] = "-";
     if (n->node->role == MESH_STORE) {
         snprintf(shard, sizeof shard, "%u", n->node->shard);
     }
-    mesh_buf_printf(out, "%-12s %-7s %-5s %-5s %-8s %-8s", n->node->name, mesh_role_name(n->node->role), shard,
-                    n->up ? "up" : "down", n->up ? n->version : "-", n->up ? uptime(n->uptime_s, up) : "-");
+    mesh_buf_printf(out, "%-12s %-7s %-5s %-5s %-14s %-8s", n->node->name, mesh_role_name(n->node->role), shard,
+                    n->up ? "up" : "down", n->up ? cmd_view_build(n, build) : "-",
+                    n->up ? uptime(n->uptime_s, up) : "-");
     if (n->up && n->node->role != MESH_PUSH) {
         mesh_buf_printf(out, " epoch %" PRIu64, n->epoch);
         mesh_buf_puts(out, n->in_ring ? ", in the ring" : n->leader ? ", leader" : "");
@@ -82,7 +102,8 @@ static void text_shard(const cmd_view *view, uint32_t shard, mesh_buf *out)
 
 void cmd_view_text(const cmd_view *view, mesh_buf *out)
 {
-    mesh_buf_printf(out, "%-12s %-7s %-5s %-5s %-8s %-8s\n", "NODE", "ROLE", "SHARD", "STATE", "VERSION", "UPTIME");
+    text_verdict(view, out);
+    mesh_buf_printf(out, "%-12s %-7s %-5s %-5s %-14s %-8s\n", "NODE", "ROLE", "SHARD", "STATE", "VERSION", "UPTIME");
     for (size_t i = 0; i < cmd_view_nodes(view); i++) {
         const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
         if (n->node->role != MESH_OPERATOR) {
@@ -93,9 +114,7 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
         text_shard(view, (uint32_t)i, out);
     }
     mesh_buf_printf(out, "ring: epoch %" PRIu64 "\n", cmd_view_epoch(view));
-    for (size_t i = 0; i < cmd_view_problems(view); i++) {
-        mesh_buf_printf(out, "! %s\n", cmd_view_problem(view, i));
-    }
+    /* Scripts test the last line. */
     mesh_buf_puts(out, cmd_view_problems(view) == 0 ? "green\n" : "");
 }
 
@@ -108,6 +127,7 @@ static void json_node(const cmd_node_view *n, mesh_buf *out)
                     ",\"started_ms\":%" PRIu64 ",\"epoch\":%" PRIu64,
                     n->node->name, mesh_role_name(n->node->role), n->up ? "true" : "false", n->version, n->uptime_s,
                     n->started_ms, n->epoch);
+    mesh_buf_printf(out, ",\"commit\":\"%s\"", n->commit_id);
     if (n->node->role == MESH_ROUTER) {
         mesh_buf_printf(out, ",\"live\":%s", n->in_ring ? "true" : "false");
     }

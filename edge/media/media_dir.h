@@ -2,6 +2,7 @@
  *
  *   <media.dir>/key              signs references and URLs; created by the first edge that starts
  *   <media.dir>/clock            the retention clock (edge/media/media_clock.h)
+ *   <media.dir>/edges/<node>     written for `parley doctor` (edge/media/media_sharing.h)
  *   <media.dir>/3f/<id>          a complete file; 3f is the last two digits of its ID
  *   <media.dir>/3f/<id>.named    the messages that reference it (edge/media/media_usage.h)
  *   <media.dir>/3f/<id>.part-*   an upload in progress

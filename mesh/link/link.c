@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/commit.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -285,10 +286,10 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
     mesh_stats_print(link->stats, node, out);
     mesh_ms uptime = mesh_clock_now().mono - link->began.mono;
     mesh_buf_printf(out,
-                    "# HELP parley_build_info Release version, supported node protocol versions and config checksum.\n"
+                    "# HELP parley_build_info Release, commit, node protocol versions and config checksum.\n"
                     "# TYPE parley_build_info gauge\n"
                     "parley_build_info{node=\"%s\",version=\"%s\",wire_min=\"%d\",wire_max=\"%d\",config=\"%08" PRIx32
-                    "\"} 1\n"
+                    "\",commit=\"%s\"} 1\n"
                     "# HELP parley_log_lost_total Log lines that the process failed to write.\n"
                     "# TYPE parley_log_lost_total counter\n"
                     "parley_log_lost_total{node=\"%s\"} %" PRIu64 "\n"
@@ -298,6 +299,6 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
                     "# HELP parley_uptime_seconds Seconds since the node opened its links.\n"
                     "# TYPE parley_uptime_seconds gauge\n"
                     "parley_uptime_seconds{node=\"%s\"} %" PRId64 "\n",
-                    node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_checksum(link->conf), node,
-                    mesh_log_lost(), node, (int64_t)link->began.wall, node, (int64_t)(uptime / 1000));
+                    node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_checksum(link->conf), mesh_commit(),
+                    node, mesh_log_lost(), node, (int64_t)link->began.wall, node, (int64_t)(uptime / 1000));
 }

@@ -49,6 +49,8 @@ typedef struct mesh_link_handler {
     void (*up)(void *arg, mesh_peer peer, uint64_t boot, mesh_time now);
     void (*down)(void *arg, mesh_peer peer, mesh_time now);
     void (*stats)(void *arg, mesh_buf *out); /* prints all metrics of the node for a Stats request */
+    /* prints the node's facts (mesh/conf/facts.h); if NULL, the link prints those that every node has */
+    void (*facts)(void *arg, mesh_buf *out);
 } mesh_link_handler;
 
 /* Starts the process's ZAP handler and verifies that it rejects a random key. Secret keys are read from

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "mesh/array.h"
+#include "mesh/conf/facts.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
@@ -60,9 +61,21 @@ static long unpack_frame(mesh_link *link, mesh_slice bytes)
     }
 }
 
+static void print_facts(mesh_link *link, mesh_buf *out)
+{
+    if (link->handler.facts != NULL) {
+        link->handler.facts(link->arg, out);
+    } else {
+        mesh_facts_print(link->conf, link->conf, link->node->role, out);
+    }
+}
+
 static void answer_stats(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg *ask)
 {
-    mesh_buf text = { 0 };
+    mesh_buf text = { 0 }, facts = { 0 };
+    if (ask->stats->facts) {
+        print_facts(link, &facts);
+    }
     if (link->handler.stats != NULL) {
         link->handler.stats(link->arg, &text);
     }
@@ -75,10 +88,12 @@ static void answer_stats(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     mesh_buf_put(&text, "", 1);
     Mesh__StatsText answer = MESH__STATS_TEXT__INIT;
     answer.text = (char *)text.data;
+    answer.facts = (ProtobufCBinaryData){ facts.size, facts.data };
     MESH_MSG(msg, STATS_TEXT, stats_text, &answer);
     msg.corr = ask->corr;
     mesh_link_peer_send(link, peer, &msg);
     mesh_buf_fini(&text);
+    mesh_buf_fini(&facts);
 }
 
 /* Handles a link-level message, such as a ping. Returns false for any other message, which belongs to the node's

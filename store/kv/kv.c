@@ -198,6 +198,7 @@ store_kv_counts store_kv_counted(const store_kv *kv)
     pthread_mutex_t *lock = (pthread_mutex_t *)&kv->lock;
     pthread_mutex_lock(lock);
     counts.syncs = kv->syncs;
+    counts.log_sync_us = kv->log_sync_us;
     pthread_mutex_unlock(lock);
     return counts;
 }

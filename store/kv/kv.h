@@ -159,6 +159,7 @@ uint64_t store_kv_free_bytes(store_kv *kv); /* free space on the database's disk
 
 typedef struct store_kv_counts {
     uint64_t rows, row_bytes, syncs, batches, queued_bytes;
+    uint64_t log_sync_us; /* moving average of the time to write and sync a group of log entries */
 } store_kv_counts;
 store_kv_counts store_kv_counted(const store_kv *kv);
 

@@ -93,7 +93,7 @@ struct store_kv {
     uint64_t merge_ms; /* time budget of the purge */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */
-    store_kv_counts counts; /* all counters except syncs */
+    store_kv_counts counts; /* all counters except syncs and log_sync_us */
     int fd;
     pthread_t writer, flusher, compactor;
     /* the Raft log files; used by the writer thread, and by the loop thread only while the writer is idle */
@@ -120,6 +120,7 @@ struct store_kv {
     kv_merge merge;              /* state of the purge of the slots in `merging` */
     kv_slots merging;            /* the slots being purged; immutable while the purge runs */
     uint64_t syncs;
+    uint64_t log_syncs, log_sync_us; /* see store_kv_counts */
     mesh_err error;
 };
 

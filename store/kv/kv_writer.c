@@ -9,8 +9,11 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "mesh/clock.h"
+#include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
+#define SYNCS_AVERAGED 32u
 #define KV_GROUP_BYTES (1024u * 1024) /* limit for one write; larger groups would only add latency */
 
 void store_kv_wake_loop(store_kv *kv)
@@ -63,6 +66,14 @@ static uint64_t take_group(store_kv *kv)
     return last;
 }
 
+/* Adds one write to the moving average. The caller holds the lock. */
+static void record_sync(store_kv *kv, uint64_t us)
+{
+    kv->log_syncs++;
+    uint64_t weight = mesh_min(kv->log_syncs, SYNCS_AVERAGED);
+    kv->log_sync_us = (kv->log_sync_us * (weight - 1) + us) / weight;
+}
+
 static void *writer_main(void *arg)
 {
     store_kv *kv = arg;
@@ -75,11 +86,14 @@ static void *writer_main(void *arg)
         const kv_pending *first = kv->todo;
         uint64_t last = take_group(kv);
         pthread_mutex_unlock(&kv->lock);
+        uint64_t began = mesh_clock_us();
         mesh_err err = write_group(kv->log, first, last);
+        uint64_t us = mesh_clock_us() - began;
         pthread_mutex_lock(&kv->lock);
         if (err == MESH_OK) {
             kv->synced = last;
             kv->syncs++;
+            record_sync(kv, us);
         } else if (kv->error == MESH_OK) {
             kv->error = err;
         }

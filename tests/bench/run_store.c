@@ -219,7 +219,7 @@ static void name_all(alone *a)
 /* Runs for seconds_ms, or until `fill` messages are stored if that is not 0. The result is valid until the next run. */
 static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill)
 {
-    static const mesh_link_handler handler = { on_message, on_up, on_down, NULL };
+    static const mesh_link_handler handler = { .message = on_message, .up = on_up, .down = on_down };
     static turning t;
     t = (turning){ .seconds_ms = seconds_ms };
     alone *a = &t.a;

@@ -298,6 +298,7 @@ test('operator commands run on data with canaries', async () => {
   for (const words of [
     ['cluster', 'status'],
     ['cluster', 'status', '--json'],
+    ['doctor'],
     ['status'],
     ['status', '--metrics'],
     ['push', 'test', '--user', 'cyd'],

@@ -60,6 +60,7 @@ test('status and metrics include the router and the store', async () => {
   ann.stop();
   const status = command('cluster', 'status', '--data', data);
   assert.deepEqual([status.status, status.stdout.trimEnd().split('\n').at(-1)], [0, 'green'], status.stderr);
+  assert.match(command('doctor', '--data', data).stdout, /^0 problems, .*^ok +keys /ms);
   assert.match(command('status', '--data', data).stdout, /^store1 .* up .* messages [1-9]/m);
   assert.match(
     command('status', '--metrics', '--data', data).stdout,

@@ -107,6 +107,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_KV_ROWS, "kv_rows_total", "Rows written"),
     COUNTER(STORE_M_KV_BYTES, "kv_bytes_total", "Bytes of rows written"),
     COUNTER(STORE_M_KV_SYNCS, "kv_syncs_total", "Synced writes"),
+    GAUGE(STORE_M_LOG_SYNC_US, "log_sync_microseconds", "Moving average of the time to write and sync log entries"),
     COUNTER(STORE_M_KV_BATCHES, "kv_batches_total", "Batches queued"),
     GAUGE(STORE_M_KV_QUEUED, "kv_queued_bytes", "Bytes queued for the writer"),
 };
@@ -139,6 +140,7 @@ void store_metrics_kv(mesh_stats *stats, const store_kv *kv)
     mesh_stats_set(stats, STORE_M_KV_ROWS, counts.rows);
     mesh_stats_set(stats, STORE_M_KV_BYTES, counts.row_bytes);
     mesh_stats_set(stats, STORE_M_KV_SYNCS, counts.syncs);
+    mesh_stats_set(stats, STORE_M_LOG_SYNC_US, counts.log_sync_us);
     mesh_stats_set(stats, STORE_M_KV_BATCHES, counts.batches);
     mesh_stats_set(stats, STORE_M_KV_QUEUED, counts.queued_bytes);
 }

@@ -96,6 +96,7 @@ enum store_metric {
     STORE_M_KV_ROWS,
     STORE_M_KV_BYTES,
     STORE_M_KV_SYNCS,
+    STORE_M_LOG_SYNC_US,
     STORE_M_KV_BATCHES,
     STORE_M_KV_QUEUED,
     STORE_METRICS

@@ -47,7 +47,9 @@ static void put_node(world *w, size_t i)
 {
     static const char *const epochs[] = { [MESH_EDGE] = "edge", [MESH_ROUTER] = "router", [MESH_STORE] = "store" };
     const mesh_node_conf *node = mesh_conf_node(w->conf, (mesh_peer)i);
-    line(w, i, "# HELP parley_build_info x\nparley_build_info{node=\"%s\",version=\"0.1.0\",config=\"%08x\"} 1\n",
+    line(w, i,
+         "# HELP parley_build_info "
+         "x\nparley_build_info{node=\"%s\",version=\"0.1.0\",config=\"%08x\",commit=\"1a2b3c4d\"} 1\n",
          node->name, mesh_conf_checksum(w->conf));
     line(w, i, "parley_uptime_seconds{node=\"%s\"} 4000\n", node->name);
     line(w, i, "parley_start_time_ms{node=\"%s\"} %zu\n", node->name, 100 + i);
@@ -149,8 +151,9 @@ TEST(healthy_cluster_is_green)
     assert_int_equal(cmd_view_node(w->view, STORE3)->lag, 1);
     const char *text = text_of(w, cmd_view_text);
     assert_non_null(strstr(text, "shard 0: leader store2, term 3, 3 of 3 voters, 4096 slots\n"));
-    assert_non_null(strstr(text, "\nedge1        edge    -     up    0.1.0    1h 6m    epoch 7\n"));
+    assert_non_null(strstr(text, "\nedge1        edge    -     up    0.1.0+1a2b3c4d 1h 6m    epoch 7\n"));
     assert_non_null(strstr(text, "  store3       voter     last 100  commit 98  applied 98  lag 1\n"));
+    assert_ptr_equal(strstr(text, "green: "), text);
     assert_non_null(strstr(text, "\ngreen\n"));
     text = text_of(w, cmd_view_json);
     assert_non_null(strstr(text, "{\"green\":true,\"epoch\":7,"));
@@ -181,7 +184,8 @@ static void expect(world *w, const char *problem, size_t n)
         fail_msg("%s", text_of(w, cmd_view_text));
     }
     assert_int_equal(cmd_view_serious(w->view), n);
-    assert_null(strstr(text_of(w, cmd_view_text), "\ngreen\n"));
+    assert_memory_equal(text_of(w, cmd_view_text), "red: ", 5);
+    assert_null(strstr(text_of(w, cmd_view_text), "green"));
     assert_non_null(strstr(text_of(w, cmd_view_json), "{\"green\":false,"));
 }
 

@@ -54,7 +54,7 @@ static mesh_ms looped_turn(void *arg, mesh_time now)
 static void *looped_run(void *arg)
 {
     looped *l = arg;
-    const mesh_link_handler h = { echo, kick, NULL, NULL };
+    const mesh_link_handler h = { .message = echo, .up = kick };
     l->n.out = mesh_out_new(N_NODES);
     mesh_err err = mesh_link_new(l->loop, l->conf, l->self, 1 + l->self, &h, l, &l->n.link);
     if (err == MESH_OK) {

@@ -1,0 +1,241 @@
+/* The checks of `parley doctor` that compare nodes with each other: settings, key files and the media directory. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "command/operator/doctor/diagnosis.h"
+#include "mesh/num.h"
+
+#define NAMES_SHOWN 4  /* node names per value */
+#define VALUES_SHOWN 4 /* values per finding */
+
+typedef struct fact {
+    mesh_slice name, value; /* the name is without its prefix */
+    size_t node;
+} fact;
+
+static int compare_text(mesh_slice a, mesh_slice b)
+{
+    int order = memcmp(a.data, b.data, mesh_min(a.size, b.size));
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+static int compare_facts(const void *left, const void *right)
+{
+    const fact *a = left, *b = right;
+    int order = compare_text(a->name, b->name);
+    order = order != 0 ? order : compare_text(a->value, b->value);
+    return order != 0 ? order : (a->node > b->node) - (a->node < b->node);
+}
+
+/* Returns the facts of all nodes whose names start with `prefix`, sorted by name and value. The caller frees them. */
+static fact *collect(const cmd_diagnosis *d, const char *prefix, size_t *n_p)
+{
+    mesh_buf all = { 0 };
+    size_t skip = strlen(prefix);
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        const char *line = d->in->facts[i].text, *end;
+        for (; line != NULL && (end = strchr(line, '\n')) != NULL; line = end + 1) {
+            const char *equals = memchr(line, '=', (size_t)(end - line));
+            if (equals != NULL && strncmp(line, prefix, skip) == 0) {
+                fact f = { { (const uint8_t *)line + skip, (size_t)(equals - line) - skip },
+                           { (const uint8_t *)equals + 1, (size_t)(end - equals) - 1 },
+                           i };
+                mesh_buf_put(&all, &f, sizeof f);
+            }
+        }
+    }
+    *n_p = all.size / sizeof(fact);
+    if (*n_p > 0) {
+        qsort(all.data, *n_p, sizeof(fact), compare_facts);
+    }
+    return (fact *)(void *)all.data;
+}
+
+/* Returns the number of facts from facts[0] on that have its name, and also its value if `by_value` is set. */
+static size_t run_length(const fact *facts, size_t n, bool by_value)
+{
+    size_t i = 1;
+    while (i < n && compare_text(facts[i].name, facts[0].name) == 0 &&
+           (!by_value || compare_text(facts[i].value, facts[0].value) == 0)) {
+        i++;
+    }
+    return i;
+}
+
+/* Appends the name of node number `index` in a list of `n`. */
+static void put_name(const char *name, size_t index, size_t n, mesh_buf *out)
+{
+    if (index < NAMES_SHOWN) {
+        mesh_buf_printf(out, "%s%s", index > 0 ? ", " : "", name);
+    } else if (index == NAMES_SHOWN) {
+        mesh_buf_printf(out, " and %zu more", n - NAMES_SHOWN);
+    }
+}
+
+static void put_nodes(const cmd_diagnosis *d, const fact *facts, size_t n, mesh_buf *out)
+{
+    for (size_t i = 0; i < n; i++) {
+        put_name(cmd_diagnosis_node(d, facts[i].node), i, n, out);
+    }
+}
+
+/* Reports facts of one name that have several values. */
+static void report_difference(cmd_diagnosis *d, const fact *facts, size_t n, const char *advice)
+{
+    mesh_buf text = { 0 };
+    size_t at = 0;
+    for (size_t shown = 0; at < n && shown < VALUES_SHOWN; shown++) {
+        size_t same = run_length(facts + at, n - at, true);
+        mesh_buf_printf(&text, "%s'%.*s' on ", at > 0 ? "; " : "", (int)facts[at].value.size, facts[at].value.data);
+        put_nodes(d, facts + at, same, &text);
+        at += same;
+    }
+    cmd_diagnosis_add(d, CMD_PROBLEM, "%.*s differs: %.*s%s. %s", (int)facts->name.size, facts->name.data,
+                      (int)text.size, text.data, at < n ? "; and other values" : "", advice);
+    mesh_buf_fini(&text);
+}
+
+static void report_differences(cmd_diagnosis *d, const char *prefix, const char *advice)
+{
+    size_t n;
+    fact *facts = collect(d, prefix, &n);
+    for (size_t at = 0, named; at < n; at += named) {
+        named = run_length(facts + at, n - at, false);
+        if (run_length(facts + at, named, true) < named) {
+            report_difference(d, facts + at, named, advice);
+        }
+    }
+    free(facts);
+}
+
+void cmd_check_settings(cmd_diagnosis *d)
+{
+    report_differences(d, "setting.", "Correct the config or the environment, and restart the nodes that differ.");
+}
+
+/* ---- key files ---- */
+
+static void report_unusable(cmd_diagnosis *d)
+{
+    size_t n;
+    fact *facts = collect(d, "unusable.", &n);
+    for (size_t at = 0, same; at < n; at += same) {
+        const fact *f = facts + at;
+        mesh_buf nodes = { 0 };
+        same = run_length(f, n - at, true);
+        put_nodes(d, f, same, &nodes);
+        cmd_diagnosis_add(d, CMD_PROBLEM, "%.*s cannot use %.*s: %.*s", (int)nodes.size, nodes.data, (int)f->name.size,
+                          f->name.data, (int)f->value.size, f->value.data);
+        mesh_buf_fini(&nodes);
+    }
+    free(facts);
+}
+
+static void check_token_key(cmd_diagnosis *d)
+{
+    char own[CMD_FACT_SIZE], loaded[CMD_FACT_SIZE], file[CMD_FACT_SIZE];
+    bool any_loaded = false, own_loaded = false;
+    (void)cmd_diagnosis_text(d->in->own_facts, "file.edge.token_key_file", own);
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        if (cmd_diagnosis_text(d->in->facts[i].text, "token_key", loaded)[0] == '\0') {
+            continue;
+        }
+        any_loaded = true;
+        own_loaded = own_loaded || strcmp(own, loaded) == 0;
+        if (cmd_diagnosis_text(d->in->facts[i].text, "file.edge.token_key_file", file)[0] != '\0' &&
+            strcmp(file, loaded) != 0) {
+            cmd_diagnosis_add(
+                d, CMD_PROBLEM,
+                "%s uses the token key '%s', but its edge.token_key_file now holds '%s'. Reload the edge.",
+                cmd_diagnosis_node(d, i), loaded, file);
+        }
+    }
+    if (any_loaded && !own_loaded && own[0] != '\0' && strcmp(own, "missing") != 0) {
+        cmd_diagnosis_add(d, CMD_WARNING,
+                          "no edge uses the token key of this host ('%s'), with which `parley token` signs", own);
+    }
+}
+
+void cmd_check_keys(cmd_diagnosis *d)
+{
+    report_unusable(d);
+    report_differences(d, "file.", "Copy the correct file to every host.");
+    check_token_key(d);
+}
+
+/* ---- the media directory ---- */
+
+static bool has(const cmd_diagnosis_input *in, size_t node, const char *name)
+{
+    return cmd_diagnosis_find(in->facts[node].text, name) != NULL;
+}
+
+/* Returns true if `writer` has completed a test, and its marker is not in `sees`, the markers that an edge found. */
+static bool misses(const cmd_diagnosis_input *in, const char *sees, size_t writer)
+{
+    const char *marker = cmd_diagnosis_find(in->facts[writer].text, "media_marker");
+    return marker != NULL && has(in, writer, "media_sees") &&
+           memmem(sees, strcspn(sees, "\n"), marker, strcspn(marker, "\n")) == NULL;
+}
+
+static size_t count_missed(const cmd_diagnosis_input *in, size_t reader)
+{
+    const char *sees = cmd_diagnosis_find(in->facts[reader].text, "media_sees");
+    size_t n = 0;
+    for (size_t i = 0; sees != NULL && i < mesh_conf_nodes(in->conf); i++) {
+        n += misses(in, sees, i);
+    }
+    return n;
+}
+
+bool cmd_diagnosis_is_complete(const cmd_diagnosis_input *in)
+{
+    for (size_t i = 0; i < mesh_conf_nodes(in->conf); i++) {
+        if (has(in, i, "media_marker") && (!has(in, i, "media_sees") || count_missed(in, i) > 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void report_unshared(cmd_diagnosis *d, size_t reader, size_t missed)
+{
+    const char *sees = cmd_diagnosis_find(d->in->facts[reader].text, "media_sees");
+    mesh_buf names = { 0 };
+    for (size_t i = 0, index = 0; i < d->n_nodes; i++) {
+        if (misses(d->in, sees, i)) {
+            put_name(cmd_diagnosis_node(d, i), index++, missed, &names);
+        }
+    }
+    cmd_diagnosis_add(d, CMD_PROBLEM,
+                      "%s does not see the files that %.*s wrote to media.dir. Mount one shared file system on all "
+                      "edge hosts and restart the edges, or use S3.",
+                      cmd_diagnosis_node(d, reader), (int)names.size, names.data);
+    mesh_buf_fini(&names);
+}
+
+void cmd_check_media(cmd_diagnosis *d)
+{
+    size_t edges = 0, passed = 0;
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        char error[CMD_FACT_SIZE];
+        if (!has(d->in, i, "media_marker")) {
+            continue;
+        }
+        size_t missed = count_missed(d->in, i);
+        edges++;
+        if (cmd_diagnosis_text(d->in->facts[i].text, "media_error", error)[0] != '\0') {
+            cmd_diagnosis_add(d, CMD_PROBLEM, "%s cannot write to media.dir: %s", cmd_diagnosis_node(d, i), error);
+        } else if (!has(d->in, i, "media_sees")) {
+            cmd_diagnosis_add(d, CMD_PROBLEM, "the media.dir of %s does not respond", cmd_diagnosis_node(d, i));
+        } else if (missed > 0) {
+            report_unshared(d, i, missed);
+        } else {
+            passed++;
+        }
+    }
+    if (passed == edges) {
+        cmd_diagnosis_add(d, CMD_OK, "%s",
+                          edges > 0 ? "all edges write to the same media.dir" : "no edge uses a media.dir");
+    }
+}

@@ -1,0 +1,62 @@
+/* `parley doctor`: collects the facts of all nodes and prints the diagnosis. */
+#include <stdio.h>
+
+#include "command/node/args.h"
+#include "command/operator/doctor/diagnosis.h"
+#include "mesh/conf/facts.h"
+#include "mesh/loop.h"
+
+/* An edge tests its media directory in the background, and reports the result in the next poll. The first poll may
+ * therefore return the result of an earlier command. */
+#define POLLS_MIN 2
+#define POLLS_MAX 5
+#define FIRST_PAUSE_MS 100 /* doubles after each poll */
+
+static cmd_severity diagnose(cmd_operator *op, bool json)
+{
+    mesh_buf own = { 0 }, report = { 0 };
+    cmd_diagnosis_input in = { .conf = cmd_operator_conf(op), .facts = cmd_operator_request_facts(op) };
+    mesh_facts_print(in.conf, in.conf, MESH_EDGE, &own);
+    mesh_buf_put(&own, "", 1);
+    in.own_facts = (const char *)own.data;
+    in.metrics = cmd_operator_poll(op);
+    for (int polls = 1; polls < POLLS_MIN || (polls < POLLS_MAX && !cmd_diagnosis_is_complete(&in)); polls++) {
+        cmd_operator_sleep(op, FIRST_PAUSE_MS << (polls - 1));
+        in.metrics = cmd_operator_poll(op);
+    }
+    cmd_severity worst = CMD_PROBLEM;
+    if (!mesh_loop_stopping()) {
+        worst = cmd_diagnosis_run(&in, json, &report);
+        (void)fwrite(report.data, 1, report.size, stdout);
+    }
+    mesh_buf_fini(&report);
+    mesh_buf_fini(&own);
+    return worst;
+}
+
+int cmd_doctor_run(int argc, char **argv)
+{
+    const char *dir = "data", *json = NULL, *strict = NULL;
+    const cmd_option options[] = {
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "json", NULL, "print the findings as JSON", &json },
+        { "strict", NULL, "also exit with status 1 if there is a warning", &strict },
+        { NULL, NULL, NULL, NULL },
+    };
+    const cmd_args args = {
+        .usage = "parley doctor [options]",
+        .about = "Checks every running node for differing settings and keys, unreadable key files, an unshared media\n"
+                 "directory, low file limits, slow disks, clock skew and expiring certificates.\n"
+                 "Exits with status 1 if it finds a problem.",
+        .options = options,
+    };
+    int code;
+    if (cmd_args_parse(&args, argc, argv, &code) < 0) {
+        return code;
+    }
+    mesh_loop_signals();
+    cmd_operator *op = cmd_operator_open(dir);
+    code = op == NULL || diagnose(op, json != NULL) >= (strict != NULL ? CMD_WARNING : CMD_PROBLEM);
+    cmd_operator_close(&op);
+    return code;
+}

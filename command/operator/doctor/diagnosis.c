@@ -1,0 +1,171 @@
+/* Runs the checks of `parley doctor` and formats their findings. */
+#include "command/operator/doctor/diagnosis.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "command/operator/view.h"
+#include "mesh/num.h"
+
+#define FINDING_SIZE 4096
+
+/* ---- facts ---- */
+
+const char *cmd_diagnosis_find(const char *facts, const char *name)
+{
+    size_t n = strlen(name);
+    for (const char *line = facts; line != NULL && *line != '\0';) {
+        if (strncmp(line, name, n) == 0 && line[n] == '=') {
+            return line + n + 1;
+        }
+        line = strchr(line, '\n');
+        line = line != NULL ? line + 1 : NULL;
+    }
+    return NULL;
+}
+
+const char *cmd_diagnosis_text(const char *facts, const char *name, char out[CMD_FACT_SIZE])
+{
+    const char *value = cmd_diagnosis_find(facts, name);
+    value = value != NULL ? value : "";
+    snprintf(out, CMD_FACT_SIZE, "%.*s", (int)strcspn(value, "\n"), value);
+    return out;
+}
+
+int64_t cmd_diagnosis_number(const char *facts, const char *name)
+{
+    char text[CMD_FACT_SIZE];
+    return (int64_t)mesh_min(strtoull(cmd_diagnosis_text(facts, name, text), NULL, 10), 1ull << 53);
+}
+
+const char *cmd_diagnosis_node(const cmd_diagnosis *d, size_t node)
+{
+    return mesh_conf_node(d->in->conf, (mesh_peer)node)->name;
+}
+
+/* ---- findings ---- */
+
+static const char *const severity_names[CMD_SEVERITIES] = { "ok", "warning", "problem" };
+
+/* The text contains values from other nodes, so control characters must not reach the terminal. */
+static void put_escaped(const char *text, bool json, mesh_buf *out)
+{
+    for (const char *p = text; *p != '\0'; p++) {
+        mesh_buf_puts(out, json && (*p == '"' || *p == '\\') ? "\\" : "");
+        mesh_buf_put(out, (unsigned char)*p < ' ' || *p == 0x7f ? "?" : p, 1);
+    }
+}
+
+void cmd_diagnosis_add(cmd_diagnosis *d, cmd_severity severity, const char *format, ...)
+{
+    char text[FINDING_SIZE];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    mesh_buf *out = &d->findings[severity];
+    if (d->json) {
+        mesh_buf_printf(out, "{\"severity\":\"%s\",\"check\":\"%s\",\"text\":\"", severity_names[severity], d->check);
+    } else {
+        mesh_buf_printf(out, "%-8s %-13s", severity_names[severity], d->check);
+    }
+    put_escaped(text, d->json, out);
+    mesh_buf_puts(out, d->json ? "\"}," : "\n");
+    d->counts[severity]++;
+}
+
+/* ---- checks ---- */
+
+static void check_cluster(cmd_diagnosis *d)
+{
+    cmd_view *view = cmd_view_new(d->in->conf, d->in->metrics);
+    const cmd_node_view *first = NULL, *other = NULL;
+    for (size_t i = 0; i < cmd_view_problems(view); i++) {
+        cmd_diagnosis_add(d, CMD_PROBLEM, "%s", cmd_view_problem(view, i));
+    }
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
+        if (!n->up) {
+            continue;
+        }
+        first = first != NULL ? first : n;
+        if (strcmp(n->version, first->version) != 0 || strcmp(n->commit_id, first->commit_id) != 0) {
+            other = n;
+        }
+        if (cmd_diagnosis_find(d->in->facts[i].text, "clock_ms") == NULL) {
+            cmd_diagnosis_add(d, CMD_WARNING, "%s was not checked, because it or a router runs an older version",
+                              n->node->name);
+        }
+    }
+    if (other != NULL) {
+        char a[CMD_VIEW_BUILD_SIZE], b[CMD_VIEW_BUILD_SIZE];
+        cmd_diagnosis_add(d, CMD_WARNING, "%s runs %s, but %s runs %s. Finish the upgrade.", first->node->name,
+                          cmd_view_build(first, a), other->node->name, cmd_view_build(other, b));
+    }
+    cmd_view_destroy(&view);
+}
+
+static const struct {
+    const char *name;
+    void (*run)(cmd_diagnosis *d);
+    const char *passed; /* shown if the check adds no finding; NULL if it reports its own success */
+} checks[] = {
+    { "cluster", check_cluster, "all nodes are up and run the same version" },
+    { "settings", cmd_check_settings, "the nodes agree on their settings" },
+    { "keys", cmd_check_keys, "the key files are readable and equal on all nodes that use them" },
+    { "media", cmd_check_media, NULL },
+    { "file limits", cmd_check_file_limits, "every node can open enough files" },
+    { "fsync", cmd_check_fsync, NULL },
+    { "clocks", cmd_check_clocks, NULL },
+    { "certificates", cmd_check_certificates, NULL },
+};
+
+static size_t findings(const cmd_diagnosis *d)
+{
+    return d->counts[CMD_OK] + d->counts[CMD_WARNING] + d->counts[CMD_PROBLEM];
+}
+
+static void print_report(const cmd_diagnosis *d, mesh_buf *out)
+{
+    size_t problems = d->counts[CMD_PROBLEM], warnings = d->counts[CMD_WARNING];
+    if (d->json) {
+        mesh_buf_printf(out, "{\"problems\":%zu,\"warnings\":%zu,\"findings\":[", problems, warnings);
+    } else {
+        mesh_buf_printf(out, "%zu problem%s, %zu warning%s\n", problems, problems == 1 ? "" : "s", warnings,
+                        warnings == 1 ? "" : "s");
+    }
+    for (int severity = CMD_PROBLEM; severity >= CMD_OK; severity--) {
+        if (d->counts[severity] > 0) {
+            mesh_buf_put(out, d->findings[severity].data, d->findings[severity].size);
+        }
+    }
+    if (d->json) {
+        out->size--; /* the comma after the last finding; the cluster check always adds one */
+        mesh_buf_puts(out, "]}\n");
+    }
+}
+
+cmd_severity cmd_diagnosis_run(const cmd_diagnosis_input *in, bool json, mesh_buf *out)
+{
+    cmd_diagnosis d = { .in = in, .n_nodes = mesh_conf_nodes(in->conf), .json = json };
+    bool any_facts = false;
+    for (size_t i = 0; i < d.n_nodes; i++) {
+        any_facts = any_facts || cmd_diagnosis_find(in->facts[i].text, "clock_ms") != NULL;
+    }
+    /* Without facts, only the first check has anything to examine. */
+    for (size_t i = 0; i < (any_facts ? sizeof checks / sizeof *checks : 1); i++) {
+        size_t before = findings(&d);
+        d.check = checks[i].name;
+        checks[i].run(&d);
+        if (findings(&d) == before && checks[i].passed != NULL) {
+            cmd_diagnosis_add(&d, CMD_OK, "%s", checks[i].passed);
+        }
+    }
+    print_report(&d, out);
+    for (size_t i = 0; i < CMD_SEVERITIES; i++) {
+        mesh_buf_fini(&d.findings[i]);
+    }
+    return d.counts[CMD_PROBLEM] > 0 ? CMD_PROBLEM : d.counts[CMD_WARNING] > 0 ? CMD_WARNING : CMD_OK;
+}

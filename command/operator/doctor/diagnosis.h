@@ -1,0 +1,62 @@
+/* The checks of `parley doctor`. They evaluate the metrics and facts (mesh/conf/facts.h) of all nodes, and perform no
+ * I/O. docs/operations/doctor.md describes each check. */
+#ifndef CMD_DIAGNOSIS_H
+#define CMD_DIAGNOSIS_H
+
+#include "command/operator/operator.h"
+#include "mesh/buf.h"
+
+#define CMD_DIAGNOSIS_SYNC_WARN_MS 25
+#define CMD_DIAGNOSIS_SKEW_WARN_MS 1000
+#define CMD_DIAGNOSIS_SKEW_FAIL_MS 30000 /* half of the largest edge.token_skew_s */
+#define CMD_DIAGNOSIS_CERTIFICATE_WARN_DAYS 14
+
+typedef struct cmd_diagnosis_input {
+    const mesh_conf *conf;
+    const char *const *metrics;      /* indexed by node; NULL for a node that did not respond */
+    const cmd_operator_facts *facts; /* indexed by node */
+    const char *own_facts;           /* what an edge would report with the files of this host */
+} cmd_diagnosis_input;
+
+typedef enum cmd_severity { CMD_OK, CMD_WARNING, CMD_PROBLEM, CMD_SEVERITIES } cmd_severity;
+
+typedef struct cmd_diagnosis {
+    const cmd_diagnosis_input *in;
+    size_t n_nodes;
+    bool json;
+    const char *check; /* name of the running check */
+    size_t counts[CMD_SEVERITIES];
+    mesh_buf findings[CMD_SEVERITIES]; /* formatted */
+} cmd_diagnosis;
+
+/* Runs all checks and appends the report as text or as one line of JSON. Returns the highest severity. */
+cmd_severity cmd_diagnosis_run(const cmd_diagnosis_input *in, bool json, mesh_buf *out);
+/* Returns true if another poll cannot improve the result: every edge with a media.dir sees the markers of all others.
+ */
+bool cmd_diagnosis_is_complete(const cmd_diagnosis_input *in);
+
+/* ---- for the checks ---- */
+
+#define CMD_FACT_SIZE (MESH_SETTING_MAX + 128)
+
+void cmd_diagnosis_add(cmd_diagnosis *d, cmd_severity severity, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+const char *cmd_diagnosis_node(const cmd_diagnosis *d, size_t node); /* the node's name */
+/* Returns the value of a fact, which ends at a newline, or NULL if it is absent. `facts` may be NULL. */
+const char *cmd_diagnosis_find(const char *facts, const char *name);
+/* Copies the value of a fact to `out` and returns `out`. An absent fact is empty. */
+const char *cmd_diagnosis_text(const char *facts, const char *name, char out[CMD_FACT_SIZE]);
+/* Returns the value of a numeric fact, limited to 0 .. 2^53. An absent fact is 0. */
+int64_t cmd_diagnosis_number(const char *facts, const char *name);
+
+/* check_agreement.c */
+void cmd_check_settings(cmd_diagnosis *d);
+void cmd_check_keys(cmd_diagnosis *d);
+void cmd_check_media(cmd_diagnosis *d);
+/* check_hosts.c */
+void cmd_check_file_limits(cmd_diagnosis *d);
+void cmd_check_fsync(cmd_diagnosis *d);
+void cmd_check_clocks(cmd_diagnosis *d);
+void cmd_check_certificates(cmd_diagnosis *d);
+
+#endif

@@ -1,0 +1,26 @@
+/* Facts: what a node reports about its settings, files and host to `parley doctor`. They are sent only over node links,
+ * and contain fingerprints instead of secrets. Each fact is a line NAME=VALUE:
+ *
+ *   setting.NAME      a value that must be equal on all nodes that report it
+ *   file.NAME         the fingerprint of a file that must be equal on all nodes that report it, or "missing"
+ *   unusable.NAME     the path of a file that the node needs and cannot use, and the reason
+ *   clock_ms          the node's Unix time
+ *   files_limit       the process's limit on open files
+ *   files_needed      the limit that the node needs, apart from client sockets
+ *
+ * Edges add further facts (edge/facts.h). A reader ignores the names that it does not know. */
+#ifndef MESH_FACTS_H
+#define MESH_FACTS_H
+
+#include "mesh/buf.h"
+#include "mesh/conf/conf.h"
+
+#define MESH_FACTS_FINGERPRINT 9 /* 8 hex digits and a NUL */
+
+/* Appends the facts of a node with this role. `reloaded` is the config that the node last read on SIGHUP, or `conf`.
+ * Reads the node's key files. */
+void mesh_facts_print(const mesh_conf *conf, const mesh_conf *reloaded, mesh_role role, mesh_buf *out);
+/* Writes a short hash of `bytes` without trailing white space to `out`, and returns `out`. */
+const char *mesh_facts_fingerprint(mesh_slice bytes, char out[MESH_FACTS_FINGERPRINT]);
+
+#endif
