@@ -164,7 +164,7 @@ static mesh_err visit(scanner *s)
     store_kv_iter *it = advance(s);
     mesh_slice key = it != NULL ? store_kv_iter_key(it) : (mesh_slice){ 0 };
     uint32_t slot = key.size > STORE_KEY_SLOT ? (uint32_t)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
-    if (slot != scan->slot) {
+    if (slot == MESH_SLOTS || slot != scan->slot) {
         skip_to(s, slot);
         return MESH_OK;
     }

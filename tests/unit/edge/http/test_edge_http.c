@@ -184,7 +184,7 @@ TEST(every_line_of_a_head_must_end_with_crlf)
     for (size_t i = 0; i < size; i++) {
         /* Remove one CR or LF, and parse the result with and without an extra empty line. */
         if (good[i] == '\r' || good[i] == '\n') {
-            char bad[sizeof good + 4];
+            char bad[2 * sizeof good + 4];
             snprintf(bad, sizeof bad, "%.*s%s\r\n\r\n", (int)i, good, good + i + 1);
             malformed(bad, strlen(bad));
             malformed(bad, strlen(bad) - 4);
