@@ -21,6 +21,8 @@
 #define COMMANDS(GROUP, ROW)                                                                                           \
     GROUP("Set up")                                                                                                    \
     ROW("init", cmd_init_run, "create the config and keys of a new cluster")                                           \
+    ROW("bundle", cmd_bundle_run, "update the bundle of each host after a change to the config or the keys")           \
+    ROW("install", cmd_install_run, "install a host's bundle, and start its nodes under systemd")                      \
     ROW("config", cmd_config_run, "validate a config file, or print its settings, its nodes or the defaults")          \
     ROW("size", cmd_size_run, "calculate the nodes, machines, memory, disk and network that a workload needs")         \
     GROUP("Run")                                                                                                       \

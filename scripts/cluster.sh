@@ -17,9 +17,10 @@ usage: scripts/cluster.sh COMMAND [options]
   roll          restart all nodes one at a time, waiting for the cluster to become healthy after each
   load [ARGS]   run `parley load ARGS` against the cluster; the default scenario is mix
 options (defaults in parentheses):
-         --edges N (2)  --routers N (2)  --shards N (1)  --replicas N (1)  --push N (0)
+         --edges N (2)  --routers N (2)  --shards N (1)  --replicas N (1)  --push N (1)
          --data DIR (./data)  --port P (8080)  --no-build
 --replicas is the number of stores per shard: 1, 3 or 5. Stores are numbered store1, store2 ... in shard order.
+A new cluster stores uploaded files in DIR/media.
 EOT
 }
 
@@ -123,6 +124,13 @@ stores_in_words() {
     else
         echo "$n stores ($shards $([ "$shards" -eq 1 ] && echo shard || echo shards) of $(replicas_of_conf | sed "s:,:, :g"))"
     fi
+}
+
+extras_in_words() {
+    local n files
+    n=$(nodes push | wc -l)
+    files=$("$parley" config get "$conf" media.dir)$("$parley" config get "$conf" media.s3_url)
+    echo "$n push $([ "$n" -eq 1 ] && echo node || echo nodes), $([ -n "$files" ] || echo 'no ')file storage"
 }
 
 role_of() {
@@ -252,10 +260,10 @@ up() {
     fi
     [ -x "$parley" ] || die "$parley is not built: run make"
     if [ ! -e "$conf" ]; then
-        edges=${edges:-2} routers=${routers:-2} shards=${shards:-1} replicas=${replicas:-1} push=${push:-0} port=${port:-8080}
+        edges=${edges:-2} routers=${routers:-2} shards=${shards:-1} replicas=${replicas:-1} push=${push:-1} port=${port:-8080}
         need_ports_of_plan
         "$parley" init --data "$data" --edges "$edges" --routers "$routers" --shards "$shards" --replicas "$replicas" \
-            --push "$push" --port "$port"
+            --push "$push" --media media --port "$port"
         read_conf
     else
         read_conf
@@ -281,7 +289,7 @@ up() {
     ann=$("$parley" token ann --name Ann --once --data "$data")
     bob=$("$parley" token bob --name Bob --once --data "$data")
     cat <<EOT
-parley is up: $(nodes edge | wc -l) edges on port $port, $(nodes router | wc -l) routers, $(stores_in_words); data in $data
+parley is up: $(nodes edge | wc -l) edges on port $port, $(nodes router | wc -l) routers, $(stores_in_words), $(extras_in_words); data in $data
 
   open  http://127.0.0.1:$port/
 

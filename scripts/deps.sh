@@ -36,6 +36,7 @@ test_packages=(
 )
 long_packages=(
     valgrind
+    systemd                                    # `parley install`
     firefox-esr webkit2gtk-driver xvfb locales # web app tests in Firefox and WebKit
 )
 peer_packages=(

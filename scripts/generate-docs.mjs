@@ -28,23 +28,11 @@ const SETTING_PAGES = [
  * @type {Page[]}
  */
 const COMMAND_PAGES = [
+  { file: 'commands-setup.md', title: 'Commands: setup', names: ['init', 'bundle', 'install', 'config'] },
   {
     file: 'commands-cluster.md',
     title: 'Commands: nodes and clusters',
-    names: [
-      'init',
-      'config',
-      'edge',
-      'router',
-      'store',
-      'push',
-      'status',
-      'doctor',
-      'cluster',
-      'console',
-      'probe',
-      'size',
-    ],
+    names: ['edge', 'router', 'store', 'push', 'status', 'cluster', 'doctor', 'console', 'probe', 'size'],
   },
   {
     file: 'commands-data.md',

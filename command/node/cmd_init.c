@@ -1,16 +1,81 @@
 /* `parley init`: parses the size of a new cluster and creates its data directory (see data.c). */
 
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "command/node/args.h"
+#include "command/node/bundle.h"
 #include "command/node/data.h"
+#include "command/node/paths.h"
 
 #define SHARDS_MAX 16
+
+/* Returns the default size of a cluster on n hosts. n is 0 without --hosts. */
+static cmd_data_plan default_size(unsigned n)
+{
+    if (n == 0) {
+        return (cmd_data_plan){ .edges = 2, .routers = 2, .shards = 1, .replicas = 1 };
+    }
+    unsigned shards = n < 3 ? 1 : n / 3;
+    return (cmd_data_plan){ .edges = n,
+                            .routers = n,
+                            .shards = shards < SHARDS_MAX ? shards : SHARDS_MAX,
+                            .replicas = n < 3 ? 1 : 3,
+                            .push = n < 2 ? 1 : 2 };
+}
+
+static bool check_plan(const cmd_data_plan *plan)
+{
+    if (plan->media != NULL) {
+        mesh_conf *conf = mesh_conf_new();
+        bool valid = mesh_conf_set(conf, "media.dir", plan->media) == MESH_OK && strchr(plan->media, '"') == NULL;
+        mesh_conf_destroy(&conf);
+        if (!valid) {
+            cmd_args_fail("--media must have at most %d bytes, without control characters or double quotes",
+                          MESH_SETTING_MAX);
+            return false;
+        }
+        if (plan->layout != NULL && plan->media[0] != '/') {
+            cmd_args_fail("with --hosts, --media must be the absolute path of a directory that all hosts share");
+            return false;
+        }
+    }
+    return plan->layout == NULL || cmd_layout_check(plan->layout, plan->shards, plan->replicas);
+}
+
+static void print_next_steps(const cmd_data_plan *plan)
+{
+    char *dir = cmd_paths_quote(plan->dir);
+    puts("\nInstall the parley package on each host. Then copy and install the bundles:");
+    for (unsigned i = 0; i < plan->layout->n_hosts; i++) {
+        const char *host = plan->layout->hosts[i].address;
+        printf("  tar -C %s/hosts/%s -c . | ssh root@%s 'mkdir -m 700 bundle && tar -C bundle -x && parley install "
+               "bundle && rm -r bundle'\n",
+               dir, host, host);
+    }
+    printf("Check the result with:\n  parley cluster status --data %s\n\n", dir);
+    printf(
+        "Edges accept clients on port %d of all addresses, without TLS. `parley config nodes` lists the other ports.\n",
+        plan->port);
+    if (plan->media == NULL) {
+        puts("File uploads are off. To enable them, set media.dir or media.s3_url, and run `parley bundle`.");
+    }
+    if (plan->replicas == 1) {
+        puts("The data has one copy, so the cluster does not survive the loss of a store's host. That needs 3 "
+             "replicas.");
+    }
+    free(dir);
+}
 
 int cmd_init_run(int argc, char **argv)
 {
     const char *dir = NULL, *edges = NULL, *routers = NULL, *shards = NULL, *replicas = NULL, *push = NULL,
-               *port = NULL;
+               *port = NULL, *hosts = NULL, *media = NULL;
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory to create (required)", &dir },
+        { "hosts", "A,B,C",
+          "addresses or names of the hosts, each optionally followed by @ZONE (default: this host only)", &hosts },
         { "edges", "N", "number of edge nodes (default: 2)", &edges },
         { "routers", "N", "number of router nodes (default: 2)", &routers },
         { "shards", "N", "number of shards (default: 1)", &shards },
@@ -18,11 +83,16 @@ int cmd_init_run(int argc, char **argv)
         { "push", "N", "number of push nodes, which send push notifications (default: 0)", &push },
         { "port", "PORT",
           "client port shared by all edges; other nodes use loopback ports from PORT+1000 (default: 8080)", &port },
+        { "media", "DIR",
+          "directory for uploaded files, shared by all edges; relative to the data directory (default: none)", &media },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
         "parley init --data DIR [options]",
-        "Creates DIR/cluster.conf, a key for every node and for the operator, and the token signing key.",
+        "Creates DIR/cluster.conf, a key for every node and for the operator, and the token signing key.\n"
+        "With --hosts, also writes a bundle for `parley install` to DIR/hosts/HOST. The defaults are then an edge and "
+        "a\n"
+        "router per host, 2 push nodes, and a shard of 3 replicas for every 3 hosts.",
         options,
         NULL,
         0,
@@ -36,10 +106,17 @@ int cmd_init_run(int argc, char **argv)
     if (!dir) {
         return cmd_args_fail("--data is required (usage: %s)", args.usage);
     }
-    if (!cmd_args_int("edges", edges, 2, 1, 64, &n_edges) || !cmd_args_int("routers", routers, 2, 1, 64, &n_routers) ||
-        !cmd_args_int("shards", shards, 1, 1, SHARDS_MAX, &n_shards) ||
-        !cmd_args_int("replicas", replicas, 1, 1, MESH_REPLICAS_MAX, &n_replicas) ||
-        !cmd_args_int("push", push, 0, 0, 16, &n_push) || !cmd_args_int("port", port, 8080, 1, 65535, &number)) {
+    cmd_layout layout = { .n_hosts = 0 };
+    if (hosts != NULL && !cmd_layout_parse(hosts, &layout)) {
+        return CMD_EXIT_USAGE;
+    }
+    const cmd_data_plan size = default_size(layout.n_hosts);
+    if (!cmd_args_int("edges", edges, size.edges, 1, 64, &n_edges) ||
+        !cmd_args_int("routers", routers, size.routers, 1, 64, &n_routers) ||
+        !cmd_args_int("shards", shards, size.shards, 1, SHARDS_MAX, &n_shards) ||
+        !cmd_args_int("replicas", replicas, size.replicas, 1, MESH_REPLICAS_MAX, &n_replicas) ||
+        !cmd_args_int("push", push, size.push, 0, 16, &n_push) ||
+        !cmd_args_int("port", port, 8080, 1, 65535, &number)) {
         return CMD_EXIT_USAGE;
     }
     if (n_replicas % 2 == 0) {
@@ -51,12 +128,23 @@ int cmd_init_run(int argc, char **argv)
                            .shards = (unsigned)n_shards,
                            .replicas = (unsigned)n_replicas,
                            .push = (unsigned)n_push,
-                           .port = (int)number };
+                           .port = (int)number,
+                           .media = media,
+                           .layout = hosts != NULL ? &layout : NULL };
+    if (!check_plan(&plan)) {
+        return CMD_EXIT_USAGE;
+    }
     char why[512];
     mesh_err err = cmd_data_create(&plan, why, sizeof why);
     if (err != MESH_OK) {
         cmd_args_fail("%s", why);
         return 1;
+    }
+    if (hosts != NULL) {
+        if (!cmd_bundle_write_all(dir)) {
+            return 1;
+        }
+        print_next_steps(&plan);
     }
     return 0;
 }

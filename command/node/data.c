@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "command/node/args.h"
+#include "command/node/bundle.h"
 #include "command/node/local.h"
 #include "command/node/paths.h"
 #include "edge/auth/jwt.h"
@@ -52,9 +53,19 @@ static void random_hex(char *out, size_t bytes)
     }
 }
 
-/* Appends one node to the config text. port is 0 if the node does not listen; shard is -1 if it is not a store. */
+/* Copies a node's secret key into the bundle of its host. */
+static mesh_err bundle_key(const cmd_data_plan *plan, const char *keys, const char *name, const cmd_layout_host *host)
+{
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH];
+    mesh_err err = mesh_file_make_dirs(cmd_bundle_path(to, "%s/hosts/%s/keys", plan->dir, host->address));
+    cmd_bundle_path(to, "%s/hosts/%s/keys/%s.key", plan->dir, host->address, name);
+    return err == MESH_OK ? mesh_file_copy(cmd_bundle_path(from, "%s/%s.key", keys, name), to, 0600) : err;
+}
+
+/* Appends one node to the config text. port is 0 if the node does not listen; shard is -1 if it is not a store. host is
+ * NULL if the node runs on this host. */
 static mesh_err put_node(mesh_buf *text, const cmd_data_plan *plan, const char *keys, const char *role,
-                         const char *name, int port, int shard)
+                         const char *name, int port, int shard, const cmd_layout_host *host)
 {
     char public_key[41] = "";
     mesh_err err = plan->one_process ? MESH_OK : mesh_link_make_key(keys, name, public_key);
@@ -65,7 +76,10 @@ static mesh_err put_node(mesh_buf *text, const cmd_data_plan *plan, const char *
     if (port > 0 && plan->one_process) {
         mesh_buf_printf(text, "        endpoint = \"inproc://%s\"\n", name);
     } else if (port > 0) {
-        mesh_buf_printf(text, "        endpoint = \"tcp://127.0.0.1:%d\"\n", port);
+        const char *address = host != NULL ? host->address : "127.0.0.1";
+        bool ipv6 = strchr(address, ':') != NULL;
+        mesh_buf_printf(text, "        endpoint = \"tcp://%s%s%s:%d\"\n", ipv6 ? "[" : "", address, ipv6 ? "]" : "",
+                        port);
     }
     if (public_key[0]) {
         mesh_buf_printf(text, "        public_key = \"%s\"\n", public_key);
@@ -73,7 +87,10 @@ static mesh_err put_node(mesh_buf *text, const cmd_data_plan *plan, const char *
     if (shard >= 0) {
         mesh_buf_printf(text, "        shard = %d\n", shard);
     }
-    return MESH_OK;
+    if (host != NULL) {
+        mesh_buf_printf(text, "        zone = %s\n", host->zone);
+    }
+    return host != NULL ? bundle_key(plan, keys, name, host) : MESH_OK;
 }
 
 /* Appends n nodes of one role. port is the first node's port, or 0 if the role does not listen. per_shard is the number
@@ -86,7 +103,8 @@ static mesh_err put_role(mesh_buf *text, const cmd_data_plan *plan, const char *
         char name[MESH_NODE_NAME_MAX + 1];
         snprintf(name, sizeof name, "%s%u", role, i + 1);
         err = put_node(text, plan, keys, role, name, port > 0 ? port + (int)i : 0,
-                       per_shard > 0 ? (int)(i / per_shard) : -1);
+                       per_shard > 0 ? (int)(i / per_shard) : -1,
+                       plan->layout != NULL ? cmd_layout_place(plan->layout, role, i) : NULL);
     }
     return err;
 }
@@ -106,7 +124,7 @@ static mesh_err put_nodes(mesh_buf *text, const cmd_data_plan *plan, const char 
     if (err == MESH_OK) {
         err = put_role(text, plan, keys, "edge", plan->edges, 0, 0);
     }
-    return err == MESH_OK && !plan->one_process ? put_node(text, plan, keys, "operator", "operator", 0, -1) : err;
+    return err == MESH_OK && !plan->one_process ? put_node(text, plan, keys, "operator", "operator", 0, -1, NULL) : err;
 }
 
 static mesh_err make_token_key(const char *path)
@@ -138,9 +156,15 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
         mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
                              "    token_audience = \"parley\"\n"
                              "    token_require_app_claim = on\n");
-        if (cmd_paths_web_dir(web, sizeof web)) {
+        if (plan->layout != NULL) {
+            mesh_buf_printf(&text, "    host = \"%s\"\n    web_dir = \"/usr/share/parley/web\"\n",
+                            cmd_layout_has_ipv6(plan->layout) ? "::" : "0.0.0.0");
+        } else if (cmd_paths_web_dir(web, sizeof web)) {
             char quote = strchr(web, '"') ? '\'' : '"';
             mesh_buf_printf(&text, "    web_dir = %c%s%c\n", quote, web, quote);
+        }
+        if (plan->media != NULL) {
+            mesh_buf_printf(&text, "media\n    dir = \"%s\"\n", plan->media);
         }
         err = mesh_file_write(conf_path, 0600, mesh_buf_slice(&text));
     }
@@ -169,6 +193,11 @@ mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size)
     }
     if (err == MESH_OK) {
         err = make_token_key(token_key);
+    }
+    if (err == MESH_OK && plan->media != NULL && plan->media[0] != '/') {
+        char *media = cmd_data_path(plan->dir, plan->media);
+        err = mesh_file_make_dirs(media);
+        free(media);
     }
     if (err == MESH_OK) {
         err = make_conf(plan, conf_path, keys);

@@ -3,11 +3,13 @@
  *   cluster.conf      nodes and settings (mesh/conf/conf.h)
  *   token.key         signing key for user tokens: 32 random bytes in hex, mode 0600
  *   keys/<node>.key   secret keys of the nodes; operator.key is used by status, backup and cluster
+ *   hosts/<host>/     bundle of each host (bundle.h); only after `parley init --hosts`
  *   <store>/          database of a store */
 #ifndef CMD_DATA_H
 #define CMD_DATA_H
 
 #include "client/socket.h"
+#include "command/node/layout.h"
 #include "mesh/conf/conf.h"
 
 #define CMD_TOKEN_TTL_S (30 * 24 * 3600)
@@ -18,10 +20,12 @@ typedef struct cmd_data_plan {
     unsigned edges;
     unsigned routers;
     unsigned shards;
-    unsigned replicas; /* stores per shard: 1, 3 or 5 */
-    unsigned push;     /* push nodes; single-process mode always has one, which is not counted here */
-    int port;          /* client port, shared by all edges */
-    bool one_process;  /* nodes communicate over inproc and need no keys */
+    unsigned replicas;        /* stores per shard: 1, 3 or 5 */
+    unsigned push;            /* push nodes; single-process mode always has one, which is not counted here */
+    int port;                 /* client port, shared by all edges */
+    bool one_process;         /* nodes communicate over inproc and need no keys */
+    const char *media;        /* value of media.dir, or NULL */
+    const cmd_layout *layout; /* hosts of the nodes; NULL if all run on this host */
 } cmd_data_plan;
 
 /* Returns "dir/name". The caller frees it. */

@@ -5,14 +5,14 @@ import { existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } fr
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
-import { Cluster, get, parley, until } from '../lib/cluster.mjs';
+import { Cluster, freePort, get, parley, tempDir, until } from '../lib/cluster.mjs';
 
 let cluster; // provides the directory, port and tokens; the script starts the nodes
 
 function script(...words) {
   const { status, stdout, stderr } = spawnSync(
     'scripts/cluster.sh',
-    [...words, '--data', cluster.data, '--port', String(cluster.port), '--no-build'],
+    ['--data', cluster.data, '--port', String(cluster.port), '--no-build', ...words],
     {
       encoding: 'utf8',
       env: { ...process.env, PARLEY: parley },
@@ -81,6 +81,24 @@ test('up prints the URL and one-time login links, start restarts a killed edge, 
     const pid = readFileSync(join(cluster.data, 'run', `${node}.pid`), 'utf8').trim();
     assert.ok(!existsSync(`/proc/${pid}`), `${node} is still running`);
   }
+});
+
+test('a new cluster has a push node and file storage, and listens only on the ports of its config', async (t) => {
+  const [data, port] = [join(tempDir('whole'), 'data'), await freePort(4)];
+  const fresh = (...words) => script(...words, '--data', data, '--port', String(port));
+  t.after(() => fresh('down'));
+  const up = fresh('up', '--edges', '1', '--routers', '1');
+  assert.match(up.out, /1 store, 1 push node, file storage; data in/);
+  assert.match(fresh('status').out, /^push1 +push +up/m);
+  assert.ok(existsSync(join(data, 'media/key')), 'the edge has opened the media directory');
+
+  const sockets = spawnSync('ss', ['-Hltunp'], { encoding: 'utf8' }).stdout.split('\n');
+  const ports = (node) => {
+    const pid = readFileSync(join(data, 'run', `${node}.pid`), 'utf8').trim();
+    const own = sockets.filter((line) => line.includes(`pid=${pid},`));
+    return own.map((line) => Number(/:(\d+) /.exec(line)[1]) - port).sort();
+  };
+  assert.deepEqual(['edge1', 'store1', 'router1', 'push1'].map(ports), [[0], [1000], [1001, 2001], [1002]]);
 });
 
 test('a config error is reported once and fails the command', () => {

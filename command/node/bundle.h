@@ -1,0 +1,42 @@
+/* A bundle is a directory with the files that one host of a cluster needs, laid out like /etc/parley:
+ *
+ *   cluster.conf      the same on every host
+ *   keys/<node>.key   the secret keys of this host's nodes; they determine which nodes the host runs
+ *   token.key, ...    the files that the config names by a relative path, if a node of this host reads them
+ *
+ * The bundles of a cluster are in DIR/hosts/<host>. `parley bundle` writes them and `parley install` installs one. */
+#ifndef CMD_BUNDLE_H
+#define CMD_BUNDLE_H
+
+#include "mesh/conf/conf.h"
+#include "mesh/file.h"
+
+typedef struct cmd_bundle {
+    const char *dir;                             /* borrowed */
+    mesh_conf *conf;                             /* its paths are as written in the file */
+    const mesh_node_conf *nodes[MESH_NODES_MAX]; /* the nodes of this host */
+    size_t n_nodes;
+    unsigned roles; /* bit 1 << R for each mesh_role R of those nodes */
+} cmd_bundle;
+
+/* Loads and checks conf_dir/cluster.conf, and finds the nodes whose keys are in dir/keys. Returns false after printing
+ * an error. Call cmd_bundle_close in either case. */
+bool cmd_bundle_open(cmd_bundle *bundle, const char *dir, const char *conf_dir);
+void cmd_bundle_close(cmd_bundle *bundle);
+
+/* Calls visit for each file that belongs into the bundle besides the config and the node keys, whether it exists or
+ * not. `name` is its relative path. `readers` has bit 1 << R for each role R of this host that reads it. Stops and
+ * returns false when visit does. */
+typedef bool cmd_bundle_visit(void *arg, const char *name, unsigned readers);
+bool cmd_bundle_files(const cmd_bundle *bundle, cmd_bundle_visit *visit, void *arg);
+/* Returns true if nodes work without this file. */
+bool cmd_bundle_is_optional(const cmd_bundle *bundle, const char *name);
+
+/* Formats a path into out and returns out. A path that is too long becomes "", which no file operation accepts. */
+const char *cmd_bundle_path(char out[MESH_FILE_PATH], const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Copies the config and the files that it names from dir into every bundle in dir/hosts, and prints the nodes of each
+ * host. Returns false after printing an error. */
+bool cmd_bundle_write_all(const char *dir);
+
+#endif

@@ -1,0 +1,397 @@
+/* `parley install`: installs a bundle (see bundle.h) into /etc/parley, and enables and starts its systemd units. */
+#include <dirent.h>
+#include <errno.h>
+#include <pwd.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "command/node/args.h"
+#include "command/node/bundle.h"
+#include "mesh/alloc.h"
+#include "mesh/host.h"
+
+#define ETC "/etc/parley"
+#define STATE "/var/lib/parley"
+#define UNIT_MAX (sizeof "parley-router@.service" + MESH_NODE_NAME_MAX)
+
+typedef struct installation {
+    cmd_bundle bundle;
+    const char *root; /* prefix of every path; "" for the running system */
+    uid_t users[MESH_ROLES];
+    gid_t group; /* the group `parley`, in which all units run */
+} installation;
+
+/* The users of scripts/systemd/parley.sysusers. */
+static const char *const user_names[MESH_ROLES] = {
+    [MESH_EDGE] = "parley-edge", [MESH_ROUTER] = "parley-router", [MESH_STORE] = "parley", [MESH_PUSH] = "parley-push"
+};
+
+static bool fail_at(const char *path)
+{
+    cmd_args_fail("%s: %s", path, strerror(errno));
+    return false;
+}
+
+/* Runs a systemd tool on the target system. `words` ends with NULL and has room for one more word. */
+static bool run_tool(const installation *in, const char **words)
+{
+    char root[MESH_FILE_PATH];
+    size_t n = 0;
+    while (words[n] != NULL) {
+        n++;
+    }
+    words[n] = in->root[0] != '\0' ? cmd_bundle_path(root, "--root=%s", in->root) : NULL;
+    pid_t pid;
+    int status = -1;
+    (void)fflush(stdout);
+    mode_t mask = umask(022);
+    int error = posix_spawnp(&pid, words[0], NULL, NULL, (char *const *)words, environ);
+    (void)umask(mask);
+    words[n] = NULL;
+    if (error != 0 || waitpid(pid, &status, 0) != pid || status != 0) {
+        cmd_args_fail("`%s %s` failed: %s", words[0], words[1],
+                      error != 0 ? strerror(error) : "check that systemd and the parley package are installed");
+        return false;
+    }
+    return true;
+}
+
+/* ---- checks, which run before anything changes ---- */
+
+/* Returns true if this host can listen on the endpoint. Loopback addresses count only if `loopback` is true. */
+static bool is_local(const char *endpoint, bool loopback)
+{
+    mesh_host host;
+    if (strncmp(endpoint, "tcp://", 6) != 0 || mesh_host_split(endpoint + 6, &host) != MESH_OK) {
+        return true;
+    }
+    strcpy(host.port, "0"); /* the node may already be listening on its own port */
+    struct addrinfo *all = mesh_host_find(&host);
+    bool local = false;
+    for (const struct addrinfo *one = all; one != NULL && !local; one = one->ai_next) {
+        int fd = socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if (fd >= 0) {
+            local = bind(fd, one->ai_addr, one->ai_addrlen) == 0 && (loopback || !mesh_host_loopback(one->ai_addr));
+            close(fd);
+        }
+    }
+    if (all != NULL) {
+        freeaddrinfo(all);
+    }
+    return local;
+}
+
+static bool check_nodes(const installation *in)
+{
+    const cmd_bundle *bundle = &in->bundle;
+    if (bundle->n_nodes == 0 || (bundle->roles & 1u << MESH_OPERATOR) != 0) {
+        cmd_args_fail("%s is not the bundle of a host, because it has %s: use a directory from DIR/hosts", bundle->dir,
+                      bundle->n_nodes == 0 ? "no node keys" : "the operator key");
+        return false;
+    }
+    size_t elsewhere = 0;
+    for (size_t i = 0; i < mesh_conf_nodes(bundle->conf); i++) {
+        elsewhere += mesh_conf_node(bundle->conf, (mesh_peer)i)->role != MESH_OPERATOR;
+    }
+    elsewhere -= bundle->n_nodes;
+    for (size_t i = 0; i < bundle->n_nodes && in->root[0] == '\0'; i++) {
+        if (!is_local(bundle->nodes[i]->endpoint, true)) {
+            cmd_args_fail("%s listens on %s, which is not an address of this host: install this host's own bundle",
+                          bundle->nodes[i]->name, bundle->nodes[i]->endpoint);
+            return false;
+        }
+        /* Debian maps a host's own name to 127.0.1.1. */
+        if (elsewhere > 0 && !is_local(bundle->nodes[i]->endpoint, false)) {
+            cmd_args_fail("%s would listen only on loopback, where other hosts cannot reach it: make the name in %s "
+                          "resolve to this host's network address (see /etc/hosts)",
+                          bundle->nodes[i]->name, bundle->nodes[i]->endpoint);
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_named_file(void *arg, const char *name, unsigned readers)
+{
+    (void)readers;
+    const cmd_bundle *bundle = arg;
+    char path[MESH_FILE_PATH];
+    if (access(cmd_bundle_path(path, "%s/%s", bundle->dir, name), R_OK) != 0 && !cmd_bundle_is_optional(bundle, name)) {
+        cmd_args_fail("the bundle lacks %s: run `parley bundle`, and copy the bundle again", path);
+        return false;
+    }
+    return true;
+}
+
+/* Another cluster's config must not be replaced, because its stores cannot be read without its hash key. */
+static bool check_same_cluster(const installation *in)
+{
+    char path[MESH_FILE_PATH], why[512] = "";
+    if (access(cmd_bundle_path(path, "%s" ETC "/cluster.conf", in->root), F_OK) != 0) {
+        return true;
+    }
+    mesh_conf *old = mesh_conf_new();
+    bool loaded = mesh_conf_load(old, path, why, sizeof why) == MESH_OK;
+    bool same = loaded &&
+                strcmp(mesh_conf_str(old, "cluster.hash_key"), mesh_conf_str(in->bundle.conf, "cluster.hash_key")) == 0;
+    if (!loaded) {
+        cmd_args_fail(
+            "cannot tell whether the installed config belongs to this cluster; correct it or move it away: %s", why);
+    } else if (!same) {
+        cmd_args_fail("%s belongs to another cluster: stop its nodes, and move " ETC " and " STATE " away first", path);
+    }
+    mesh_conf_destroy(&old);
+    return same;
+}
+
+static const char *data_setting(mesh_role role)
+{
+    return role == MESH_EDGE ? "media.dir" : role == MESH_STORE ? "store.path" : NULL;
+}
+
+/* Returns the directory that a role writes to, if the config sets one. Otherwise returns "". */
+static const char *data_dir(const installation *in, mesh_role role)
+{
+    bool here = (in->bundle.roles & 1u << role) != 0 && data_setting(role) != NULL;
+    return here ? mesh_conf_str(in->bundle.conf, data_setting(role)) : "";
+}
+
+static bool check_data_dir(const installation *in, mesh_role role)
+{
+    const char *dir = data_dir(in, role);
+    size_t n = strlen(STATE);
+    if (dir[0] != '\0' && (dir[0] != '/' || strpbrk(dir, " \"'\\%") != NULL)) {
+        cmd_args_fail("%s must be an absolute path without spaces, quotes, \\ or %%, not '%s'", data_setting(role),
+                      dir);
+        return false;
+    }
+    if (role == MESH_EDGE && strncmp(dir, STATE, n) == 0 && (dir[n] == '/' || dir[n] == '\0')) {
+        cmd_args_fail("media.dir must be outside " STATE ", which edges cannot access");
+        return false;
+    }
+    return true;
+}
+
+/* ---- users ---- */
+
+static const struct passwd *find_user(const installation *in, const char *name)
+{
+    if (in->root[0] == '\0') {
+        return getpwnam(name);
+    }
+    char path[MESH_FILE_PATH];
+    FILE *file = fopen(cmd_bundle_path(path, "%s/etc/passwd", in->root), "re");
+    const struct passwd *user = NULL;
+    if (file != NULL) {
+        do {
+            user = fgetpwent(file);
+        } while (user != NULL && strcmp(user->pw_name, name) != 0);
+        (void)fclose(file);
+    }
+    return user;
+}
+
+static bool create_users(installation *in)
+{
+    const char *words[4] = { "systemd-sysusers", "parley.conf" };
+    if (!run_tool(in, words)) {
+        return false;
+    }
+    for (mesh_role role = 0; role < MESH_ROLES; role++) {
+        const struct passwd *user = user_names[role] != NULL ? find_user(in, user_names[role]) : NULL;
+        if (user != NULL) {
+            in->users[role] = user->pw_uid;
+            in->group = role == MESH_STORE ? user->pw_gid : in->group;
+        } else if (user_names[role] != NULL) {
+            cmd_args_fail("the user %s does not exist: install the parley package first", user_names[role]);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- files ---- */
+
+/* Creates the missing directories that lead to `path`. Every user can traverse them. */
+static bool make_parents(char *path)
+{
+    bool ok = true;
+    for (char *slash = strchr(path, '/'); ok && slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        ok = slash == path || (mkdir(path, 0700) == 0 ? chmod(path, 0755) == 0 : errno == EEXIST) || fail_at(path);
+        *slash = '/';
+    }
+    return ok;
+}
+
+/* Replaces a file in /etc/parley. It has its owner before it gets its name, because running nodes reload files. */
+static bool put_file(const installation *in, const char *name, uid_t owner, unsigned mode)
+{
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH], next[MESH_FILE_PATH];
+    cmd_bundle_path(from, "%s/%s", in->bundle.dir, name);
+    cmd_bundle_path(to, "%s" ETC "/%s", in->root, name);
+    (void)unlink(cmd_bundle_path(next, "%s.new", to));
+    if (!make_parents(to)) {
+        return false;
+    }
+    if (mesh_file_copy(from, next, 0600) != MESH_OK || chown(next, owner, in->group) != 0 || chmod(next, mode) != 0 ||
+        mesh_file_rename(next, to) != MESH_OK) {
+        cmd_args_fail("cannot copy %s to %s: %s", from, to, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+static bool put_named_file(void *arg, const char *name, unsigned readers)
+{
+    const installation *in = arg;
+    char path[MESH_FILE_PATH];
+    if (access(cmd_bundle_path(path, "%s/%s", in->bundle.dir, name), F_OK) != 0) {
+        if (access(cmd_bundle_path(path, "%s" ETC "/%s", in->root, name), F_OK) == 0) {
+            fprintf(stderr, "parley: warning: %s is not in the bundle and stays in use; delete it if it is obsolete\n",
+                    path);
+        }
+        return true;
+    }
+    for (mesh_role role = 0; role < MESH_ROLES; role++) {
+        if (readers == 1u << role) {
+            return put_file(in, name, in->users[role], 0600);
+        }
+    }
+    return put_file(in, name, 0, 0640);
+}
+
+static bool put_files(installation *in)
+{
+    char path[MESH_FILE_PATH];
+    bool ok = true;
+    for (size_t i = 0; ok && i < in->bundle.n_nodes; i++) {
+        const mesh_node_conf *node = in->bundle.nodes[i];
+        ok = put_file(in, cmd_bundle_path(path, "keys/%s.key", node->name), in->users[node->role], 0600);
+    }
+    return ok && (chmod(cmd_bundle_path(path, "%s" ETC "/keys", in->root), 0711) == 0 || fail_at(path)) &&
+           cmd_bundle_files(&in->bundle, put_named_file, in) && put_file(in, "cluster.conf", 0, 0640);
+}
+
+/* Returns true if the directory is empty, apart from what a new file system has. */
+static bool is_unused(const char *path)
+{
+    DIR *dir = opendir(path);
+    if (dir == NULL) {
+        return false;
+    }
+    bool unused = true;
+    for (const struct dirent *entry; unused && (entry = readdir(dir)) != NULL;) {
+        unused = strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+                 strcmp(entry->d_name, "lost+found") == 0;
+    }
+    (void)closedir(dir);
+    return unused;
+}
+
+/* Gives a role its data directory, and a drop-in that lets its units write there. An existing directory changes its
+ * owner only if it is empty, as a new mount point is. */
+static bool put_data_dir(const installation *in, mesh_role role)
+{
+    char path[MESH_FILE_PATH], text[3 * MESH_SETTING_MAX];
+    const char *dir = data_dir(in, role);
+    if (dir[0] == '\0') {
+        return true;
+    }
+    cmd_bundle_path(path, "%s%s", in->root, dir);
+    if (!make_parents(path) || (mkdir(path, 0700) != 0 && errno != EEXIST && !fail_at(path))) {
+        return false;
+    }
+    struct stat st;
+    if (stat(path, &st) != 0 ||
+        (st.st_uid != in->users[role] &&
+         (!is_unused(path) || chown(path, in->users[role], in->group) != 0 || chmod(path, 0700) != 0))) {
+        cmd_args_fail("%s (%s) must belong to the user %s: change its owner, or use an empty directory", path,
+                      data_setting(role), user_names[role]);
+        return false;
+    }
+    snprintf(text, sizeof text,
+             "# Written by `parley install` for %s.\n[Unit]\nRequiresMountsFor=%s\n[Service]\nReadWritePaths=%s\n",
+             data_setting(role), dir, dir);
+    cmd_bundle_path(path, "%s/etc/systemd/system/parley-%s@.service.d/data.conf", in->root, mesh_role_name(role));
+    return make_parents(path) &&
+           ((mesh_file_write(path, 0644, (mesh_slice){ (const uint8_t *)text, strlen(text) }) == MESH_OK &&
+             chmod(path, 0644) == 0) ||
+            fail_at(path));
+}
+
+/* ---- units ---- */
+
+static bool run_units(const installation *in, const char *verb)
+{
+    size_t n = in->bundle.n_nodes;
+    const char **words = mesh_alloc((n + 4) * sizeof *words);
+    char *units = mesh_alloc(n * UNIT_MAX);
+    words[0] = "systemctl";
+    words[1] = verb;
+    for (size_t i = 0; i < n; i++) {
+        const mesh_node_conf *node = in->bundle.nodes[i];
+        snprintf(units + i * UNIT_MAX, UNIT_MAX, "parley-%s@%s.service", mesh_role_name(node->role), node->name);
+        words[i + 2] = units + i * UNIT_MAX;
+    }
+    words[n + 2] = words[n + 3] = NULL;
+    bool ok = run_tool(in, words);
+    free(units);
+    free((void *)words);
+    return ok;
+}
+
+static bool install(installation *in, bool start)
+{
+    if (!check_nodes(in) || !cmd_bundle_files(&in->bundle, check_named_file, &in->bundle) ||
+        !check_data_dir(in, MESH_EDGE) || !check_data_dir(in, MESH_STORE)) {
+        return false;
+    }
+    if (geteuid() != 0) {
+        cmd_args_fail("only root can install a bundle: use sudo");
+        return false;
+    }
+    /* `systemctl enable` also reloads the units, and with them the drop-ins. */
+    if (!check_same_cluster(in) || !create_users(in) || !put_data_dir(in, MESH_EDGE) || !put_data_dir(in, MESH_STORE) ||
+        !put_files(in) || !run_units(in, "enable") || (start && !run_units(in, "start"))) {
+        return false;
+    }
+    printf("%s", start ? "installed and started:" : "installed, but not started:");
+    for (size_t i = 0; i < in->bundle.n_nodes; i++) {
+        printf(" %s", in->bundle.nodes[i]->name);
+    }
+    printf("\nNodes that were already running were not restarted. %s contains secret keys, so delete this copy.\n",
+           in->bundle.dir);
+    return true;
+}
+
+int cmd_install_run(int argc, char **argv)
+{
+    const char *dir = NULL, *root = "", *no_start = NULL;
+    const cmd_option options[] = {
+        { "no-start", NULL, "enable the units without starting them", &no_start },
+        { "root", "DIR", "install into the system image in DIR; starts nothing", &root },
+        { NULL, NULL, NULL, NULL },
+    };
+    const cmd_args args = { "parley install BUNDLE [options]",
+                            "Installs this host's bundle from `parley init --hosts`. Run it as root.\n"
+                            "Creates the system users, copies the files to " ETC
+                            " with the right owners, and enables and starts the units.",
+                            options,
+                            &dir,
+                            1,
+                            1 };
+    int code;
+    if (cmd_args_parse(&args, argc, argv, &code) < 0) {
+        return code;
+    }
+    installation in = { .root = root };
+    bool ok = cmd_bundle_open(&in.bundle, dir, dir) && install(&in, no_start == NULL && root[0] == '\0');
+    cmd_bundle_close(&in.bundle);
+    return ok ? 0 : 1;
+}

@@ -1,0 +1,143 @@
+/* Parses the host list of `parley init --hosts` and assigns nodes to hosts. */
+#include "command/node/layout.h"
+
+#include <arpa/inet.h>
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "command/node/args.h"
+#include "mesh/alloc.h"
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
+#define ZONES_FOR_REPLICATION 3 /* with fewer zones, one of them holds a majority of each shard */
+
+static bool address_valid(const char *address)
+{
+    struct in6_addr binary;
+    if (strchr(address, ':') != NULL) {
+        return inet_pton(AF_INET6, address, &binary) == 1;
+    }
+    if (address[strspn(address, "0123456789.")] == '\0') {
+        return inet_pton(AF_INET, address, &binary) == 1;
+    }
+    return isalnum((unsigned char)address[0]) &&
+           address[strspn(address, NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ._")] == '\0';
+}
+
+/* Parses one entry of the list, which it modifies. Leaves the zone empty if the entry has none. */
+static bool parse_host(char *entry, cmd_layout_host *host)
+{
+    char *zone = entry;
+    char *address = strsep(&zone, "@");
+    size_t size = strlen(address);
+    if (size > 2 && address[0] == '[' && address[size - 1] == ']') {
+        address[size - 1] = '\0';
+        address++;
+    }
+    if (strlen(address) > CMD_LAYOUT_ADDRESS_MAX || !address_valid(address)) {
+        cmd_args_fail("--hosts: '%s' is not an IP address or a host name of at most %d characters, without a port",
+                      address, CMD_LAYOUT_ADDRESS_MAX);
+        return false;
+    }
+    if (zone != NULL && (zone[0] == '\0' || strlen(zone) > MESH_NODE_NAME_MAX || zone[strspn(zone, NAME_CHARACTERS)])) {
+        cmd_args_fail("--hosts: invalid zone '%s': use ADDRESS@ZONE, with 1 to %d characters from a-z 0-9 -", zone,
+                      MESH_NODE_NAME_MAX);
+        return false;
+    }
+    snprintf(host->address, sizeof host->address, "%s", address);
+    snprintf(host->zone, sizeof host->zone, "%s", zone != NULL ? zone : "");
+    return true;
+}
+
+static bool add_host(cmd_layout *layout, char *entry)
+{
+    if (layout->n_hosts == CMD_LAYOUT_HOSTS_MAX) {
+        cmd_args_fail("--hosts lists more than %d hosts", CMD_LAYOUT_HOSTS_MAX);
+        return false;
+    }
+    cmd_layout_host *host = &layout->hosts[layout->n_hosts];
+    if (!parse_host(entry, host)) {
+        return false;
+    }
+    if ((host->zone[0] == '\0') != (layout->hosts[0].zone[0] == '\0')) {
+        cmd_args_fail("--hosts: give a zone for every host or for none");
+        return false;
+    }
+    host->zone_index = layout->n_zones;
+    for (const cmd_layout_host *other = layout->hosts; other < host; other++) {
+        if (strcasecmp(other->address, host->address) == 0) {
+            cmd_args_fail("--hosts lists %s twice", host->address);
+            return false;
+        }
+        if (host->zone[0] != '\0' && strcmp(other->zone, host->zone) == 0) {
+            host->zone_index = other->zone_index;
+        }
+    }
+    layout->n_zones += host->zone_index == layout->n_zones;
+    layout->n_hosts++;
+    return true;
+}
+
+bool cmd_layout_parse(const char *text, cmd_layout *layout)
+{
+    char *copy = mesh_strdup(text), *rest = copy;
+    bool ok = true;
+    memset(layout, 0, sizeof *layout);
+    while (ok && rest != NULL) {
+        ok = add_host(layout, strsep(&rest, ","));
+    }
+    free(copy);
+    for (unsigned i = 0; i < layout->n_hosts; i++) {
+        if (layout->hosts[i].zone[0] == '\0') {
+            snprintf(layout->hosts[i].zone, sizeof layout->hosts[i].zone, "zone%u", i + 1);
+        }
+    }
+    return ok;
+}
+
+const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *role, unsigned index)
+{
+    if (strcmp(role, "edge") == 0 || strcmp(role, "router") == 0) {
+        return &layout->hosts[index % layout->n_hosts];
+    }
+    unsigned zone = index % layout->n_zones, skip = index / layout->n_zones;
+    for (unsigned i = 0;; i = (i + 1) % layout->n_hosts) {
+        if (layout->hosts[i].zone_index == zone && skip-- == 0) {
+            return &layout->hosts[i];
+        }
+    }
+}
+
+bool cmd_layout_check(const cmd_layout *layout, unsigned shards, unsigned replicas)
+{
+    if (replicas > 1 && layout->n_zones < ZONES_FOR_REPLICATION) {
+        cmd_args_fail(
+            "%u replicas need hosts in at least %d zones, but --hosts has %u: add hosts, or list them without zones",
+            replicas, ZONES_FOR_REPLICATION, layout->n_zones);
+        return false;
+    }
+    for (unsigned store = 0; store < shards * replicas; store++) {
+        const cmd_layout_host *host = cmd_layout_place(layout, "store", store);
+        for (unsigned other = store - store % replicas; other < store; other++) {
+            if (cmd_layout_place(layout, "store", other) == host) {
+                cmd_args_fail("%s would hold two replicas of shard %u: add hosts, or lower --replicas", host->address,
+                              store / replicas);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+bool cmd_layout_has_ipv6(const cmd_layout *layout)
+{
+    for (unsigned i = 0; i < layout->n_hosts; i++) {
+        if (strchr(layout->hosts[i].address, ':') != NULL) {
+            return true;
+        }
+    }
+    return false;
+}

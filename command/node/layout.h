@@ -1,0 +1,36 @@
+/* Places the nodes of a new cluster on the hosts of `parley init --hosts`. Performs no I/O, except to print errors. */
+#ifndef CMD_LAYOUT_H
+#define CMD_LAYOUT_H
+
+#include "mesh/conf/conf.h"
+
+#define CMD_LAYOUT_HOSTS_MAX 64
+#define CMD_LAYOUT_ADDRESS_MAX 100 /* leaves room for the scheme and the port in a node's endpoint */
+
+typedef struct cmd_layout_host {
+    char address[CMD_LAYOUT_ADDRESS_MAX + 1]; /* host name or IP address, without brackets */
+    char zone[MESH_NODE_NAME_MAX + 1];
+    unsigned zone_index; /* zones are numbered from 0, in order of appearance */
+} cmd_layout_host;
+
+typedef struct cmd_layout {
+    cmd_layout_host hosts[CMD_LAYOUT_HOSTS_MAX];
+    unsigned n_hosts;
+    unsigned n_zones;
+} cmd_layout;
+
+/* Parses a comma-separated list of ADDRESS or ADDRESS@ZONE. Without zones, each host is a zone of its own. Returns
+ * false after printing an error. */
+bool cmd_layout_parse(const char *text, cmd_layout *layout);
+
+/* Returns the host of a role's node number `index`, counted from 0. Edges and routers take turns among the hosts.
+ * Stores and push nodes take turns among the zones, and within a zone among its hosts. */
+const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *role, unsigned index);
+
+/* Checks that each shard has its replicas on different hosts and survives the loss of a zone. Returns false after
+ * printing an error. */
+bool cmd_layout_check(const cmd_layout *layout, unsigned shards, unsigned replicas);
+
+bool cmd_layout_has_ipv6(const cmd_layout *layout); /* true if any host is an IPv6 address */
+
+#endif

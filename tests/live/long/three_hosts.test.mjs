@@ -1,0 +1,157 @@
+// Follows docs/operations/three-hosts.md. Each host has its own network namespace, /etc and /var/lib. The operator's
+// namespace holds the bridge between them. systemd does not run in the namespaces, so the test starts the units that
+// `parley install` asked for, with the user, group and command line of each unit file.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parley, run, tempDir, until } from '../../lib/cluster.mjs';
+import { whyNoHosts } from '../../lib/hosts.mjs';
+import { enabledUnits, systemRoot, whyNoInstall } from '../../lib/system_root.mjs';
+
+const ADDRESSES = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
+const skip = whyNoInstall() || whyNoHosts() || false;
+
+// Installs the binary where every user can run it, next to a `systemctl` that records what it is asked to start.
+function installPrograms() {
+  const prefix = tempDir('prefix');
+  mkdirSync(join(prefix, 'bin'));
+  copyFileSync(parley, join(prefix, 'bin/parley'));
+  cpSync('build/web', join(prefix, 'share/parley/web'), { recursive: true });
+  const script = '[ "$1" = start ] || exec /bin/systemctl --root=/ "$@"\nshift\necho "$@" >/etc/started\n';
+  writeFileSync(join(prefix, 'bin/systemctl'), `#!/bin/sh\n${script}`);
+  spawnSync('chmod', ['-R', '755', prefix]);
+  return prefix;
+}
+
+class Machine {
+  // Creates the namespaces, and runs the shell commands `setup` in them.
+  static async boot(t, prefix, setup) {
+    const machine = new Machine();
+    const script = `ip link set lo up; ${setup}; echo ready; exec sleep 600`;
+    const holder = run('unshare', ['--net', '--mount', 'sh', '-ec', script], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const ready = await Promise.race([once(holder.stdout, 'data'), holder.ended]);
+    assert.equal(String(ready), 'ready\n');
+    Object.assign(machine, { pid: holder.pid, nodes: [], log: '' });
+    machine.enter = ['-t', String(holder.pid), '--net', '--mount', 'env', `PATH=${prefix}/bin:${process.env.PATH}`];
+    t.after(async () => {
+      await machine.crash();
+      holder.kill('SIGKILL');
+    });
+    return machine;
+  }
+
+  try(script) {
+    return spawnSync('nsenter', [...this.enter, 'sh', '-ec', script], { encoding: 'utf8' });
+  }
+
+  sh(script) {
+    const { status, stdout, stderr } = this.try(script);
+    assert.equal(status, 0, `${script}\n${stdout}${stderr}`);
+    return stdout;
+  }
+
+  startUnits(units) {
+    for (const unit of units) {
+      const [, template, node] = /^(.*@)(.*)\.service$/.exec(unit);
+      const text = readFileSync(join(this.root, 'etc/systemd/system', `${template}.service`), 'utf8');
+      const get = (key) => new RegExp(`^${key}=(.*)$`, 'm').exec(text)?.[1].replaceAll('%i', node);
+      if (get('StateDirectory')) this.sh(`install -d -m 700 -o ${get('User')} /var/lib/${get('StateDirectory')}`);
+      const user = [
+        'setpriv',
+        '--reuid',
+        get('User'),
+        '--regid',
+        get('Group'),
+        '--clear-groups',
+        '--pdeathsig',
+        'KILL',
+      ];
+      const child = run('nsenter', [...this.enter, ...user, ...get('ExecStart').split(' ')], {
+        stdio: ['ignore', 'ignore', 'pipe'],
+      });
+      child.stderr.on('data', (chunk) => (this.log += chunk));
+      this.nodes.push(child);
+    }
+  }
+
+  async crash() {
+    for (const child of this.nodes) child.kill('SIGKILL');
+    await Promise.all(this.nodes.splice(0).map((child) => child.ended));
+  }
+}
+
+async function bootHost(t, prefix, operator, shared, index) {
+  const root = systemRoot(prefix);
+  copyFileSync('/etc/ld.so.cache', join(root, 'etc/ld.so.cache'));
+  const mounts = [`${shared} /mnt`, `${root}/var/lib /var/lib`, `${root}/etc /etc`];
+  const host = await Machine.boot(t, prefix, mounts.map((pair) => `mount --bind ${pair}`).join('; '));
+  operator.sh(`ip link add v${index} up master lan type veth peer name eth0 netns ${host.pid}`);
+  host.sh(`ip address add ${ADDRESSES[index]}/24 dev eth0; ip link set eth0 up`);
+  return Object.assign(host, { root, address: ADDRESSES[index] });
+}
+
+test('three hosts form a cluster in ten steps, and it survives the loss of each host', { skip }, async (t) => {
+  const [prefix, data, shared] = [installPrograms(), tempDir('operator'), tempDir('shared')];
+  chmodSync(shared, 0o755);
+  const operator = await Machine.boot(t, prefix, 'ip link add lan up type bridge; ip address add 10.0.0.9/24 dev lan');
+  const hosts = [];
+  for (const index of ADDRESSES.keys()) hosts.push(await bootHost(t, prefix, operator, shared, index)); // steps 1 to 3
+  const logs = () => hosts.map((host) => host.log.slice(-3000)).join('\n');
+  const delivers = (host) => operator.sh(`parley wait --data ${data} --url ws://${host.address}:8080/v1/ws --limit 60`);
+  const green = () =>
+    until('the cluster is green', () => operator.try(`parley cluster status --data ${data}`).status === 0, 60000, logs);
+  const install = (host) => {
+    cpSync(join(data, 'hosts', host.address), join(host.root, 'bundle'), { recursive: true });
+    host.sh(`parley install ${host.root}/bundle; rm -r ${host.root}/bundle`);
+  };
+
+  operator.sh(`parley init --data ${data} --hosts ${ADDRESSES} --media /mnt/parley-media`); // step 4
+  assert.match(hosts[0].try(`parley install ${data}/hosts/10.0.0.2`).stderr, /not an address of this host/);
+  const named = tempDir('named');
+  writeFileSync(join(hosts[0].root, 'etc/hosts'), '127.0.1.1 one\n');
+  operator.sh(`parley init --data ${named} --hosts one,two,three`);
+  assert.match(hosts[0].try(`parley install ${named}/hosts/one`).stderr, /only on loopback/);
+  assert.ok(!existsSync(join(hosts[0].root, 'etc/parley')));
+  for (const host of hosts) {
+    install(host); // steps 5 to 7
+    host.startUnits(host.sh('cat /etc/started').trim().split(' '));
+  }
+  await green(); // steps 8 and 9
+  for (const host of hosts) delivers(host);
+  const chat = `parley chat --data ${data} --user ann --url ws://10.0.0.2:8080/v1/ws`;
+  operator.sh(`${chat} </dev/null`); // step 10
+  assert.ok(existsSync(join(shared, 'parley-media/key')), 'the edges use the shared media directory');
+  assert.match(operator.sh(`curl -sf --noproxy '*' http://10.0.0.3:8080/`), /<html/);
+  assert.doesNotMatch(hosts.map((host) => host.log).join(''), /parley: warning/);
+
+  const listening = hosts.map((host) =>
+    host
+      .sh('ss -Hltun')
+      .match(/(?<=:)\d+(?= )/g)
+      .map(Number)
+      .sort((a, b) => a - b),
+  );
+  assert.deepEqual(listening, [
+    [8080, 9080, 9083, 9086, 10083],
+    [8080, 9081, 9084, 9087, 10084],
+    [8080, 9082, 9085, 10085],
+  ]);
+
+  const key = operator.sh(`parley key make backend --rights send,read --data ${data}`).trim();
+  operator.sh(`parley bundle --data ${data}`);
+  for (const host of hosts) install(host);
+  for (const host of hosts) {
+    const request = `curl -sf --noproxy '*' -H 'Authorization: Bearer ${key}' -d '{"to":"bob","body":"hi","client_msg_id":"1"}' http://${host.address}:8080/v1/send`;
+    await until('the running edge accepts the new API key', () => operator.try(request).status === 0, 20000, logs);
+  }
+
+  for (const [index, host] of hosts.entries()) {
+    await host.crash();
+    delivers(hosts[(index + 1) % hosts.length]);
+    host.startUnits(enabledUnits(host.root));
+    await green();
+  }
+});
