@@ -38,6 +38,7 @@ struct cmd_operator {
     bool *up;                  /* whether the link to each node is connected */
     char **texts;              /* metrics text of each node */
     cmd_operator_facts *facts; /* facts of each node; NULL unless they were requested */
+    int64_t shard; /* the only shard to connect to; -1 for all nodes */
     uint64_t order_corr;
     cmd_operator_response answer;
     const cmd_operator_task *task; /* set while cmd_operator_run is active */
@@ -48,9 +49,14 @@ static mesh_role role_of(const cmd_operator *op, size_t i)
     return mesh_conf_node(op->conf, (mesh_peer)i)->role;
 }
 
+static bool is_wanted(const cmd_operator *op, size_t i)
+{
+    return op->shard < 0 || (role_of(op, i) == MESH_STORE && mesh_conf_node(op->conf, (mesh_peer)i)->shard == op->shard);
+}
+
 static bool listens(const cmd_operator *op, size_t i)
 {
-    return mesh_conf_node(op->conf, (mesh_peer)i)->endpoint[0] != '\0';
+    return is_wanted(op, i) && mesh_conf_node(op->conf, (mesh_peer)i)->endpoint[0] != '\0';
 }
 
 static uint64_t corr_of(const cmd_operator *op, size_t node)
@@ -183,7 +189,7 @@ static bool all_responded(cmd_operator *op)
 {
     bool all = true, all_up_responded = true;
     for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
-        bool responded = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR;
+        bool responded = op->texts[i] != NULL || role_of(op, i) == MESH_OPERATOR || !is_wanted(op, i);
         all = all && responded;
         all_up_responded = all_up_responded && (responded || !op->up[i]);
     }
@@ -323,7 +329,7 @@ static bool open_links(cmd_operator *op, const char *dir, bool local)
     return err == MESH_OK;
 }
 
-cmd_operator *cmd_operator_open(const char *dir)
+static cmd_operator *open_for(const char *dir, int64_t shard)
 {
     mesh_conf *conf = cmd_data_conf_of(dir);
     if (conf == NULL) {
@@ -337,6 +343,7 @@ cmd_operator *cmd_operator_open(const char *dir)
     }
     cmd_operator *op = mesh_alloc(sizeof *op);
     op->conf = conf;
+    op->shard = shard;
     op->out = mesh_out_new(mesh_conf_nodes(conf));
     op->up = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->up + 1);
     op->texts = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->texts + 1);
@@ -364,6 +371,16 @@ static void report_version_mismatch(const cmd_operator *op)
                       ": use the parley version that they run, which is shown in their logs");
     }
     mesh_buf_fini(&text);
+}
+
+cmd_operator *cmd_operator_open(const char *dir)
+{
+    return open_for(dir, -1);
+}
+
+cmd_operator *cmd_operator_open_shard(const char *dir, uint32_t shard)
+{
+    return open_for(dir, shard);
 }
 
 void cmd_operator_close(cmd_operator **op_p)

@@ -24,6 +24,8 @@ typedef struct cmd_operator_response {
 
 /* Loads dir/cluster.conf and opens the links with dir/keys/operator.key. Returns NULL after printing an error. */
 cmd_operator *cmd_operator_open(const char *dir);
+/* Like cmd_operator_open, but connects only to the stores of one shard. */
+cmd_operator *cmd_operator_open_shard(const char *dir, uint32_t shard);
 void cmd_operator_close(cmd_operator **op_p);
 const mesh_conf *cmd_operator_conf(const cmd_operator *op); /* borrowed */
 

@@ -82,6 +82,9 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now);
 /* Generates a key pair. Writes the secret key to <keys_dir>/<name>.key (mode 0600) and the z85-encoded public key to
  * public_key. Errors: MESH_IO. */
 MESH_MUST mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_key[41]);
+/* Derives the public key from the secret key in a file, whatever the file's mode. Returns false if the file cannot be
+ * read or is not a key. */
+bool mesh_link_public_key(const char *path, char public_key[41]);
 
 /* Appends the link's metrics to out. */
 void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *out);

@@ -61,13 +61,13 @@ mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_
 
 /* Reads a key from fd. Returns NULL on success, or a description of the problem. Does not use mesh/file.h, because the
  * mode must be checked on the descriptor that is read and no copy of the key may remain in memory. */
-static const char *read_key(int fd, mesh_link_keys *keys)
+static const char *read_key(int fd, bool any_mode, mesh_link_keys *keys)
 {
     struct stat st;
     if (fstat(fd, &st) != 0) {
         return strerror(errno);
     }
-    if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+    if (!any_mode && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
         return "the key file is accessible to other users: run chmod 600";
     }
     char line[KEY_CHARS + 1];
@@ -84,6 +84,22 @@ static const char *read_key(int fd, mesh_link_keys *keys)
     return why;
 }
 
+bool mesh_link_public_key(const char *path, char public_key[MESH_LINK_KEY_SIZE])
+{
+    mesh_link_keys keys;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    bool ok = read_key(fd, true, &keys) == NULL;
+    if (ok) {
+        memcpy(public_key, keys.public_key, sizeof keys.public_key);
+    }
+    sodium_memzero(&keys, sizeof keys);
+    (void)close(fd);
+    return ok;
+}
+
 mesh_err mesh_link_keys_read(const char *keys_dir, const char *name, mesh_link_keys *keys)
 {
     char path[PATH_MAX];
@@ -93,7 +109,7 @@ mesh_err mesh_link_keys_read(const char *keys_dir, const char *name, mesh_link_k
         if (fd < 0) {
             why = strerror(errno);
         } else {
-            why = read_key(fd, keys);
+            why = read_key(fd, false, keys);
             close(fd);
         }
     }

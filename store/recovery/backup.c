@@ -23,7 +23,7 @@
 #include "store/kv/kv_rows.h"
 
 #define READ_BYTES (1024u * 1024)
-#define HEX (2 * STORE_BACKUP_DIGEST + 1)
+#define HEX STORE_BACKUP_HEX
 
 /* ---- lifecycle ---- */
 
@@ -50,6 +50,7 @@ void store_backup_destroy(store_backup **backup_p)
         free(backup->cluster);
         free(backup->hash_key);
         free(backup->tenants);
+        free(backup->contents);
         free(backup->shards);
         free(backup);
         *backup_p = NULL;
@@ -165,6 +166,7 @@ mesh_err store_backup_check(const store_backup *backup, const char *dir, char *w
         if (!want->present) {
             continue;
         }
+        dir = want->dir != NULL ? want->dir : dir;
         err = store_backup_read(dir, i, &found, why, why_size);
         if (err == MESH_OK &&
             (found.rows != want->rows || found.bytes != want->bytes || found.index != want->index ||
@@ -208,6 +210,9 @@ static void print_manifest(const store_backup *backup, mesh_buf *text)
                 text, "shard %zu index %" PRIu64 " era %016" PRIx64 " rows %" PRIu64 " bytes %" PRIu64 " digest %s\n",
                 i, s->index, s->era, s->rows, s->bytes, hex);
         }
+    }
+    if (backup->contents != NULL) {
+        mesh_buf_printf(text, "contents %s\n", backup->contents);
     }
     sum_of(mesh_buf_slice(text), hex);
     mesh_buf_printf(text, "end %s\n", hex);
@@ -298,7 +303,8 @@ static bool take_line(store_backup *backup, char *line)
                   { "time", &backup->time },
                   { "cluster", &backup->cluster },
                   { "hash_key", &backup->hash_key },
-                  { "tenants", &backup->tenants } };
+                  { "contents", &backup->contents },
+{ "tenants", &backup->tenants } };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         if (strcmp(line, texts[i].word) == 0) {
             free(*texts[i].to);
@@ -356,6 +362,40 @@ mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, 
         store_backup_destroy(&backup);
         return err;
     }
+    for (size_t i = 0; i < backup->n_shards; i++) {
+        backup->shards[i].dir = dir;
+    }
     *backup_p = backup;
     return MESH_OK;
+}
+
+mesh_err store_backup_combine(store_backup **all_p, store_backup **part_p, char *why, size_t why_size)
+{
+    store_backup *all = *all_p, *part = *part_p;
+    *part_p = NULL;
+    if (all == NULL) {
+        *all_p = part;
+        return MESH_OK;
+    }
+    mesh_err err = MESH_OK;
+    if (strcmp(all->hash_key, part->hash_key) != 0 || all->n_shards != part->n_shards ||
+        all->data_format != part->data_format) {
+        snprintf(why, why_size, "%s and %s differ in their cluster, number of shards or data format",
+                 all->shards[0].dir, part->shards[0].dir);
+        err = MESH_CONFLICT;
+    }
+    for (size_t i = 0; i < all->n_shards && err == MESH_OK; i++) {
+        if (part->shards[i].present && all->shards[i].present) {
+            snprintf(why, why_size, "both %s and %s contain shard %zu", all->shards[i].dir, part->shards[i].dir, i);
+            err = MESH_CONFLICT;
+        } else if (part->shards[i].present) {
+            all->shards[i] = part->shards[i];
+        }
+    }
+    if (err == MESH_OK && all->contents == NULL) {
+        all->contents = part->contents;
+        part->contents = NULL;
+    }
+    store_backup_destroy(&part);
+    return err;
 }

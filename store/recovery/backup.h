@@ -10,6 +10,7 @@
  *   data_format 3                   STORE_FORMAT
  *   shards 2                        number of shards in the cluster
  *   shard 0 index 1234 era 0123456789abcdef rows 99 bytes 9999 digest <64 hex>     one line per shard in the backup
+ *   contents <64 hex>               BLAKE2b of the list of other files, if any (command/backup/contents.h)
  *   end <64 hex>                    BLAKE2b of all preceding lines */
 #ifndef STORE_BACKUP_H
 #define STORE_BACKUP_H
@@ -18,11 +19,13 @@
 #include "store/kv/kv.h"
 
 #define STORE_BACKUP_DIGEST 32
+#define STORE_BACKUP_HEX (2 * STORE_BACKUP_DIGEST + 1)
 #define STORE_BACKUP_PATH 4096
 #define STORE_BACKUP_MANIFEST_MAX (1024 * 1024)
 
 typedef struct store_backup_shard {
     bool present;   /* the shard is in the backup */
+    const char *dir; /* the backup that has the shard; set by store_backup_load, and borrowed from its caller */
     uint64_t index; /* the applied index of its rows */
     uint64_t era;   /* the shard's history ID (era) at the time of the backup */
     uint64_t rows, bytes;
@@ -31,6 +34,7 @@ typedef struct store_backup_shard {
 
 typedef struct store_backup {
     char *version, *time, *cluster, *hash_key, *tenants;
+    char *contents; /* NULL if the backup has only databases */
     unsigned data_format;
     size_t n_shards;
     store_backup_shard *shards;
@@ -58,5 +62,8 @@ bool store_backup_is_saved(const char *dir);
 /* Reads the manifest. Errors: MESH_NOT_FOUND if there is none, so dir is not a backup; MESH_MALFORMED if it was
  * truncated or modified; MESH_UNSUPPORTED if it has another format; MESH_IO. */
 MESH_MUST mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, size_t why_size);
+/* Adds the shards of a partial backup to *all_p, which may be NULL at first. Takes *part_p, also on error. Errors:
+ * MESH_CONFLICT if the parts are from different clusters or have a shard in common. */
+MESH_MUST mesh_err store_backup_combine(store_backup **all_p, store_backup **part_p, char *why, size_t why_size);
 
 #endif

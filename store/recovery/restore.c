@@ -15,6 +15,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/version.h"
+#include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 #include "store/recovery/restore_rows.h"
 
@@ -94,13 +95,37 @@ static mesh_err check_manifest(restore *r, const store_backup *backup)
 
 /* ---- loading ---- */
 
-static mesh_err open_all(restore *r)
+/* Opens the shards where backup has them, or in r->dir if backup is NULL. */
+static mesh_err open_all(restore *r, const store_backup *backup)
 {
     mesh_err err = MESH_OK;
     for (size_t i = 0; i < r->n && err == MESH_OK; i++) {
-        err = store_backup_open(r->dir, i, &r->shards[i].kv, r->why, r->why_size);
+        err = store_backup_open(backup != NULL ? backup->shards[i].dir : r->dir, i, &r->shards[i].kv, r->why, r->why_size);
     }
     return err;
+}
+
+/* Records the webhook of a queue row if the config lacks it. A store deletes such rows at its first start. */
+static void note_hook(restore *r, mesh_slice key)
+{
+    const uint8_t *end = key.data + key.size;
+    const uint8_t *gap = key.size > STORE_KEY_SLOT ? memchr(key.data + STORE_KEY_SLOT, 0, key.size - STORE_KEY_SLOT) : NULL;
+    if (gap == NULL || memchr(gap + 1, 0, (size_t)(end - gap - 1)) == NULL) {
+        return;
+    }
+    const char *name = (const char *)gap + 1;
+    for (size_t i = 0; i < mesh_conf_webhooks(r->conf); i++) {
+        if (strcmp(mesh_conf_hook(r->conf, i)->name, name) == 0) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
+        char *noted = r->counts->unknown_hooks[i];
+        if (noted[0] == '\0' || strcmp(noted, name) == 0) {
+            snprintf(noted, sizeof r->counts->unknown_hooks[i], "%s", name);
+            return;
+        }
+    }
 }
 
 /* ---- writing ---- */
@@ -112,6 +137,8 @@ static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *i
     static const uint8_t note[1] = { 'R' };
     store_kv_view *view = store_kv_view_new(shard->kv);
     mesh_buf rows = { 0 }, last = { 0 };
+    store_key queues;
+    store_key_webhook_queues(&queues);
     bool end = false;
     mesh_err err = MESH_OK;
     while (err == MESH_OK && !end) {
@@ -122,6 +149,9 @@ static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *i
         mesh_slice rest = mesh_buf_slice(&rows), key = { NULL, 0 }, value;
         while (err == MESH_OK && store_kv_rows_next(&rest, &key, &value) == MESH_OK) {
             r->counts->rows++;
+            if (key.size > queues.size && memcmp(key.data, queues.data, queues.size) == 0) {
+                note_hook(r, key);
+            }
         }
         if (key.size > 0) {
             mesh_buf_clear(&last);
@@ -161,10 +191,10 @@ static mesh_err put_in_place(restore *r, size_t i)
     return store_kv_switch(path, r->why, r->why_size);
 }
 
-static mesh_err make(restore *r)
+static mesh_err make(restore *r, const store_backup *backup)
 {
     uint64_t epoch;
-    mesh_err err = open_all(r);
+    mesh_err err = open_all(r, backup);
     err = err == MESH_OK ? restore_rows_check(r, &epoch) : err;
     err = err == MESH_OK ? restore_rows_make(r, epoch) : err;
     const char *path = mesh_conf_str(r->conf, "store.path");
@@ -203,20 +233,39 @@ static void end(restore *r)
     free(r->shards);
 }
 
-mesh_err store_restore_is_new(const mesh_conf *conf, char *why, size_t why_size)
-{
-    restore r = { .conf = conf, .why = why, .why_size = why_size };
-    return check_data_dirs(&r);
-}
-
-mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size)
+static mesh_err fits(const mesh_conf *conf, const char *dir, const store_backup *backup, char *why, size_t why_size)
 {
     uint64_t epoch;
     store_restore_counts counts = { 0 };
     restore r = { .conf = conf, .dir = dir, .counts = &counts, .why = why, .why_size = why_size };
     begin(&r, mesh_conf_shards(conf));
-    mesh_err err = open_all(&r);
+    mesh_err err = open_all(&r, backup);
     err = err == MESH_OK ? restore_rows_check(&r, &epoch) : err;
+    end(&r);
+    return err;
+}
+
+mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size)
+{
+    return fits(conf, dir, NULL, why, why_size);
+}
+
+mesh_err store_restore_verify(const mesh_conf *conf, const store_backup *backup, char *why, size_t why_size)
+{
+    restore r = { .conf = conf, .dir = backup->shards[0].dir, .why = why, .why_size = why_size };
+    mesh_err err = check_manifest(&r, backup);
+    err = err == MESH_OK ? check_data_dirs(&r) : err;
+    err = err == MESH_OK ? store_backup_check(backup, r.dir, why, why_size) : err;
+    return err == MESH_OK ? fits(conf, r.dir, backup, why, why_size) : err;
+}
+
+mesh_err store_restore_write(const mesh_conf *conf, const store_backup *backup, store_restore_counts *counts, char *why,
+                             size_t why_size)
+{
+    restore r = { .conf = conf, .dir = backup->shards[0].dir, .counts = counts, .why = why, .why_size = why_size };
+    *counts = (store_restore_counts){ 0 };
+    begin(&r, backup->n_shards);
+    mesh_err err = make(&r, backup);
     end(&r);
     return err;
 }
@@ -225,18 +274,11 @@ mesh_err store_restore_run(const mesh_conf *conf, const char *dir, store_restore
                            size_t why_size)
 {
     store_backup *backup = NULL;
-    restore r = { .conf = conf, .dir = dir, .counts = counts, .why = why, .why_size = why_size };
     *counts = (store_restore_counts){ 0 };
     why[0] = '\0';
     mesh_err err = store_backup_load(dir, &backup, why, why_size);
-    err = err == MESH_OK ? check_manifest(&r, backup) : err;
-    err = err == MESH_OK ? check_data_dirs(&r) : err;
-    err = err == MESH_OK ? store_backup_check(backup, dir, why, why_size) : err;
-    if (err == MESH_OK) {
-        begin(&r, backup->n_shards);
-        err = make(&r);
-        end(&r);
-    }
+    err = err == MESH_OK ? store_restore_verify(conf, backup, why, why_size) : err;
+    err = err == MESH_OK ? store_restore_write(conf, backup, counts, why, why_size) : err;
     store_backup_destroy(&backup);
     return err;
 }

@@ -3,7 +3,7 @@
  * The first store of each shard receives the shard's rows as a single-voter group. The other stores start empty and
  * join automatically. Each shard gets a new era, which invalidates all client cursors and makes every device resync.
  *
- * A backup copies the shards one after another. Each shard is internally consistent, but two shards may disagree on how
+ * A backup copies each shard at its own time. Each shard is internally consistent, but two shards may disagree on how
  * many entries of a chat have reached a member's inbox. The restore repairs both cases:
  *   - The inbox's shard was copied later, so the inbox has entries that the chat does not. New entries would reuse
  *     their sequence numbers and be rejected as duplicates. The inbox's position is therefore rewound to the last
@@ -29,15 +29,14 @@ typedef struct store_restore_counts {
     uint64_t rewound;       /* inbox positions rewound */
     uint64_t chats_removed; /* chats removed from a member's list because no readable entry was restored */
     uint64_t redelivered;   /* entries added to the outbox again */
+    /* webhooks that have pending events but are not in the config; an empty name ends the list */
+    char unknown_hooks[MESH_HOOKS_MAX][MESH_NODE_NAME_MAX + 1];
 } store_restore_counts;
 
 /* Checks that the shards in dir can be restored together. dir does not need a manifest yet. Errors: MESH_CONFLICT if
  * slots were moving between shards (store/apply/model/slot_move_state.h) during the backup; MESH_CORRUPT,
  * MESH_NOT_FOUND; others as store_kv_open. */
 MESH_MUST mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size);
-
-/* Checks that none of conf's stores has data in store.path. Errors: MESH_CONFLICT if one has; MESH_IO. */
-MESH_MUST mesh_err store_restore_is_new(const mesh_conf *conf, char *why, size_t why_size);
 
 /* Creates the databases of conf's stores in store.path from the backup in dir. The whole backup is verified first. On
  * error, why contains the reason. Errors:
@@ -48,5 +47,10 @@ MESH_MUST mesh_err store_restore_is_new(const mesh_conf *conf, char *why, size_t
  *   - MESH_IO, MESH_NO_SPACE; the next attempt deletes the partial result */
 MESH_MUST mesh_err store_restore_run(const mesh_conf *conf, const char *dir, store_restore_counts *counts, char *why,
                                      size_t why_size);
+/* The two halves of store_restore_run, for a caller that has work to do in between. store_restore_verify writes
+ * nothing. backup is from store_backup_load or store_backup_combine. */
+MESH_MUST mesh_err store_restore_verify(const mesh_conf *conf, const store_backup *backup, char *why, size_t why_size);
+MESH_MUST mesh_err store_restore_write(const mesh_conf *conf, const store_backup *backup, store_restore_counts *counts,
+                                       char *why, size_t why_size);
 
 #endif

@@ -1,7 +1,9 @@
 /* Finds chats with pending webhook events by scanning the queue rows, a few per event loop iteration. A new leader
  * starts with this scan. Also deletes the rows of webhooks that have been removed. */
+#include <stdio.h>
 #include <string.h>
 
+#include "mesh/log.h"
 #include "mesh/num.h"
 #include "store/webhooks/webhooks_state.h"
 
@@ -100,6 +102,23 @@ static void log_gone(store_webhooks *h, const char *chat, const char *hook)
     mesh_wire_pack(&msg, &h->cleanup_msg);
 }
 
+/* Logs that a removed webhook loses its pending events, once per cleanup. */
+static void warn_dropped(store_webhooks *h, const char *hook)
+{
+    size_t i = 0;
+    while (i < h->n_dropped && strcmp(h->dropped[i], hook) != 0) {
+        i++;
+    }
+    if (i < h->n_dropped) {
+        return;
+    }
+    if (h->n_dropped < MESH_HOOKS_MAX) {
+        (void)snprintf(h->dropped[h->n_dropped++], sizeof h->dropped[0], "%s", hook);
+    }
+    mesh_log(MESH_WARN, "hook_events_dropped", "hook=%s reason=%s", hook,
+             "the webhook has pending events but is not in this store's config");
+}
+
 mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
 {
     if (!h->cleaning || h->cleanup_msg.size > 0) {
@@ -112,6 +131,9 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
         const char *chat = store_webhooks_chat_of(key, &hook);
         store_webhooks_save_position(&h->clean_after, key);
         if (store_webhook_queue_find(h->fsm, hook) == NULL) {
+            if (store_webhooks_kind_of(key) < STORE_WEBHOOK_QUEUE_DUE) {
+                warn_dropped(h, hook);
+            }
             log_gone(h, chat, hook);
             h->cleaned = true;
             h->clean_after.size = (size_t)(hook + strlen(hook) + 1 - (const char *)key.data);
@@ -126,5 +148,6 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
         h->cleaning = true;
         mesh_buf_clear(&h->clean_after);
     }
+    h->n_dropped = h->cleaning ? h->n_dropped : 0;
     return h->cleaning ? now.mono + 1 : MESH_NEVER;
 }

@@ -52,6 +52,8 @@ struct store_webhooks {
     /* The next fields belong to the scan that deletes the rows of removed webhooks (webhooks_scan.c). */
     /* cleaning: a cleanup scan is running. cleaned: it found rows, so another scan must follow. */
     bool cleaning, cleaned;
+    char dropped[MESH_HOOKS_MAX][MESH_NODE_NAME_MAX + 1]; /* the webhooks that this cleanup has warned about */
+    size_t n_dropped;
     mesh_buf clean_after;
     mesh_buf cleanup_msg; /* a packed Msg for the Raft log that deletes a removed webhook's events */
     /* webhooks_undelivered.c */

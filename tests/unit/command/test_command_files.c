@@ -5,15 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/node/conf_edit.h"
+#include "command/backup/conf_text.h"
 #include "command/node/paths.h"
 #include "tests/fixtures/test.h"
 
 static void assert_edit(const char *before, const char *after)
 {
     mesh_buf out = { 0 };
-    cmd_conf_edit(before, "cluster", "hash_key", "new", &out);
-    mesh_buf_put(&out, "", 1);
+    mesh_buf_put(&out, before, strlen(before) + 1);
+    cmd_conf_text_set(&out, "cluster.hash_key", "new");
     assert_string_equal((const char *)out.data, after);
     mesh_buf_fini(&out);
 }
@@ -27,10 +27,35 @@ TEST(edit_changes_only_one_setting)
                 "\xef\xbb\xbf"
                 "cluster\r\n    hash_key = \"new\"\r\nedge\r\n");
     assert_edit("edge\n    port = 1\ncluster # here\n    hash_key_2 = 1\n",
-                "edge\n    port = 1\ncluster # here\n    hash_key = \"new\"\n    hash_key_2 = 1\n");
+                "edge\n    port = 1\ncluster # here\n    hash_key_2 = 1\n    hash_key = \"new\"\n");
     assert_edit("edge\n    port = 1", "edge\n    port = 1\ncluster\n    hash_key = \"new\"\n");
     assert_edit("cluster", "cluster\n    hash_key = \"new\"\n");
     assert_edit("", "cluster\n    hash_key = \"new\"\n");
+}
+
+TEST(values_are_read_without_quotes_and_comments)
+{
+    static const char text[] = "edge\n    a = bare # c\r\nhook\n    x\n        url = 'q\"#'\nedge\n    b=\"\"\n";
+    char value[MESH_SETTING_MAX + 1];
+    assert_true(cmd_conf_text_get(text, "edge.a", value));
+    assert_string_equal(value, "bare");
+    assert_true(cmd_conf_text_get(text, "hook.x.url", value));
+    assert_string_equal(value, "q\"#");
+    assert_true(cmd_conf_text_get(text, "edge.b", value));
+    assert_string_equal(value, "");
+    assert_false(cmd_conf_text_get(text, "edge.x", value));
+}
+
+TEST(merge_adds_missing_settings_and_webhooks_but_no_nodes)
+{
+    static const char own[] = "edge\n    port = 1\n# end\n";
+    mesh_buf text = { 0 };
+    mesh_buf_put(&text, own, sizeof own);
+    cmd_conf_text_merge(&text, "node\n    a\n        role = edge\nedge\n    port = 2\n# c\n    rate = 3\n"
+                               "hook\n    x\n\n        url = u");
+    assert_string_equal((const char *)text.data,
+                        "edge\n    port = 1\n    rate = 3\n# end\nhook\n    x\n\n        url = u\n");
+    mesh_buf_fini(&text);
 }
 
 TEST(words_are_quoted_where_a_shell_needs_it)

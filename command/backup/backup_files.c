@@ -1,0 +1,251 @@
+/* Finds the files that a config refers to and copies them into a backup. */
+#include "command/backup/backup_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "command/backup/contents.h"
+#include "command/node/args.h"
+#include "edge/media/media_dir.h"
+#include "mesh/alloc.h"
+
+#define PEM_MAX (1024u * 1024)
+
+typedef struct saver {
+    const cmd_backup_files *files;
+    FILE *list;
+    bool failed; /* the backup cannot be written; the error was printed */
+    size_t saved;
+} saver;
+
+static void missing(const saver *s, const char *what, const char *why)
+{
+    fprintf(s->list, "missing %s: %s\n", what, why);
+    printf("missing: %s: %s\n", what, why);
+}
+
+/* Copies a file to `name` in the backup. Returns 0, or the errno if the file cannot be read. */
+static int save(saver *s, const char *from, const char *name)
+{
+    char to[MESH_FILE_PATH], hex[STORE_BACKUP_HEX];
+    if (s->failed) {
+        return 0;
+    }
+    mesh_err err = cmd_contents_copy(from, cmd_contents_path(to, "%s/%s", s->files->dir, name), hex);
+    if (err == MESH_OK) {
+        fprintf(s->list, "file %s %s\n", hex, name);
+        s->saved++;
+    } else if (err != MESH_NOT_FOUND) {
+        cmd_args_fail("backup failed: %s: %s", to, strerror(errno));
+        s->failed = true;
+    }
+    return err == MESH_NOT_FOUND ? errno : 0;
+}
+
+/* Copies a file to dir/name in the backup, or lists it as missing. An optional file need not exist. */
+static void save_named(saver *s, const char *from, const char *dir, const char *name, bool optional)
+{
+    char path[MESH_FILE_PATH];
+    if (!s->files->secrets && strcmp(dir, "secrets") == 0) {
+        return;
+    }
+    int error = save(s, from, cmd_contents_path(path, "%s/%s", dir, name));
+    if (error != 0 && !(optional && error == ENOENT)) {
+        missing(s, cmd_contents_path(path, "%s (%s)", name, from), strerror(error));
+    }
+}
+
+/* ---- config and secrets ---- */
+
+/* A certificate file may contain its private key too. */
+static bool has_private_key(const char *path)
+{
+    mesh_buf pem = { 0 };
+    bool has = mesh_file_read(path, PEM_MAX, &pem) != MESH_OK ||
+               (pem.size > 0 && memmem(pem.data, pem.size, "PRIVATE KEY", 11) != NULL);
+    mesh_buf_fini(&pem);
+    return has;
+}
+
+static void save_settings(saver *s)
+{
+    const mesh_conf *conf = s->files->conf;
+    const mesh_setting *setting;
+    for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
+        const char *dir = cmd_contents_dir_of(setting);
+        const char *path = dir != NULL ? mesh_conf_str(conf, setting->name) : "";
+        if (path[0] == '\0') {
+            continue;
+        }
+        /* In a cluster, API keys that are absent here may exist on the edge hosts. */
+        bool optional = strcmp(setting->name, "edge.token_previous_key_file") == 0 ||
+                        (strcmp(setting->name, "edge.api_key_file") == 0 && mesh_conf_one_process(conf));
+        save_named(s, path, has_private_key(path) ? "secrets" : dir, setting->name, optional);
+    }
+}
+
+static void save_keys(saver *s)
+{
+    const mesh_conf *conf = s->files->conf;
+    char name[MESH_FILE_PATH], path[MESH_FILE_PATH];
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
+        const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
+        save_named(s, hook->secret_file, "secrets", cmd_contents_path(name, "hook.%s", hook->name), false);
+    }
+    size_t elsewhere = 0;
+    for (size_t i = 0; i < mesh_conf_nodes(conf) && s->files->secrets; i++) {
+        const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
+        if (node->public_key[0] != '\0' && save(s, cmd_contents_path(path, "%s/keys/%s.key", s->files->data, node->name),
+                                                cmd_contents_path(name, "secrets/node.%s", node->name)) != 0) {
+            elsewhere++;
+        }
+    }
+    if (elsewhere > 0) {
+        missing(s, cmd_contents_path(name, "%zu of %zu node keys", elsewhere, mesh_conf_nodes(conf)),
+                "not readable on this host; parley restore generates new ones");
+    }
+}
+
+/* Lists the settings that the environment overrides, because the saved config lacks them. */
+static void list_environment(const saver *s)
+{
+    const mesh_setting *setting;
+    for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
+        char variable[MESH_FILE_PATH];
+        for (char *p = cmd_contents_path(variable, "PARLEY_%s", setting->name); *p != '\0'; p++) {
+            *p = (char)(*p == '.' ? '_' : *p >= 'a' && *p <= 'z' ? *p - 'a' + 'A' : *p);
+        }
+        if (getenv(variable) != NULL) {
+            missing(s, variable, "set in the environment, not in the config");
+        }
+    }
+}
+
+/* ---- uploaded files ---- */
+
+/* Copies one subdirectory of media.dir. Returns 0, or the errno of the last file that could not be read. A file that
+ * an edge deletes meanwhile is not an error. */
+static int save_subdir(saver *s, const char *media, unsigned subdir)
+{
+    char from[MESH_FILE_PATH], name[MESH_FILE_PATH];
+    DIR *dir = opendir(cmd_contents_path(from, "%s/%02x", media, subdir));
+    if (dir == NULL) {
+        return errno == ENOENT ? 0 : errno;
+    }
+    int last = 0;
+    for (const struct dirent *entry; errno = 0, (entry = readdir(dir)) != NULL;) {
+        const char *file = entry->d_name;
+        if (file[0] != '.' && strstr(file, EDGE_MEDIA_PART) == NULL && strstr(file, "..") == NULL &&
+            strchr(file, '\n') == NULL) {
+            int error = save(s, cmd_contents_path(from, "%s/%02x/%s", media, subdir, file),
+                             cmd_contents_path(name, "media/%02x/%s", subdir, file));
+            last = error != 0 && error != ENOENT ? error : last;
+        }
+    }
+    last = errno != 0 ? errno : last;
+    (void)closedir(dir);
+    return last;
+}
+
+static void save_media(saver *s)
+{
+    const mesh_conf *conf = s->files->conf;
+    char path[MESH_FILE_PATH], fallback[MESH_FILE_PATH];
+    const char *media = mesh_conf_str(conf, "media.dir");
+    if (media[0] == '\0' && mesh_conf_str(conf, "media.s3_url")[0] != '\0') {
+        missing(s, "uploaded files", "they are in the bucket media.s3_url");
+        return;
+    }
+    /* `parley serve` uses DIR/media if it exists. */
+    if (media[0] == '\0' && mesh_conf_one_process(conf) &&
+        access(cmd_contents_path(fallback, "%s/media", s->files->data), F_OK) == 0) {
+        media = fallback;
+    }
+    if (media[0] == '\0') {
+        return;
+    }
+    fprintf(s->list, "media\n");
+    save_named(s, cmd_contents_path(path, "%s/key", media), "secrets", "media.key", false);
+    if (!s->files->media) {
+        missing(s, "uploaded files", "left out by --no-media");
+        return;
+    }
+    int last = access(media, X_OK) != 0 ? errno : 0;
+    (void)save(s, cmd_contents_path(path, "%s/clock", media), "media/clock");
+    for (unsigned i = 0; i < EDGE_MEDIA_SUBDIRS; i++) {
+        int error = save_subdir(s, media, i);
+        last = error != 0 ? error : last;
+    }
+    if (last != 0) {
+        missing(s, cmd_contents_path(path, "some or all uploaded files (%s)", media), strerror(last));
+    }
+}
+
+/* ---- the whole ---- */
+
+bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup)
+{
+    char path[MESH_FILE_PATH], hex[STORE_BACKUP_HEX];
+    int fd = open(cmd_contents_path(path, "%s/" CMD_CONTENTS_LIST, files->dir), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                  0600);
+    saver s = { .files = files, .list = fd >= 0 ? fdopen(fd, "w") : NULL };
+    if (s.list == NULL) {
+        cmd_args_fail("backup failed: %s: %s", path, strerror(errno));
+        return false;
+    }
+    int error = save(&s, mesh_conf_path(files->conf), CMD_CONTENTS_CONF);
+    if (error != 0) {
+        cmd_args_fail("backup failed: %s: %s", mesh_conf_path(files->conf), strerror(error));
+        s.failed = true;
+    }
+    list_environment(&s);
+    if (!files->secrets) {
+        missing(&s, "secrets", "left out by --no-secrets");
+    }
+    save_settings(&s);
+    save_keys(&s);
+    size_t before = s.saved;
+    save_media(&s);
+    bool written = !ferror(s.list);
+    if (fclose(s.list) != 0 || !written || !cmd_contents_digest(path, hex)) {
+        cmd_args_fail("backup failed: %s: %s", path, strerror(errno));
+        return false;
+    }
+    if (s.failed || !cmd_contents_sync(files->dir)) {
+        return false;
+    }
+    printf("files %zu  of which media %zu\n", s.saved, s.saved - before);
+    backup->contents = mesh_strdup(hex);
+    return true;
+}
+
+static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
+{
+    (void)st;
+    (void)type;
+    (void)ftw;
+    return remove(path);
+}
+
+bool cmd_backup_files_clear(const char *dir)
+{
+    /* The list is created first and deleted last, so without it there is nothing to delete. */
+    static const char *const names[] = { "secrets", "files", "media", CMD_CONTENTS_CONF, CMD_CONTENTS_LIST };
+    char path[MESH_FILE_PATH];
+    if (access(cmd_contents_path(path, "%s/" CMD_CONTENTS_LIST, dir), F_OK) != 0) {
+        return true;
+    }
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        cmd_contents_path(path, "%s/%s", dir, names[i]);
+        if (nftw(path, remove_one, 4, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT) {
+            cmd_args_fail("backup failed: %s: %s", path, strerror(errno));
+            return false;
+        }
+    }
+    return true;
+}

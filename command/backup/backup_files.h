@@ -1,0 +1,21 @@
+/* Adds the config, the secrets and the uploaded files to a backup (command/backup/contents.h). It reads only this
+ * host's file system, so no secret crosses a node link. */
+#ifndef CMD_BACKUP_FILES_H
+#define CMD_BACKUP_FILES_H
+
+#include "store/recovery/backup.h"
+
+typedef struct cmd_backup_files {
+    const mesh_conf *conf; /* with resolved paths */
+    const char *data;      /* the cluster's data directory */
+    const char *dir;       /* the backup */
+    bool secrets, media;   /* whether to include these parts */
+} cmd_backup_files;
+
+/* Copies the files, prints what is missing, and sets backup->contents. A file that cannot be read is missing, which is
+ * not an error. Returns false after printing an error. */
+bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup);
+/* Deletes the files that an unfinished backup left in dir. Returns false after printing an error. */
+bool cmd_backup_files_clear(const char *dir);
+
+#endif

@@ -1,0 +1,234 @@
+/* Copies the rows of the shards over node links (see store/replica/fetch.c).
+ *
+ * Each shard has its own worker process. Threads would not do, because all LevelDB databases of a process share one
+ * compaction thread. A worker first polls its shard's leader for the index of the last applied log entry. It then
+ * copies the shard from a store that has reached that index: a follower if possible, or else the leader. The backup
+ * therefore contains everything that was acknowledged before the command started. Finally it reads every row back. */
+#include "command/backup/backup_shards.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "command/node/args.h"
+#include "command/operator/metrics.h"
+#include "command/operator/operator.h"
+#include "command/operator/view.h"
+#include "mesh/alloc.h"
+#include "mesh/rand.h"
+#include "store/replica/fetch.h"
+
+#define LEADER_MS 30000        /* timeout for a shard to have a leader; long enough for an election */
+#define POLL_MS 300            /* poll interval while waiting for a leader */
+#define CHUNK_TIMEOUT_MS 60000 /* The backup fails if no chunk arrives for this long. */
+#define WHY_SIZE 5000
+
+typedef struct worker {
+    const cmd_backup_shards *plan;
+    size_t shard;
+    cmd_operator *op;
+    const mesh_conf *conf;    /* borrowed from op */
+    const char *const *texts; /* the last metrics poll */
+    mesh_peer leader;
+    uint64_t applied; /* the leader's applied index; 0 if the shard has no leader */
+    mesh_ms until;    /* deadline for receiving the next chunk of rows */
+    uint64_t chunks;
+    store_fetch *fetch;
+} worker;
+
+static bool fail(const worker *w, const char *what, const char *why)
+{
+    cmd_args_fail("backup failed: shard %zu: %s%s", w->shard, what, why);
+    return false;
+}
+
+/* ---- choosing a source ---- */
+
+/* Polls the shard until the copy can begin, since it may be electing a leader or a store may be starting. */
+static void wait_for_leader(worker *w)
+{
+    mesh_ms end = mesh_clock_now().mono + LEADER_MS;
+    for (bool waits = false;; waits = true) {
+        w->texts = cmd_operator_poll(w->op);
+        cmd_view *view = cmd_view_new(w->conf, w->texts);
+        w->leader = cmd_view_shard(view, (uint32_t)w->shard)->leader;
+        cmd_view_destroy(&view);
+        w->applied =
+            w->leader != MESH_NO_PEER ? cmd_metrics_sum(w->texts[w->leader], "parley_store_applied_index", NULL) : 0;
+        bool can_begin = w->applied > 0 && (w->plan->only == MESH_NO_PEER || w->texts[w->plan->only] != NULL);
+        if (can_begin || mesh_clock_now().mono >= end) {
+            return;
+        }
+        if (!waits) {
+            fprintf(stderr, "a shard has no leader; waiting up to %d s for an election in shard %zu\n", LEADER_MS / 1000, w->shard);
+        }
+        cmd_operator_sleep(w->op, POLL_MS);
+    }
+}
+
+/* Lists the stores to copy from: followers first and the leader last, or only the store given by --from. */
+static size_t sources(const worker *w, mesh_peer peers[MESH_REPLICAS_MAX])
+{
+    mesh_peer stores[MESH_REPLICAS_MAX], only = w->plan->only;
+    size_t n = mesh_conf_stores(w->conf, (uint32_t)w->shard, stores), found = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (stores[i] != w->leader && w->texts[stores[i]] != NULL && (only == MESH_NO_PEER || only == stores[i])) {
+            peers[found++] = stores[i];
+        }
+    }
+    if (only == MESH_NO_PEER || only == w->leader) {
+        peers[found++] = w->leader;
+    }
+    return found;
+}
+
+/* ---- copying one shard ---- */
+
+static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
+{
+    worker *w = arg;
+    if (store_fetch_handles(w->fetch, msg)) {
+        store_fetch_message(w->fetch, from, msg, now, out);
+    }
+}
+
+static bool turn(void *arg, mesh_time now, mesh_out *out)
+{
+    worker *w = arg;
+    (void)store_fetch_turn(w->fetch, now, out);
+    uint64_t chunks = store_fetch_counted(w->fetch).chunks;
+    if (chunks != w->chunks) {
+        w->chunks = chunks;
+        w->until = now.mono + CHUNK_TIMEOUT_MS;
+    }
+    return store_fetch_state(w->fetch) == MESH_AGAIN && now.mono < w->until;
+}
+
+static bool fetch(worker *w)
+{
+    char path[STORE_BACKUP_PATH], why[WHY_SIZE] = "";
+    mesh_peer peers[MESH_REPLICAS_MAX];
+    wait_for_leader(w);
+    if (w->applied == 0) {
+        return fail(w, "the shard has no leader", "");
+    }
+    size_t found = sources(w, peers);
+    if (found == 0) {
+        return fail(w, "the store given by --from does not respond", "");
+    }
+    store_fetch_conf conf = {
+        .conf = w->conf,
+        .self = mesh_conf_find(w->conf, "operator"),
+        .path = store_backup_path(path, w->plan->dir, w->shard),
+        .options = { .write_buffer = 16u << 20, .block_cache = 4u << 20, .max_open_files = 500 },
+        .seed = mesh_rand_seed(),
+    };
+    w->fetch = store_fetch_new(&conf, peers, found, w->applied, mesh_clock_now());
+    w->until = mesh_clock_now().mono + CHUNK_TIMEOUT_MS;
+    cmd_operator_run(w->op, &(cmd_operator_task){ on_message, turn, w });
+    store_kv_batch *nothing = store_kv_batch_new();
+    mesh_err err = store_fetch_state(w->fetch);
+    err = err == MESH_OK ? store_fetch_finish(w->fetch, nothing) : err;
+    store_kv_batch_destroy(&nothing);
+    store_fetch_destroy(&w->fetch);
+    if (err == MESH_AGAIN) {
+        return fail(w, "timed out waiting for data; the stores are lagging, busy or down", "");
+    }
+    err = err == MESH_OK ? store_kv_switch(path, why, sizeof why) : err;
+    return err == MESH_OK || fail(w, "cannot write the backup: ", why[0] != '\0' ? why : mesh_err_name(err));
+}
+
+static bool work(const cmd_backup_shards *plan, size_t shard, store_backup_shard *summary)
+{
+    char why[WHY_SIZE] = "";
+    worker w = { .plan = plan, .shard = shard, .op = cmd_operator_open_shard(plan->data, (uint32_t)shard) };
+    if (w.op == NULL) {
+        return false;
+    }
+    w.conf = cmd_operator_conf(w.op);
+    bool ok = fetch(&w);
+    cmd_operator_close(&w.op);
+    return ok && (store_backup_read(plan->dir, shard, summary, why, sizeof why) == MESH_OK || fail(&w, why, ""));
+}
+
+/* ---- the workers ---- */
+
+/* Starts a worker, which ends when this process does. Returns its process ID, or 0 after printing an error. */
+static pid_t start(const cmd_backup_shards *plan, size_t shard, store_backup_shard *summary)
+{
+    pid_t parent = getpid();
+    (void)fflush(NULL);
+    pid_t pid = fork();
+    if (pid == 0) {
+        (void)signal(SIGINT, SIG_IGN); /* the parent reports the interruption */
+        (void)signal(SIGTERM, SIG_DFL);
+        _exit(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent && work(plan, shard, summary) ? 0 : 1);
+    }
+    if (pid < 0) {
+        cmd_args_fail("backup failed: cannot start a process: %s; lower --jobs", strerror(errno));
+    }
+    return pid > 0 ? pid : 0;
+}
+
+/* Waits for any of the workers in pids and clears its entry. Returns false if it failed. */
+static bool finish_one(pid_t *pids, size_t n)
+{
+    for (;;) {
+        int status;
+        pid_t pid = wait(&status);
+        if (pid < 0 && errno != EINTR) {
+            cmd_args_fail("backup failed: cannot wait for a process: %s", strerror(errno));
+            return false;
+        }
+        for (size_t i = 0; i < n; i++) {
+            if (pids[i] == pid) {
+                pids[i] = 0;
+                if (WIFSIGNALED(status)) {
+                    cmd_args_fail("backup failed: shard %zu: its process received signal %d", i, WTERMSIG(status));
+                }
+                return status == 0;
+            }
+        }
+    }
+}
+
+bool cmd_backup_shards_copy(const cmd_backup_shards *plan, store_backup *backup)
+{
+    size_t n = backup->n_shards, size = n * sizeof *backup->shards, running = 0;
+    store_backup_shard *summaries = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (summaries == MAP_FAILED) {
+        cmd_args_fail("backup failed: %s", strerror(errno));
+        return false;
+    }
+    pid_t *pids = mesh_alloc(n * sizeof *pids);
+    bool ok = true;
+    (void)signal(SIGCHLD, SIG_DFL); /* wait() reports no status if the caller left the signal ignored */
+    for (size_t next = 0; ok && (next < n || running > 0);) {
+        if (next < n && !backup->shards[next].present) {
+            next++;
+        } else if (next < n && running < plan->jobs) {
+            pids[next] = start(plan, next, &summaries[next]);
+            ok = pids[next++] != 0;
+            running++;
+        } else {
+            ok = finish_one(pids, n);
+            running--;
+        }
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (pids[i] != 0) {
+            (void)kill(pids[i], SIGKILL);
+            (void)waitpid(pids[i], NULL, 0);
+        }
+    }
+    memcpy(backup->shards, summaries, size);
+    (void)munmap(summaries, size);
+    free(pids);
+    return ok;
+}

@@ -1,0 +1,271 @@
+/* `parley backup`: online backup. Copies the shards, then this host's files, and writes the manifest last. In that
+ * order, the backup has the attachments of all its messages. */
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "command/backup/backup_files.h"
+#include "command/backup/backup_shards.h"
+#include "command/backup/contents.h"
+#include "command/node/args.h"
+#include "command/node/data.h"
+#include "mesh/log.h"
+#include "store/recovery/restore.h"
+
+#define WHY_SIZE 5000
+#define SHARD_MARK "{shard}"
+
+typedef struct backup_job {
+    const mesh_conf *conf;
+    const char *dir;
+    const char *shard_to; /* pattern for the directories of the shards; NULL to keep them in dir */
+    store_backup *backup; /* the backup's manifest; it also marks which shards to copy */
+    cmd_backup_shards shards;
+    cmd_backup_files files;
+} backup_job;
+
+static void print_shards(const store_backup *backup)
+{
+    for (size_t i = 0; i < backup->n_shards; i++) {
+        const store_backup_shard *s = &backup->shards[i];
+        if (s->present) {
+            printf("shard %zu  index %" PRIu64 "  rows %" PRIu64 "  bytes %" PRIu64 "\n", i, s->index, s->rows,
+                   s->bytes);
+        }
+    }
+}
+
+/* Checks that the shards fit together, adds this host's files, and writes the manifest. Of several partial backups,
+ * only the one with shard 0 has the files. Returns false after printing an error. */
+static bool finish(backup_job *c)
+{
+    char why[WHY_SIZE] = "";
+    bool all = true;
+    for (size_t i = 0; i < c->backup->n_shards; i++) {
+        all = all && c->backup->shards[i].present;
+    }
+    mesh_err err = all ? store_restore_fits(c->conf, c->dir, why, sizeof why) : MESH_OK;
+    if (err == MESH_OK && !c->backup->shards[0].present) {
+        printf("missing: the config, secrets and uploaded files: they are in the backup of shard 0\n");
+    } else if (err == MESH_OK && !cmd_backup_files_save(&c->files, c->backup)) {
+        return false;
+    }
+    err = err == MESH_OK ? store_backup_save(c->backup, c->dir, why, sizeof why) : err;
+    if (err != MESH_OK) {
+        cmd_args_fail("backup failed: %s", why);
+    }
+    return err == MESH_OK;
+}
+
+static int check(const char *dir)
+{
+    char why[WHY_SIZE] = "";
+    store_backup *backup = NULL;
+    mesh_err err = store_backup_load(dir, &backup, why, sizeof why);
+    err = err == MESH_OK ? store_backup_check(backup, dir, why, sizeof why) : err;
+    if (err != MESH_OK) {
+        cmd_args_fail("backup bad: %s", why);
+    }
+    bool good = err == MESH_OK && cmd_contents_check(backup, dir);
+    if (good) {
+        print_shards(backup);
+        printf("backup good: %s, cluster %s of %s\n", dir, backup->cluster, backup->time);
+    }
+    store_backup_destroy(&backup);
+    return good ? 0 : 1;
+}
+
+/* Applies --shard and --from: selects the shards to copy and the store to copy from. Returns false after printing an
+ * error. */
+static bool choose(backup_job *c, const char *shard, const char *from)
+{
+    int64_t number = -1;
+    c->shards.only = MESH_NO_PEER;
+    if (!cmd_args_int("shard", shard, -1, 0, (int64_t)c->backup->n_shards - 1, &number)) {
+        return false;
+    }
+    if (from != NULL) {
+        c->shards.only = mesh_conf_find(c->conf, from);
+        if (c->shards.only == MESH_NO_PEER || mesh_conf_node(c->conf, c->shards.only)->role != MESH_STORE) {
+            cmd_args_fail("%s is not a store", from);
+            return false;
+        }
+        number = number < 0 ? (int64_t)mesh_conf_node(c->conf, c->shards.only)->shard : number;
+        if (number != (int64_t)mesh_conf_node(c->conf, c->shards.only)->shard) {
+            cmd_args_fail("%s is not a store of shard %" PRId64, from, number);
+            return false;
+        }
+    }
+    for (size_t i = 0; i < c->backup->n_shards; i++) {
+        c->backup->shards[i].present = number < 0 || (int64_t)i == number;
+    }
+    return true;
+}
+
+/* Returns true if an unfinished backup can have this entry. A data directory also has cluster.conf and media, so these
+ * count only next to the list of contents. */
+static bool is_ours(const char *name, bool has_list)
+{
+    static const char *const names[] = { CMD_CONTENTS_LIST, CMD_CONTENTS_CONF, CMD_CONTENTS_CONF ".part-copy",
+                                         "secrets",         "files",           "media" };
+    bool ours = strncmp(name, "shard-", 6) == 0 || strncmp(name, "manifest", 8) == 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        ours = ours || (has_list && strcmp(name, names[i]) == 0);
+    }
+    return ours;
+}
+
+/* Returns true, after printing an error, if the directory contains unrelated files, as the cluster's own data directory
+ * does. Ignores lost+found, which exists at the root of a mounted disk. */
+static bool has_other_files(const char *path)
+{
+    DIR *dir = opendir(path);
+    const struct dirent *entry;
+    bool others = false, has_list = cmd_data_exists(path, CMD_CONTENTS_LIST) && cmd_data_exists(path, "shard-0");
+    while (dir != NULL && !others && (entry = readdir(dir)) != NULL) {
+        const char *name = entry->d_name;
+        others = name[0] != '.' && !is_ours(name, has_list) && strcmp(name, "lost+found") != 0;
+    }
+    if (others) {
+        cmd_args_fail("%s contains other files, such as %s; a backup needs its own directory", path, entry->d_name);
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+    return others;
+}
+
+/* Creates a shard's own destination, and links to it from the backup. The destination must be new, so that no other
+ * backup is overwritten, unless an unfinished run of this backup created it. Returns false after printing an error. */
+static bool link_shard(const backup_job *c, size_t shard)
+{
+    char link[STORE_BACKUP_PATH], to[MESH_FILE_PATH], real[PATH_MAX], linked[PATH_MAX];
+    const char *mark = strstr(c->shard_to, SHARD_MARK);
+    cmd_contents_path(to, "%.*s%zu%s", (int)(mark - c->shard_to), c->shard_to, shard, mark + strlen(SHARD_MARK));
+    store_backup_path(link, c->dir, shard);
+    if (realpath(link, linked) != NULL && realpath(to, real) != NULL && strcmp(linked, real) == 0) {
+        return true;
+    }
+    if (mkdir(to, 0700) != 0 || realpath(to, real) == NULL || mesh_file_sync_parent(real) != MESH_OK) {
+        cmd_args_fail("%s: %s; --shard-to needs a new directory in an existing one", to, strerror(errno));
+        return false;
+    }
+    if (symlink(real, link) != 0) {
+        cmd_args_fail("%s: %s", link, strerror(errno));
+        (void)rmdir(real);
+        return false;
+    }
+    return true;
+}
+
+/* The workers end with this process, and the next run deletes or resumes what they leave. */
+static void on_signal(int number)
+{
+    static const char text[] = "parley: backup failed: interrupted; run the same command to start over\n";
+    (void)number;
+    (void)!write(STDERR_FILENO, text, sizeof text - 1);
+    _exit(1);
+}
+
+static int make(backup_job *c)
+{
+    if (mkdir(c->dir, 0700) != 0 && errno != EEXIST) {
+        cmd_args_fail("%s: %s", c->dir, strerror(errno));
+        return 1;
+    }
+    cmd_data_warn_open(c->dir);
+    if (store_backup_is_saved(c->dir)) {
+        cmd_args_fail("%s already contains a backup", c->dir);
+        return 1;
+    }
+    if (has_other_files(c->dir) || !cmd_backup_files_clear(c->dir)) {
+        return 1;
+    }
+    for (size_t i = 0; i < c->backup->n_shards && c->shard_to != NULL; i++) {
+        if (c->backup->shards[i].present && !link_shard(c, i)) {
+            return 1;
+        }
+    }
+    (void)signal(SIGINT, on_signal);
+    (void)signal(SIGTERM, on_signal);
+    (void)signal(SIGPIPE, SIG_IGN);
+    if (!cmd_backup_shards_copy(&c->shards, c->backup)) {
+        return 1;
+    }
+    print_shards(c->backup);
+    if (!finish(c)) {
+        return 1;
+    }
+    printf("backup done: %s\n", c->dir);
+    return 0;
+}
+
+int cmd_backup_run(int argc, char **argv)
+{
+    const char *data = "data", *to = NULL, *shard = NULL, *from = NULL, *checked = NULL;
+    const char *no_secrets = NULL, *no_media = NULL, *jobs = NULL, *shard_to = NULL;
+    const cmd_option options[] = {
+        { "data", "DIR", "cluster data directory, which contains the operator key (default: data)", &data },
+        { "to", "DIR", "destination: a new directory, or the directory of an unfinished backup", &to },
+        { "no-secrets", NULL, "leave out keys, API keys, webhook secrets and credentials", &no_secrets },
+        { "no-media", NULL, "leave out uploaded files", &no_media },
+        { "jobs", "N", "copy at most N shards at once (default: all)", &jobs },
+        { "shard-to", "PATTERN", "write each shard to its own directory, such as /disk{shard}/today", &shard_to },
+        { "shard", "N", "back up only this shard; a restore needs every shard (default: all)", &shard },
+        { "from", "NODE", "back up only this store's shard, from this store (default: a follower, or else the leader)",
+          &from },
+        { "check", "DIR", "verify all checksums of the backup in DIR instead of creating a backup", &checked },
+        { NULL, NULL, NULL, NULL },
+    };
+    const cmd_args args = {
+        "parley backup --to DIR [options]",
+        "Backs up every shard while the cluster keeps running. The backup contains everything that was\n"
+        "acknowledged before the command started. It also contains the config, the secrets and the uploaded files\n"
+        "that this host can read; the command lists what is missing. To restore it, see `parley restore`.",
+        options,
+        NULL,
+        0,
+        0
+    };
+    int code;
+    if (cmd_args_parse(&args, argc, argv, &code) < 0) {
+        return code;
+    }
+    mesh_log_setup("backup", MESH_ERROR);
+    if (checked != NULL) {
+        return check(checked);
+    }
+    if (to == NULL || strlen(to) > STORE_BACKUP_PATH - 64) {
+        return cmd_args_fail("--to is missing or the path is too long");
+    }
+    int64_t n_jobs;
+    if (!cmd_args_int("jobs", jobs, MESH_SLOTS, 1, MESH_SLOTS, &n_jobs)) {
+        return CMD_EXIT_USAGE;
+    }
+    if (shard_to != NULL && strstr(shard_to, SHARD_MARK) == NULL) {
+        return cmd_args_fail("--shard-to must contain " SHARD_MARK ", which stands for the shard's number");
+    }
+    mesh_conf *conf = cmd_data_conf_of(data);
+    if (conf == NULL) {
+        return 1;
+    }
+    backup_job c = {
+        .conf = conf,
+        .dir = to,
+        .shard_to = shard_to,
+        .backup = store_backup_new(conf),
+        .shards = { .data = data, .dir = to, .jobs = (size_t)n_jobs },
+        .files = { .conf = conf, .data = data, .dir = to, .secrets = no_secrets == NULL, .media = no_media == NULL },
+    };
+    code = choose(&c, shard, from) ? make(&c) : CMD_EXIT_USAGE;
+    store_backup_destroy(&c.backup);
+    mesh_conf_destroy(&conf);
+    return code;
+}

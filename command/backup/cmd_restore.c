@@ -1,0 +1,322 @@
+/* `parley restore`: drafts the new config, verifies the backup against it, and then writes the files, the config and
+ * the stores (see store/recovery/restore.c). In that order, an interrupted restore can be run again. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "command/backup/conf_text.h"
+#include "command/backup/contents.h"
+#include "command/backup/restore_files.h"
+#include "command/node/args.h"
+#include "command/node/audit.h"
+#include "command/node/data.h"
+#include "command/node/roles.h"
+#include "mesh/alloc.h"
+#include "mesh/log.h"
+#include "store/recovery/restore.h"
+
+#define CONF_MAX (1024u * 1024)
+#define WHY_SIZE 5000
+
+typedef struct restore_job {
+    const char *data;
+    bool serve;           /* --serve */
+    store_backup *backup; /* all parts combined */
+    char path[MESH_FILE_PATH], draft[MESH_FILE_PATH], home[MESH_FILE_PATH], keys[MESH_FILE_PATH];
+    mesh_buf own, saved, text; /* the existing config, the backup's and the new one; NUL-terminated */
+    cmd_restore_files files;
+} restore_job;
+
+static bool failed(const char *path)
+{
+    cmd_args_fail("restore failed: %s: %s", path, strerror(errno));
+    return false;
+}
+
+/* ---- the backup ---- */
+
+/* Loads and combines the manifests, and verifies the files of the part that has them. */
+static bool load(restore_job *r, const char *const *dirs, int n)
+{
+    char why[WHY_SIZE] = "";
+    for (int i = 0; i < n; i++) {
+        store_backup *part = NULL;
+        mesh_err err = store_backup_load(dirs[i], &part, why, sizeof why);
+        if (err == MESH_OK && part->contents != NULL) {
+            r->files.dir = dirs[i];
+        }
+        if (err != MESH_OK || store_backup_combine(&r->backup, &part, why, sizeof why) != MESH_OK) {
+            cmd_args_fail("restore failed: %s", why);
+            return false;
+        }
+    }
+    return cmd_contents_check(r->backup, r->files.dir);
+}
+
+/* ---- the config ---- */
+
+static bool read_text(const char *path, mesh_buf *text)
+{
+    mesh_err err = path != NULL ? mesh_file_read(path, CONF_MAX, text) : MESH_OK;
+    mesh_buf_put(text, "", 1);
+    return err == MESH_OK || failed(path);
+}
+
+/* Creates a data directory for `parley serve`. The backup must have a single shard. */
+static bool make_data(const restore_job *r)
+{
+    char why[512] = "";
+    cmd_data_plan plan = {
+        .dir = r->data, .edges = 1, .routers = 1, .shards = 1, .replicas = 1, .port = 8080, .one_process = true
+    };
+    if (r->backup->n_shards != 1) {
+        cmd_args_fail("%s has no cluster.conf, and `parley serve` has only one shard: run `parley init --shards %zu`",
+                      r->data, r->backup->n_shards);
+        return false;
+    }
+    if (cmd_data_create(&plan, why, sizeof why) != MESH_OK) {
+        cmd_args_fail("%s", why);
+        return false;
+    }
+    printf("created %s for `parley serve`\n", r->data);
+    return true;
+}
+
+/* Prints the settings in which the new config deliberately differs from the backup's. */
+static void print_differences(const restore_job *r)
+{
+    const mesh_setting *setting;
+    for (unsigned i = 0; r->files.dir != NULL && (setting = mesh_conf_setting(i)) != NULL; i++) {
+        char ours[MESH_SETTING_MAX + 1], theirs[MESH_SETTING_MAX + 1];
+        const char *now = cmd_conf_text_get((char *)r->text.data, setting->name, ours) ? ours : setting->fallback;
+        const char *was = cmd_conf_text_get((char *)r->saved.data, setting->name, theirs) ? theirs : setting->fallback;
+        if (strcmp(now, was) != 0 && strcmp(setting->name, "cluster.hash_key") != 0) {
+            printf("%s is \"%s\"; the backup has \"%s\"\n", setting->name, now, was);
+        }
+    }
+}
+
+/* Builds the new config in r->text. An existing config is extended; without one, the backup's is used. */
+static bool draft_text(restore_job *r, bool has_conf)
+{
+    char path[MESH_FILE_PATH], value[MESH_SETTING_MAX + 1];
+    if (!has_conf && (r->files.dir == NULL || r->serve)) {
+        if (!make_data(r)) {
+            return false;
+        }
+        has_conf = true;
+    }
+    const char *saved = r->files.dir != NULL ? cmd_contents_path(path, "%s/" CMD_CONTENTS_CONF, r->files.dir) : NULL;
+    if (!read_text(has_conf ? r->path : NULL, &r->own) || !read_text(saved, &r->saved)) {
+        return false;
+    }
+    const mesh_buf *base = has_conf ? &r->own : &r->saved;
+    mesh_buf_put(&r->text, base->data, base->size);
+    r->files.own = (const char *)r->own.data;
+    (void)cmd_conf_text_get(r->files.own, "cluster.hash_key", value);
+    r->files.same_cluster = strcmp(value, r->backup->hash_key) == 0;
+    if (has_conf && !r->files.same_cluster) {
+        cmd_conf_text_merge(&r->text, (const char *)r->saved.data);
+    }
+    /* The hash key determines under which database keys the rows are stored, so it must stay the same. */
+    cmd_conf_text_set(&r->text, "cluster.hash_key", r->backup->hash_key);
+    if (cmd_conf_text_get((const char *)r->text.data, "cluster.tenants", value) ||
+        strcmp(r->backup->tenants, "default") != 0) {
+        cmd_conf_text_set(&r->text, "cluster.tenants", r->backup->tenants);
+    }
+    /* The backup's store.path may still hold the stores that were backed up. */
+    if (!cmd_conf_text_get(r->files.own, "store.path", value) &&
+        cmd_conf_text_get((const char *)r->text.data, "store.path", value)) {
+        cmd_conf_text_set(&r->text, "store.path", "");
+    }
+    return true;
+}
+
+static bool is_changed(const restore_job *r)
+{
+    return strcmp((const char *)r->text.data, (const char *)r->own.data) != 0;
+}
+
+static bool write_draft(const restore_job *r)
+{
+    return (mesh_file_make_dirs(r->home) == MESH_OK && mesh_file_make_dirs(r->data) == MESH_OK &&
+            mesh_file_write(r->draft, 0600, (mesh_slice){ r->text.data, r->text.size - 1 }) == MESH_OK) ||
+           failed(r->draft);
+}
+
+/* Replaces the config with r->text, and keeps its owner and mode. An unchanged config may be read-only. */
+static bool save_conf(const restore_job *r)
+{
+    struct stat st;
+    if (!is_changed(r)) {
+        return true;
+    }
+    if (!write_draft(r)) {
+        return false;
+    }
+    if (stat(r->path, &st) == 0 &&
+        ((chown(r->draft, st.st_uid, st.st_gid) != 0 && errno != EPERM) || chmod(r->draft, st.st_mode & 0777) != 0)) {
+        return failed(r->draft);
+    }
+    if (mesh_file_rename(r->draft, r->path) != MESH_OK) {
+        return failed(r->path);
+    }
+    printf("wrote %s\n", r->path);
+    return true;
+}
+
+/* ---- the result ---- */
+
+static void warn(void *arg, const char *what)
+{
+    (void)arg;
+    fprintf(stderr, "parley: warning: %s\n", what);
+}
+
+static void warn_if_absent(const char *what, const char *path)
+{
+    if (path[0] != '\0' && access(path, F_OK) != 0) {
+        fprintf(stderr, "parley: warning: %s: %s does not exist; put it in place before you start\n", what, path);
+    }
+}
+
+/* Warns about everything that the restored config needs and does not have. */
+static void warn_incomplete(const restore_job *r)
+{
+    mesh_conf *conf = cmd_data_conf(r->path);
+    const mesh_setting *setting;
+    if (conf == NULL) {
+        return;
+    }
+    (void)mesh_conf_check(conf, warn, NULL);
+    for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
+        if (cmd_contents_dir_of(setting) != NULL && strcmp(setting->name, "edge.api_key_file") != 0 &&
+            strcmp(setting->name, "edge.token_previous_key_file") != 0) {
+            warn_if_absent(setting->name, mesh_conf_str(conf, setting->name));
+        }
+    }
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
+        warn_if_absent(mesh_conf_hook(conf, i)->name, mesh_conf_hook(conf, i)->secret_file);
+    }
+    mesh_conf_destroy(&conf);
+}
+
+static void print_counts(const restore_job *r, const store_restore_counts *counts)
+{
+    for (size_t i = 0; i < MESH_HOOKS_MAX && counts->unknown_hooks[i][0] != '\0'; i++) {
+        fprintf(stderr,
+                "parley: warning: the webhook %s has pending events but is not in %s; add it before you start, or "
+                "the stores delete them\n",
+                counts->unknown_hooks[i], r->path);
+    }
+    if (r->backup->n_shards > 1) {
+        printf("reconciled shards: %" PRIu64 " inbox positions rewound, %" PRIu64
+               " of these chats removed from a user's list; %" PRIu64 " entries queued for redelivery\n",
+               counts->rewound, counts->chats_removed, counts->redelivered);
+    }
+    printf("restore done: %" PRIu64 " rows, %zu shards in %s; start the cluster\n", counts->rows, r->backup->n_shards,
+           r->data);
+}
+
+/* ---- command ---- */
+
+static bool restore(restore_job *r, const mesh_conf *conf)
+{
+    char why[WHY_SIZE] = "";
+    store_restore_counts counts;
+    mesh_err err = store_restore_verify(conf, r->backup, why, sizeof why);
+    if (err == MESH_OK) {
+        print_differences(r);
+        if (!cmd_restore_files_write(&r->files, conf) || !save_conf(r)) {
+            return false;
+        }
+        err = store_restore_write(conf, r->backup, &counts, why, sizeof why);
+    }
+    if (err != MESH_OK) {
+        cmd_args_fail("restore failed: %s", why[0] != '\0' ? why : mesh_err_name(err));
+        return false;
+    }
+    warn_incomplete(r);
+    print_counts(r, &counts);
+    return true;
+}
+
+static int run(restore_job *r, const char *name, bool has_conf)
+{
+    if (!draft_text(r, has_conf) || (is_changed(r) && !write_draft(r))) {
+        return 1;
+    }
+    int code = 1;
+    mesh_conf *conf = cmd_data_conf(is_changed(r) ? r->draft : r->path);
+    (void)unlink(r->draft);
+    if (conf != NULL && cmd_roles_set_store_path(conf, r->data) && cmd_audit(r->data, "restore", name, "asked")) {
+        code = cmd_audit_end(r->data, "restore", name, restore(r, conf) ? 0 : 1);
+    }
+    mesh_conf_destroy(&conf);
+    return code;
+}
+
+static void choose_paths(restore_job *r, const char *conf_path, const char *keys)
+{
+    cmd_contents_path(r->path, "%s%s", conf_path != NULL ? conf_path : r->data,
+                      conf_path != NULL ? "" : "/cluster.conf");
+    cmd_contents_path(r->draft, "%s.next", r->path);
+    const char *slash = strrchr(r->path, '/');
+    cmd_contents_path(r->home, "%.*s", slash != NULL && slash != r->path ? (int)(slash - r->path) : 1,
+                      slash != NULL ? r->path : ".");
+    /* The systemd units have the keys next to the config. By default they are in the data directory. */
+    const char *parent = cmd_data_exists(r->home, "keys") ? r->home : r->data;
+    cmd_contents_path(r->keys, "%s%s", keys != NULL ? keys : parent, keys != NULL ? "" : "/keys");
+    r->files = (cmd_restore_files){ .home = r->home, .keys = r->keys, .text = &r->text };
+}
+
+int cmd_restore_run(int argc, char **argv)
+{
+    const char *data = NULL, *conf_path = NULL, *keys = NULL, *keep_keys = NULL, *serve = NULL;
+    const char *words[MESH_NODES_MAX];
+    const cmd_option options[] = {
+        { "data", "DIR", "data directory of the new cluster (required)", &data },
+        { "conf", "FILE", "config file (default: cluster.conf in the data directory)", &conf_path },
+        { "keys", "DIR", "directory of the node keys (default: keys next to the config, or in the data directory)",
+          &keys },
+        { "keep-keys", NULL, "generate no node keys, because the other hosts still have theirs", &keep_keys },
+        { "serve", NULL, "set up a new DIR for `parley serve` instead of the backup's nodes", &serve },
+        { NULL, NULL, NULL, NULL },
+    };
+    const cmd_args args = {
+        "parley restore BACKUP... --data DIR",
+        "Restores the data, config, secrets and uploaded files of a backup, or of one partial backup per shard.\n"
+        "The stores must be empty. If DIR has a config, its nodes are used, and it must have as many shards as the\n"
+        "backup. Missing node keys are generated. The first store of each shard receives the data, and the other\n"
+        "stores copy it when they start. All devices resync.",
+        options,
+        words,
+        1,
+        MESH_NODES_MAX
+    };
+    int code;
+    int n = cmd_args_parse(&args, argc, argv, &code);
+    if (n < 0) {
+        return code;
+    }
+    if (data == NULL || strlen(words[0]) > STORE_BACKUP_PATH - 64) {
+        return cmd_args_fail("--data is missing or the backup path is too long (usage: %s)", args.usage);
+    }
+    if (serve != NULL && conf_path != NULL) {
+        return cmd_args_fail("--serve creates the config in the data directory, so it cannot be used with --conf");
+    }
+    mesh_log_setup("restore", MESH_ERROR);
+    restore_job r = { .data = data, .serve = serve != NULL };
+    choose_paths(&r, conf_path, keys);
+    r.files.keep_keys = keep_keys != NULL;
+    code = load(&r, words, n) ? run(&r, words[0], conf_path != NULL || access(r.path, F_OK) == 0) : 1;
+    store_backup_destroy(&r.backup);
+    mesh_buf_fini(&r.own);
+    mesh_buf_fini(&r.saved);
+    mesh_buf_fini(&r.text);
+    return code;
+}

@@ -1,0 +1,137 @@
+/* Edits config text by blocks. A block is a line and the following lines that are indented further. mesh/conf/conf.h
+ * describes the syntax. */
+#include "command/backup/conf_text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define BOM "\xef\xbb\xbf"
+#define INDENT 4
+#define NAME_END " \t\r\n=#"
+#define NAME_SIZE 256
+
+static const char *first_line(const char *text)
+{
+    return text + (strncmp(text, BOM, 3) == 0 ? 3 : 0);
+}
+
+static const char *next_line(const char *line)
+{
+    line += strcspn(line, "\n");
+    return *line == '\n' ? line + 1 : line;
+}
+
+static bool is_blank(const char *line)
+{
+    return strchr("\r\n#", line[strspn(line, " \t")]) != NULL;
+}
+
+/* Returns the end of the block's last line that is not blank. */
+static const char *block_end(const char *head)
+{
+    const char *end = next_line(head);
+    for (const char *line = end; *line != '\0'; line = next_line(line)) {
+        if (!is_blank(line) && strspn(line, " ") <= strspn(head, " ")) {
+            break;
+        }
+        end = is_blank(line) ? end : next_line(line);
+    }
+    return end;
+}
+
+/* Finds the line of a dotted name among the lines from `line` to `end` that have this indentation. */
+static const char *find_in(const char *line, const char *end, size_t indent, const char *name)
+{
+    size_t n = strcspn(name, ".");
+    for (; line < end; line = next_line(line)) {
+        if (strspn(line, " ") != indent || strcspn(line + indent, NAME_END) != n ||
+            strncmp(line + indent, name, n) != 0) {
+            continue;
+        }
+        const char *found =
+            name[n] == '\0' ? line : find_in(next_line(line), block_end(line), indent + INDENT, name + n + 1);
+        if (found != NULL) { /* otherwise continue, because a section may appear several times */
+            return found;
+        }
+    }
+    return NULL;
+}
+
+static const char *find(const char *text, const char *name)
+{
+    return find_in(first_line(text), text + strlen(text), 0, name);
+}
+
+bool cmd_conf_text_get(const char *text, const char *name, char value[MESH_SETTING_MAX + 1])
+{
+    const char *line = find(text, name);
+    const char *at = line != NULL ? line + strcspn(line, "=#\n") : "";
+    at = *at == '=' ? at + 1 + strspn(at + 1, " \t") : "";
+    bool quoted = *at == '"' || *at == '\'';
+    size_t n = quoted ? strcspn(at + 1, *at == '"' ? "\"\n" : "'\n") : strcspn(at, "#\r\n");
+    while (!quoted && n > 0 && (at[n - 1] == ' ' || at[n - 1] == '\t')) {
+        n--;
+    }
+    snprintf(value, MESH_SETTING_MAX + 1, "%.*s", (int)n, at + quoted);
+    return line != NULL;
+}
+
+/* Makes `lines` the block with this name: replaces the block, or appends it to its parent. */
+static void put_block(mesh_buf *text, const char *name, mesh_slice lines)
+{
+    char parent[NAME_SIZE];
+    const char *all = (const char *)text->data, *old = find(all, name);
+    snprintf(parent, sizeof parent, "%.*s", (int)(strrchr(name, '.') - name), name);
+    const char *head = find(all, parent);
+    const char *at = old != NULL ? old : head != NULL ? block_end(head) : all + strlen(all);
+    mesh_buf out = { 0 };
+    mesh_buf_put(&out, all, (size_t)(at - all));
+    if (at > all && at[-1] != '\n') {
+        mesh_buf_puts(&out, "\n");
+    }
+    if (head == NULL) {
+        mesh_buf_printf(&out, "%s\n", parent);
+    }
+    mesh_buf_put(&out, lines.data, lines.size);
+    if (lines.data[lines.size - 1] != '\n') {
+        mesh_buf_puts(&out, "\n");
+    }
+    const char *rest = old != NULL ? block_end(old) : at;
+    mesh_buf_put(&out, rest, strlen(rest) + 1);
+    mesh_buf_fini(text);
+    *text = out;
+}
+
+void cmd_conf_text_set(mesh_buf *text, const char *name, const char *value)
+{
+    char old[MESH_SETTING_MAX + 1];
+    if (cmd_conf_text_get((const char *)text->data, name, old) && strcmp(old, value) == 0) {
+        return;
+    }
+    const char *key = strrchr(name, '.');
+    char quote = strchr(value, '"') != NULL ? '\'' : '"';
+    bool crlf = strstr((const char *)text->data, "\r\n") != NULL;
+    mesh_buf line = { 0 };
+    mesh_buf_printf(&line, "%*s%s = %c%s%c%s", key == strchr(name, '.') ? INDENT : 2 * INDENT, "", key + 1, quote, value,
+                    quote, crlf ? "\r\n" : "\n");
+    put_block(text, name, mesh_buf_slice(&line));
+    mesh_buf_fini(&line);
+}
+
+void cmd_conf_text_merge(mesh_buf *text, const char *from)
+{
+    const char *section = "";
+    for (const char *line = first_line(from); *line != '\0'; line = next_line(line)) {
+        char name[NAME_SIZE];
+        size_t indent = strspn(line, " ");
+        section = indent == 0 && !is_blank(line) ? line : section;
+        if (indent != INDENT || is_blank(line)) {
+            continue;
+        }
+        int n = snprintf(name, sizeof name, "%.*s.%.*s", (int)strcspn(section, NAME_END), section,
+                         (int)strcspn(line + INDENT, NAME_END), line + INDENT);
+        if (n < NAME_SIZE && strncmp(name, "node.", 5) != 0 && find((const char *)text->data, name) == NULL) {
+            put_block(text, name, (mesh_slice){ (const uint8_t *)line, (size_t)(block_end(line) - line) });
+        }
+    }
+}

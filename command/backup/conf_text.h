@@ -1,0 +1,20 @@
+/* Reads and edits the text of a config file for `parley restore`, preserving comments and layout. The environment has
+ * no effect here. All texts are NUL-terminated, and a mesh_buf's size includes the NUL. */
+#ifndef CMD_CONF_TEXT_H
+#define CMD_CONF_TEXT_H
+
+#include <stdbool.h>
+
+#include "mesh/buf.h"
+#include "mesh/conf/conf.h"
+
+/* `name` is a dotted path such as edge.port or hook.app.secret_file. */
+
+/* Copies a setting's value to `value`. Returns false and an empty value if the text does not have the setting. */
+bool cmd_conf_text_get(const char *text, const char *name, char value[MESH_SETTING_MAX + 1]);
+/* Replaces or adds a setting. For a path of three parts, the node or webhook must exist. */
+void cmd_conf_text_set(mesh_buf *text, const char *name, const char *value);
+/* Adds the settings, webhooks and tenants of `from` that text lacks. Does not add nodes. */
+void cmd_conf_text_merge(mesh_buf *text, const char *from);
+
+#endif

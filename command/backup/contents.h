@@ -1,0 +1,56 @@
+/* The files of a backup other than its databases (store/recovery/backup.h):
+ *
+ *   cluster.conf       the config, unchanged
+ *   files/NAME         certificates. NAME is the setting that refers to the file, such as edge.tls_cert.
+ *   secrets/NAME       all other files of the config. NAME is a setting, hook.WEBHOOK, node.NODE or media.key.
+ *   media/             the uploaded files, laid out as in media.dir
+ *   contents           one line for each of the above, and for each thing that the backup lacks:
+ *                        file <64 hex> PATH     BLAKE2b of the file, and its path in the backup
+ *                        missing TEXT
+ *                        media                  the server stored uploads in a directory
+ *
+ * The manifest has the digest of `contents`. Files have mode 0600 and directories 0700. */
+#ifndef CMD_CONTENTS_H
+#define CMD_CONTENTS_H
+
+#include <stdio.h>
+
+#include "mesh/file.h"
+#include "store/recovery/backup.h"
+
+#define CMD_CONTENTS_LIST "contents"
+#define CMD_CONTENTS_CONF "cluster.conf"
+#define CMD_CONTENTS_MEDIA_KEY "secrets/media.key"
+
+typedef enum cmd_contents_kind { CMD_CONTENTS_FILE, CMD_CONTENTS_MISSING, CMD_CONTENTS_MEDIA } cmd_contents_kind;
+
+typedef struct cmd_contents_line {
+    cmd_contents_kind kind;
+    const char *text;   /* a file's path in the backup, or what is missing */
+    const char *digest; /* files only */
+} cmd_contents_line;
+
+/* Formats a path and returns out. A path that is too long becomes empty, which matches no file. */
+char *cmd_contents_path(char out[MESH_FILE_PATH], const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Returns "files" or "secrets": the directory for the file that a setting refers to. Returns NULL if the setting does
+ * not refer to a file. */
+const char *cmd_contents_dir_of(const mesh_setting *setting);
+
+/* Computes the digest of a regular file. Returns false and sets errno on error. */
+bool cmd_contents_digest(const char *path, char hex[STORE_BACKUP_HEX]);
+/* Copies a regular file with its modification time, on which the retention of uploads depends. Creates the parent
+ * directories of `to` and replaces `to` atomically, but does not sync. Stores the digest in hex. Sets errno on error.
+ * Errors: MESH_NOT_FOUND if `from` cannot be read for any reason; MESH_IO if `to` cannot be written. */
+MESH_MUST mesh_err cmd_contents_copy(const char *from, const char *to, char hex[STORE_BACKUP_HEX]);
+/* Syncs the file system that contains dir, which is much faster than syncing many small files. Returns false after
+ * printing an error. */
+bool cmd_contents_sync(const char *dir);
+
+/* Calls visit for each line of dir/contents until it returns false. Returns false if visit did, or after printing an
+ * error. */
+bool cmd_contents_each(const char *dir, bool (*visit)(void *arg, const cmd_contents_line *line), void *arg);
+/* Verifies the list and every file in it. A file that was deleted from secrets/ is only reported as missing, so that
+ * the secrets can be kept elsewhere. Prints what is missing. Returns false after printing an error. */
+bool cmd_contents_check(const store_backup *backup, const char *dir);
+
+#endif

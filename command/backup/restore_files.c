@@ -1,0 +1,217 @@
+/* Puts the files of a backup in place, and gives every node a key that matches the config. */
+#include "command/backup/restore_files.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "command/backup/conf_text.h"
+#include "command/backup/contents.h"
+#include "command/node/args.h"
+#include "mesh/link/link.h"
+
+static bool exists(const char *path)
+{
+    return access(path, F_OK) == 0;
+}
+
+static bool failed(const char *path)
+{
+    cmd_args_fail("restore failed: %s: %s", path, strerror(errno));
+    return false;
+}
+
+static bool copy(const char *from, const char *to)
+{
+    char hex[STORE_BACKUP_HEX];
+    mesh_err err = cmd_contents_copy(from, to, hex);
+    return err == MESH_OK || failed(err == MESH_NOT_FOUND ? from : to);
+}
+
+/* Copies a small file. If a different file is in its place, keeps that file or renames it. */
+static bool place(const char *from, const char *to, bool keep)
+{
+    char ours[STORE_BACKUP_HEX], theirs[STORE_BACKUP_HEX], aside[MESH_FILE_PATH];
+    if (exists(to)) {
+        if (cmd_contents_digest(from, ours) && cmd_contents_digest(to, theirs) && strcmp(ours, theirs) == 0) {
+            return true;
+        }
+        if (keep) {
+            printf("kept %s, which differs from %s\n", to, from);
+            return true;
+        }
+        if (rename(to, cmd_contents_path(aside, "%s.before-restore", to)) != 0) {
+            return failed(to);
+        }
+        printf("replaced %s; the previous file is %s\n", to, aside);
+    }
+    return copy(from, to) && ((mesh_file_sync(to) == MESH_OK && mesh_file_sync_parent(to) == MESH_OK) || failed(to));
+}
+
+/* Chooses the path of a setting's file or directory and records it in the config. `fallback` is the name to use if
+ * the setting has no value, or if the backup's value leads outside the config's directory. */
+static char *choose_path(const cmd_restore_files *f, const char *setting, const char *fallback, char out[MESH_FILE_PATH])
+{
+    char value[MESH_SETTING_MAX + 1];
+    if (!cmd_conf_text_get(f->own, setting, value) || value[0] == '\0') {
+        (void)cmd_conf_text_get((const char *)f->text->data, setting, value);
+        bool outside = value[0] == '/' || strstr(value, "..") != NULL;
+        if (outside) {
+            printf("changed %s from %s to %s/%s\n", setting, value, f->home, fallback);
+        }
+        if (outside || value[0] == '\0') {
+            snprintf(value, sizeof value, "%s", fallback);
+            cmd_conf_text_set(f->text, setting, value);
+        }
+    }
+    return value[0] == '/' ? cmd_contents_path(out, "%s", value) : cmd_contents_path(out, "%s/%s", f->home, value);
+}
+
+/* Returns true if the operator's config of the same cluster has dropped the setting since the backup. */
+static bool is_dropped(const cmd_restore_files *f, const mesh_conf *conf, const char *setting)
+{
+    return f->same_cluster && mesh_conf_str(conf, setting)[0] == '\0';
+}
+
+/* ---- the files of settings and webhooks ---- */
+
+static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
+{
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH];
+    const mesh_setting *setting;
+    bool ok = true;
+    for (unsigned i = 0; ok && (setting = mesh_conf_setting(i)) != NULL; i++) {
+        const char *name = setting->name;
+        if (cmd_contents_dir_of(setting) == NULL || is_dropped(f, conf, name) ||
+            (!exists(cmd_contents_path(from, "%s/secrets/%s", f->dir, name)) &&
+             !exists(cmd_contents_path(from, "%s/files/%s", f->dir, name)))) {
+            continue;
+        }
+        char value[MESH_SETTING_MAX + 1];
+        if (setting->fallback[0] != '\0' && !cmd_conf_text_get((const char *)f->text->data, name, value)) {
+            /* The default needs no line in the config. */
+            ok = place(from, cmd_contents_path(to, "%s/%s", f->home, setting->fallback), f->same_cluster);
+            continue;
+        }
+        /* Commands such as `parley token` expect the token key under this name. */
+        const char *fallback = strcmp(name, "edge.token_key_file") == 0 ? "token.key"
+                               : setting->fallback[0] != '\0'           ? setting->fallback
+                                                                        : name;
+        ok = place(from, choose_path(f, name, fallback, to), f->same_cluster);
+    }
+    for (size_t i = 0; ok && i < mesh_conf_webhooks(conf); i++) {
+        char name[MESH_FILE_PATH], key[MESH_FILE_PATH];
+        cmd_contents_path(name, "hook.%s", mesh_conf_hook(conf, i)->name);
+        if (exists(cmd_contents_path(from, "%s/secrets/%s", f->dir, name))) {
+            ok = place(from, choose_path(f, cmd_contents_path(key, "%s.secret_file", name), name, to), f->same_cluster);
+        }
+    }
+    return ok;
+}
+
+/* ---- uploaded files ---- */
+
+typedef struct media_job {
+    const cmd_restore_files *f;
+    bool used;  /* the server had a media directory */
+    bool saved; /* the backup has files from it */
+    char to[MESH_FILE_PATH];
+} media_job;
+
+static bool is_media(const cmd_contents_line *line)
+{
+    return line->kind == CMD_CONTENTS_FILE && strncmp(line->text, "media/", 6) == 0;
+}
+
+static bool note_media(void *arg, const cmd_contents_line *line)
+{
+    media_job *job = arg;
+    job->used = job->used || line->kind == CMD_CONTENTS_MEDIA;
+    job->saved = job->saved || is_media(line);
+    return true;
+}
+
+static bool copy_media(void *arg, const cmd_contents_line *line)
+{
+    const media_job *job = arg;
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH];
+    struct stat have, want;
+    if (!is_media(line)) {
+        return true;
+    }
+    cmd_contents_path(from, "%s/%s", job->f->dir, line->text);
+    cmd_contents_path(to, "%s/%s", job->to, line->text + 6);
+    /* Uploads never change and their metadata only grows, so only a shorter file needs replacing. */
+    return (stat(to, &have) == 0 && stat(from, &want) == 0 && have.st_size >= want.st_size) || copy(from, to);
+}
+
+static bool write_media(const cmd_restore_files *f, const mesh_conf *conf)
+{
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH];
+    media_job job = { .f = f };
+    if (!cmd_contents_each(f->dir, note_media, &job)) {
+        return false;
+    }
+    bool in_bucket = mesh_conf_str(conf, "media.s3_url")[0] != '\0';
+    if (job.saved && in_bucket) {
+        printf("not restored: uploaded files, because the config has media.s3_url\n");
+    }
+    if (!job.used || in_bucket) {
+        return true;
+    }
+    if (mesh_file_make_dirs(choose_path(f, "media.dir", "media", job.to)) != MESH_OK) {
+        return failed(job.to);
+    }
+    if (exists(cmd_contents_path(from, "%s/" CMD_CONTENTS_MEDIA_KEY, f->dir)) &&
+        !place(from, cmd_contents_path(to, "%s/key", job.to), false)) {
+        return false;
+    }
+    return !job.saved || (cmd_contents_each(f->dir, copy_media, &job) && cmd_contents_sync(job.to));
+}
+
+/* ---- node keys ---- */
+
+/* Gives a node a key pair. Prefers the pair that the config names, then a secret key that is already in place, and
+ * then a new pair. Increments *changed if the config's public key changes. */
+static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, size_t *changed)
+{
+    char from[MESH_FILE_PATH], to[MESH_FILE_PATH], name[MESH_FILE_PATH], saved[41], key[41];
+    cmd_contents_path(to, "%s/%s.key", f->keys, node->name);
+    bool has_key = mesh_link_public_key(to, key);
+    if (has_key && strcmp(key, node->public_key) == 0) {
+        return true;
+    }
+    if (f->dir != NULL && mesh_link_public_key(cmd_contents_path(from, "%s/secrets/node.%s", f->dir, node->name), saved) &&
+        strcmp(saved, node->public_key) == 0) {
+        return place(from, to, false);
+    }
+    if (f->keep_keys) {
+        return true;
+    }
+    if (!has_key && exists(to)) {
+        cmd_args_fail("restore failed: %s is unreadable or not a key; delete it, or use --keep-keys", to);
+        return false;
+    }
+    if (!has_key && (mesh_file_make_dirs(f->keys) != MESH_OK || mesh_link_make_key(f->keys, node->name, key) != MESH_OK)) {
+        return failed(to);
+    }
+    cmd_conf_text_set(f->text, cmd_contents_path(name, "node.%s.public_key", node->name), key);
+    printf("new key for %s: %s\n", node->name, to);
+    ++*changed;
+    return true;
+}
+
+bool cmd_restore_files_write(const cmd_restore_files *f, const mesh_conf *conf)
+{
+    size_t changed = 0;
+    bool ok = f->dir == NULL || (write_settings(f, conf) && write_media(f, conf));
+    for (size_t i = 0; ok && i < mesh_conf_nodes(conf); i++) {
+        const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
+        ok = node->public_key[0] == '\0' || write_key(f, node, &changed);
+    }
+    if (ok && changed > 0) {
+        printf("copy each new key to its node's host, and the config to every host\n");
+    }
+    return ok;
+}

@@ -1,0 +1,249 @@
+// Tests that a backup has the whole service, not only its messages. A cluster with every feature in use is backed up,
+// deleted together with its files, restored and started.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { createHmac, randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { Client } from '../lib/client.mjs';
+import { Cluster, parley, run, tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
+import { Gateway, apns, dir as pushDir } from '../push/lib.mjs';
+
+const SIZE = { edges: 1, routers: 1, shards: 2, push: 1 };
+const top = tempDir('backup');
+const at = (...names) => join(top, ...names);
+const hookSecret = randomBytes(32);
+const upload = randomBytes(200000);
+const webhook = { up: false, texts: [] };
+let cluster, gateway, backend, apiKey, account, revoked, chat, attachment, uploaded;
+
+function command(...words) {
+  const { status, stdout, stderr } = spawnSync(parley, words, { encoding: 'utf8' });
+  return { status, text: stdout + stderr };
+}
+function succeeds(...words) {
+  const { status, text } = command(...words);
+  assert.equal(status, 0, text);
+  return text;
+}
+function fails(pattern, ...words) {
+  const { status, text } = command(...words);
+  assert.equal(status, 1, text);
+  assert.match(text, pattern);
+}
+const backup = (name, ...words) => succeeds('backup', '--data', cluster.data, '--to', at(name), ...words);
+const read = (...names) => fs.readFileSync(join(...names), 'utf8');
+const below = (dir) =>
+  fs.readdirSync(dir, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(dir, entry.name);
+    return entry.isDirectory() ? below(path) : [path];
+  });
+const fileOf = (media) => below(media).find((path) => /\/[0-9a-f]{32,}$/.test(path));
+
+const url = (path) => `http://127.0.0.1:${cluster.port}${path}`;
+async function post(type, token, fields) {
+  const headers = { connection: 'close', ...(token && { authorization: `Bearer ${token}` }) };
+  const response = await fetch(url(`/v1/${type}`), { method: 'POST', headers, body: JSON.stringify(fields) });
+  return { status: response.status, ...(await response.json()) };
+}
+async function start() {
+  for (const name of cluster.names()) cluster.start(name);
+  await cluster.wait();
+}
+
+async function onWebhook(request, response) {
+  const body = Buffer.concat(await request.toArray().catch(() => [])).toString();
+  const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
+  const signed = signature === `v1,${createHmac('sha256', hookSecret).update(`${id}.${time}.${body}`).digest('base64')}`;
+  if (webhook.up && signed) webhook.texts.push(...JSON.parse(body).events.map((event) => event.body));
+  response.writeHead(webhook.up && signed ? 200 : 503).end();
+}
+
+before(async () => {
+  gateway = await Gateway.open(async () => ({ status: 200 }));
+  backend = createServer(onWebhook);
+  await new Promise((done) => backend.listen(0, '127.0.0.1', done));
+  cluster = await Cluster.make(SIZE);
+  // The uploads and the push credentials have absolute paths outside the data directory.
+  fs.mkdirSync(at('host'));
+  for (const name of ['apns.p8', 'ca.pem']) fs.copyFileSync(join(pushDir, name), at('host', name));
+  const push = { ...apns(gateway), allow: '127.0.0.0/8', apns_key_file: at('host', 'apns.p8'), ca_file: at('host', 'ca.pem') };
+  fs.writeFileSync(join(cluster.data, 'hook.key'), `whsec_${hookSecret.toString('base64')}\n`, { mode: 0o600 });
+  const conf = read(cluster.data, 'cluster.conf').replace('cluster\n', 'cluster\n    accounts = on\n');
+  fs.writeFileSync(
+    join(cluster.data, 'cluster.conf'),
+    `${conf.replace(/^media\n( .*\n)*/m, '')}media
+    dir = "${at('host', 'media')}"
+    free_min_mib = 0
+tenant
+    default
+        new_chats = 77
+push
+${Object.entries(push)
+  .map(([name, value]) => `    ${name} = "${value}"\n`)
+  .join('')}hook
+    app
+        url = "http://127.0.0.1:${backend.address().port}/"
+        secret_file = hook.key
+        events = message
+`,
+  );
+  apiKey = succeeds('key', 'make', 'backend', '--rights', 'read,send', '--data', cluster.data).split('\n')[0];
+  await start();
+
+  const login = { user: 'ann', password: 'correct horse' };
+  account = (await post('account.create', null, { ...login, device: 'laptop' })).token;
+  revoked = (await post('account.login', null, { ...login, device: 'stolen' })).token;
+  assert.equal((await post('account.logout', account, { device: 'stolen' })).status, 200);
+  const file = { content_type: 'image/png', size: upload.length };
+  const link = await post('upload', account, { to: 'bob', ...file });
+  const headers = { 'content-type': file.content_type, connection: 'close' };
+  assert.ok((await fetch(url(link.url), { method: 'PUT', headers, body: upload })).ok);
+  attachment = { ref: link.ref, name: 'cat.png', ...file };
+  ({ chat } = await post('send', account, { to: 'bob', client_msg_id: '1', body: 'pending', attachments: [attachment] }));
+  uploaded = fs.statSync(fileOf(at('host', 'media'))).mtimeMs;
+  const phone = new Client(cluster, 'cat', { device: 'phone' });
+  await phone.start();
+  await phone.request('device.push', { platform: 'apns', token: 'ca71' });
+  phone.stop();
+});
+
+after(async () => {
+  await cluster?.stop({ quiet: true });
+  gateway?.close();
+  backend?.closeAllConnections();
+  backend?.close();
+});
+
+test('a backup has the secrets in a private part, and reports nothing as missing', () => {
+  assert.doesNotMatch(backup('whole'), /missing/);
+  const secrets = fs.readdirSync(at('whole', 'secrets'));
+  for (const name of ['edge.token_key_file', 'edge.api_key_file', 'hook.app', 'push.apns_key_file', 'media.key'])
+    assert.ok(secrets.includes(name), name);
+  for (const path of below(at('whole'))) assert.equal(fs.statSync(path).mode & 0o777, 0o600, path);
+});
+
+test('options leave out the secrets and the uploads, and the backup says so', () => {
+  const made = backup('bare', '--no-secrets', '--no-media', '--jobs', '1');
+  for (const text of [made, succeeds('backup', '--check', at('bare'))])
+    assert.match(text, /^missing: secrets: left out.*\nmissing: uploaded files: left out/m);
+  assert.ok(!fs.existsSync(at('bare', 'media')));
+  const secrets = below(at('whole', 'secrets')).map((path) => fs.readFileSync(path));
+  for (const path of below(at('bare'))) assert.ok(!secrets.some((one) => fs.readFileSync(path).includes(one)), path);
+});
+
+test('files that this host lacks are listed as missing', () => {
+  const operator = at('operator');
+  fs.mkdirSync(join(operator, 'keys'), { recursive: true });
+  for (const name of ['cluster.conf', 'keys/operator.key']) fs.copyFileSync(join(cluster.data, name), join(operator, name));
+  const text = succeeds('backup', '--data', operator, '--to', at('remote'));
+  for (const what of ['edge.token_key_file', 'edge.api_key_file', 'hook.app', '5 of 6 node keys'])
+    assert.ok(text.includes(`missing: ${what}`), text);
+  assert.deepEqual(fs.readdirSync(at('remote', 'secrets')).sort(), ['media.key', 'node.operator', 'push.apns_key_file']);
+});
+
+test('an unfinished backup starts over, and does not keep secrets that are now left out', () => {
+  fs.rmSync(at('remote', 'manifest'));
+  backup('remote', '--no-secrets');
+  assert.ok(!fs.existsSync(at('remote', 'secrets')));
+});
+
+test('each shard goes to its own destination, which no other backup overwrites', () => {
+  backup('spread', '--shard-to', at('disk{shard}'));
+  for (const disk of ['disk0', 'disk1']) assert.ok(fs.existsSync(at(disk, 'CURRENT')));
+  succeeds('backup', '--check', at('spread'));
+  fails(/needs a new directory/, 'backup', '--data', cluster.data, '--to', at('x'), '--shard-to', at('disk{shard}'));
+  backup('part1', '--shard', '1');
+  backup('part0', '--shard', '0');
+  assert.deepEqual(fs.readdirSync(at('part1')).sort(), ['manifest', 'shard-1']);
+});
+
+test('a shard that is down does not delay the copy of another', async () => {
+  await cluster.kill('store1');
+  const child = run(parley, ['backup', '--data', cluster.data, '--to', at('late')], { stdio: 'ignore' });
+  await until('shard 1 is copied', () => fs.existsSync(at('late', 'shard-1', 'CURRENT')), 20000);
+  child.kill('SIGTERM');
+  assert.equal((await child.ended).code, 1);
+  assert.ok(!fs.existsSync(at('late', 'manifest')));
+});
+
+test('a damaged file fails the check and the restore, which then writes nothing', () => {
+  fs.cpSync(at('whole'), at('damaged'), { recursive: true });
+  fs.appendFileSync(fileOf(at('damaged', 'media')), 'x');
+  fails(/does not match its checksum/, 'backup', '--check', at('damaged'));
+  fails(/does not match its checksum/, 'restore', at('damaged'), '--data', at('nothing'));
+  assert.ok(!fs.existsSync(at('nothing')));
+});
+
+test('a restore into an empty directory gives the same service', async () => {
+  await Promise.all(cluster.names().map((name) => cluster.nodes[name].child && cluster.kill(name)));
+  for (const dir of [cluster.data, at('host')]) fs.rmSync(dir, { recursive: true });
+  fails(/does not contain all shards/, 'restore', at('part0'), '--data', cluster.data);
+  fails(/both .* contain shard 0/, 'restore', at('part0'), at('whole'), '--data', cluster.data);
+  assert.doesNotMatch(succeeds('restore', at('part1'), at('part0'), '--data', cluster.data), /missing|warning|new key/);
+  assert.ok(!fs.existsSync(at('host')));
+  assert.ok(Math.abs(fs.statSync(fileOf(join(cluster.data, 'media'))).mtimeMs - uploaded) < 1);
+  fs.mkdirSync(join(cluster.data, 'log'));
+  webhook.up = true;
+  await start();
+
+  assert.equal((await post('account.login', null, { user: 'ann', password: 'correct horse' })).status, 200);
+  assert.equal((await post('chats', revoked, {})).status, 401);
+  assert.equal((await post('send', apiKey, { to: 'bob', client_msg_id: '2', body: 'by key' })).status, 200);
+  const link = await post('download', account, { chat, seq: 1, ref: attachment.ref });
+  assert.ok(upload.equals(Buffer.from(await (await fetch(url(link.url))).arrayBuffer())));
+  assert.equal((await post('send', account, { to: 'cat', client_msg_id: '3', body: 'wake up' })).status, 200);
+  await until('the pending event arrives', () => webhook.texts.includes('pending'));
+  await until('the phone is notified', () => gateway.requests.some(({ path }) => path.endsWith('/ca71')));
+  await Promise.all(cluster.names().map((name) => cluster.kill(name)));
+});
+
+test('a config from parley init keeps its nodes and gets the settings, webhooks and secrets', () => {
+  const data = at('init');
+  succeeds('init', '--data', data, '--shards', '2', '--replicas', '3', '--push', '1');
+  const own = read(data, 'token.key');
+  assert.doesNotMatch(succeeds('restore', at('spread'), '--data', data), /warning|new key/);
+  for (const line of [/store6/, /accounts = on/, /new_chats = 77/, /secret_file = hook.key/, /port = 8080/])
+    assert.match(read(data, 'cluster.conf'), line);
+  for (const name of ['token.key', 'api.keys', 'hook.key']) assert.equal(read(data, name), read(cluster.data, name));
+  assert.equal(read(data, 'token.key.before-restore'), own);
+  succeeds('config', 'check', join(data, 'cluster.conf'));
+});
+
+test("the cluster's own files are newer than the backup and are kept", () => {
+  const data = at('in-place');
+  fs.mkdirSync(data);
+  fs.copyFileSync(join(cluster.data, 'cluster.conf'), join(data, 'cluster.conf'));
+  fs.writeFileSync(join(data, 'api.keys'), ''); // the key was revoked after the backup
+  assert.match(succeeds('restore', at('remote'), '--data', data, '--keep-keys'), /warning: edge.token_key_file/);
+  for (const store of ['store1', 'store2']) fs.rmSync(join(data, store), { recursive: true });
+  assert.match(succeeds('restore', at('whole'), '--data', data), /^kept .*api.keys/m);
+  assert.equal(read(data, 'api.keys'), '');
+  assert.equal(read(data, 'cluster.conf'), read(cluster.data, 'cluster.conf'));
+});
+
+test('the old config gets new node keys, and the loss of pending webhook events is announced', async () => {
+  for (const name of ['keys', 'store1', 'store2']) fs.rmSync(join(cluster.data, name), { recursive: true });
+  fs.writeFileSync(join(cluster.data, 'cluster.conf'), read(cluster.data, 'cluster.conf').replace(/^hook\n( .*\n)*/m, ''));
+  const text = succeeds('restore', at('bare'), '--data', cluster.data);
+  assert.equal(text.match(/^new key for /gm).length, 6);
+  assert.match(text, /warning: the webhook app has pending events but is not in /);
+  await start();
+  await until('a store logs the loss', () => /event=hook_events_dropped hook=app/.test(cluster.log('store1') + cluster.log('store2')));
+});
+
+test('parley serve gets its implicit media directory and its token key back', async () => {
+  const server = await startServer();
+  try {
+    assert.doesNotMatch(server.command('backup', '--to', at('serve')), /missing/);
+    for (const [name, ...words] of [['same'], ['other', '--serve']]) {
+      succeeds('restore', at('serve'), '--data', at(name), ...words);
+      for (const file of ['token.key', 'media/key']) assert.equal(read(at(name), file), read(server.data, file));
+    }
+  } finally {
+    await server.kill();
+  }
+});
