@@ -100,8 +100,9 @@ static void save_keys(saver *s)
     size_t elsewhere = 0;
     for (size_t i = 0; i < mesh_conf_nodes(conf) && s->files->secrets; i++) {
         const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
-        if (node->public_key[0] != '\0' && save(s, cmd_contents_path(path, "%s/keys/%s.key", s->files->data, node->name),
-                                                cmd_contents_path(name, "secrets/node.%s", node->name)) != 0) {
+        if (node->public_key[0] != '\0' &&
+            save(s, cmd_contents_path(path, "%s/keys/%s.key", s->files->data, node->name),
+                 cmd_contents_path(name, "secrets/node.%s", node->name)) != 0) {
             elsewhere++;
         }
     }

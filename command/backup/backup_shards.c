@@ -66,7 +66,8 @@ static void wait_for_leader(worker *w)
             return;
         }
         if (!waits) {
-            fprintf(stderr, "a shard has no leader; waiting up to %d s for an election in shard %zu\n", LEADER_MS / 1000, w->shard);
+            fprintf(stderr, "a shard has no leader; waiting up to %d s for an election in shard %zu\n",
+                    LEADER_MS / 1000, w->shard);
         }
         cmd_operator_sleep(w->op, POLL_MS);
     }

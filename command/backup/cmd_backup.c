@@ -113,7 +113,7 @@ static bool choose(backup_job *c, const char *shard, const char *from)
  * count only next to the list of contents. */
 static bool is_ours(const char *name, bool has_list)
 {
-    static const char *const names[] = { CMD_CONTENTS_LIST, CMD_CONTENTS_CONF, CMD_CONTENTS_CONF ".part-copy",
+    static const char *const names[] = { CMD_CONTENTS_LIST, CMD_CONTENTS_CONF, (CMD_CONTENTS_CONF CMD_CONTENTS_DRAFT),
                                          "secrets",         "files",           "media" };
     bool ours = strncmp(name, "shard-", 6) == 0 || strncmp(name, "manifest", 8) == 0;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {

@@ -112,8 +112,8 @@ void cmd_conf_text_set(mesh_buf *text, const char *name, const char *value)
     char quote = strchr(value, '"') != NULL ? '\'' : '"';
     bool crlf = strstr((const char *)text->data, "\r\n") != NULL;
     mesh_buf line = { 0 };
-    mesh_buf_printf(&line, "%*s%s = %c%s%c%s", key == strchr(name, '.') ? INDENT : 2 * INDENT, "", key + 1, quote, value,
-                    quote, crlf ? "\r\n" : "\n");
+    mesh_buf_printf(&line, "%*s%s = %c%s%c%s", key == strchr(name, '.') ? INDENT : 2 * INDENT, "", key + 1, quote,
+                    value, quote, crlf ? "\r\n" : "\n");
     put_block(text, name, mesh_buf_slice(&line));
     mesh_buf_fini(&line);
 }

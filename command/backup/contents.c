@@ -119,7 +119,7 @@ mesh_err cmd_contents_copy(const char *from, const char *to, char hex[STORE_BACK
         return MESH_NOT_FOUND;
     }
     const struct timespec times[2] = { st.st_atim, st.st_mtim };
-    FILE *out = create(cmd_contents_path(draft, "%s.part-copy", to));
+    FILE *out = create(cmd_contents_path(draft, "%s" CMD_CONTENTS_DRAFT, to));
     mesh_err err = out != NULL ? pump(in, out, hex) : MESH_IO;
     if (out != NULL && fclose(out) != 0) {
         err = MESH_IO;

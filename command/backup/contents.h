@@ -21,6 +21,7 @@
 #define CMD_CONTENTS_LIST "contents"
 #define CMD_CONTENTS_CONF "cluster.conf"
 #define CMD_CONTENTS_MEDIA_KEY "secrets/media.key"
+#define CMD_CONTENTS_DRAFT ".part-copy" /* suffix of a copy in progress */
 
 typedef enum cmd_contents_kind { CMD_CONTENTS_FILE, CMD_CONTENTS_MISSING, CMD_CONTENTS_MEDIA } cmd_contents_kind;
 

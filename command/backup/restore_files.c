@@ -51,7 +51,8 @@ static bool place(const char *from, const char *to, bool keep)
 
 /* Chooses the path of a setting's file or directory and records it in the config. `fallback` is the name to use if
  * the setting has no value, or if the backup's value leads outside the config's directory. */
-static char *choose_path(const cmd_restore_files *f, const char *setting, const char *fallback, char out[MESH_FILE_PATH])
+static char *choose_path(const cmd_restore_files *f, const char *setting, const char *fallback,
+                         char out[MESH_FILE_PATH])
 {
     char value[MESH_SETTING_MAX + 1];
     if (!cmd_conf_text_get(f->own, setting, value) || value[0] == '\0') {
@@ -182,7 +183,8 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, si
     if (has_key && strcmp(key, node->public_key) == 0) {
         return true;
     }
-    if (f->dir != NULL && mesh_link_public_key(cmd_contents_path(from, "%s/secrets/node.%s", f->dir, node->name), saved) &&
+    if (f->dir != NULL &&
+        mesh_link_public_key(cmd_contents_path(from, "%s/secrets/node.%s", f->dir, node->name), saved) &&
         strcmp(saved, node->public_key) == 0) {
         return place(from, to, false);
     }
@@ -193,7 +195,8 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, si
         cmd_args_fail("restore failed: %s is unreadable or not a key; delete it, or use --keep-keys", to);
         return false;
     }
-    if (!has_key && (mesh_file_make_dirs(f->keys) != MESH_OK || mesh_link_make_key(f->keys, node->name, key) != MESH_OK)) {
+    if (!has_key &&
+        (mesh_file_make_dirs(f->keys) != MESH_OK || mesh_link_make_key(f->keys, node->name, key) != MESH_OK)) {
         return failed(to);
     }
     cmd_conf_text_set(f->text, cmd_contents_path(name, "node.%s.public_key", node->name), key);

@@ -38,7 +38,7 @@ struct cmd_operator {
     bool *up;                  /* whether the link to each node is connected */
     char **texts;              /* metrics text of each node */
     cmd_operator_facts *facts; /* facts of each node; NULL unless they were requested */
-    int64_t shard; /* the only shard to connect to; -1 for all nodes */
+    int64_t shard;             /* the only shard to connect to; -1 for all nodes */
     uint64_t order_corr;
     cmd_operator_response answer;
     const cmd_operator_task *task; /* set while cmd_operator_run is active */
@@ -51,7 +51,8 @@ static mesh_role role_of(const cmd_operator *op, size_t i)
 
 static bool is_wanted(const cmd_operator *op, size_t i)
 {
-    return op->shard < 0 || (role_of(op, i) == MESH_STORE && mesh_conf_node(op->conf, (mesh_peer)i)->shard == op->shard);
+    return op->shard < 0 ||
+           (role_of(op, i) == MESH_STORE && mesh_conf_node(op->conf, (mesh_peer)i)->shard == op->shard);
 }
 
 static bool listens(const cmd_operator *op, size_t i)

@@ -299,12 +299,10 @@ static bool take_line(store_backup *backup, char *line)
     const struct {
         const char *word;
         char **to;
-    } texts[] = { { "version", &backup->version },
-                  { "time", &backup->time },
-                  { "cluster", &backup->cluster },
-                  { "hash_key", &backup->hash_key },
-                  { "contents", &backup->contents },
-{ "tenants", &backup->tenants } };
+    } texts[] = {
+        { "version", &backup->version },   { "time", &backup->time },         { "cluster", &backup->cluster },
+        { "hash_key", &backup->hash_key }, { "contents", &backup->contents }, { "tenants", &backup->tenants }
+    };
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         if (strcmp(line, texts[i].word) == 0) {
             free(*texts[i].to);

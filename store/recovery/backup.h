@@ -24,10 +24,10 @@
 #define STORE_BACKUP_MANIFEST_MAX (1024 * 1024)
 
 typedef struct store_backup_shard {
-    bool present;   /* the shard is in the backup */
+    bool present;    /* the shard is in the backup */
     const char *dir; /* the backup that has the shard; set by store_backup_load, and borrowed from its caller */
-    uint64_t index; /* the applied index of its rows */
-    uint64_t era;   /* the shard's history ID (era) at the time of the backup */
+    uint64_t index;  /* the applied index of its rows */
+    uint64_t era;    /* the shard's history ID (era) at the time of the backup */
     uint64_t rows, bytes;
     uint8_t digest[STORE_BACKUP_DIGEST]; /* BLAKE2b of all rows in key order, encoded as in store/kv/kv_rows.h */
 } store_backup_shard;

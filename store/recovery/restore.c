@@ -100,7 +100,8 @@ static mesh_err open_all(restore *r, const store_backup *backup)
 {
     mesh_err err = MESH_OK;
     for (size_t i = 0; i < r->n && err == MESH_OK; i++) {
-        err = store_backup_open(backup != NULL ? backup->shards[i].dir : r->dir, i, &r->shards[i].kv, r->why, r->why_size);
+        err = store_backup_open(backup != NULL ? backup->shards[i].dir : r->dir, i, &r->shards[i].kv, r->why,
+                                r->why_size);
     }
     return err;
 }
@@ -109,7 +110,8 @@ static mesh_err open_all(restore *r, const store_backup *backup)
 static void note_hook(restore *r, mesh_slice key)
 {
     const uint8_t *end = key.data + key.size;
-    const uint8_t *gap = key.size > STORE_KEY_SLOT ? memchr(key.data + STORE_KEY_SLOT, 0, key.size - STORE_KEY_SLOT) : NULL;
+    const uint8_t *gap =
+        key.size > STORE_KEY_SLOT ? memchr(key.data + STORE_KEY_SLOT, 0, key.size - STORE_KEY_SLOT) : NULL;
     if (gap == NULL || memchr(gap + 1, 0, (size_t)(end - gap - 1)) == NULL) {
         return;
     }

@@ -57,7 +57,8 @@ async function start() {
 async function onWebhook(request, response) {
   const body = Buffer.concat(await request.toArray().catch(() => [])).toString();
   const { 'webhook-id': id, 'webhook-timestamp': time, 'webhook-signature': signature } = request.headers;
-  const signed = signature === `v1,${createHmac('sha256', hookSecret).update(`${id}.${time}.${body}`).digest('base64')}`;
+  const signed =
+    signature === `v1,${createHmac('sha256', hookSecret).update(`${id}.${time}.${body}`).digest('base64')}`;
   if (webhook.up && signed) webhook.texts.push(...JSON.parse(body).events.map((event) => event.body));
   response.writeHead(webhook.up && signed ? 200 : 503).end();
 }
@@ -70,7 +71,12 @@ before(async () => {
   // The uploads and the push credentials have absolute paths outside the data directory.
   fs.mkdirSync(at('host'));
   for (const name of ['apns.p8', 'ca.pem']) fs.copyFileSync(join(pushDir, name), at('host', name));
-  const push = { ...apns(gateway), allow: '127.0.0.0/8', apns_key_file: at('host', 'apns.p8'), ca_file: at('host', 'ca.pem') };
+  const push = {
+    ...apns(gateway),
+    allow: '127.0.0.0/8',
+    apns_key_file: at('host', 'apns.p8'),
+    ca_file: at('host', 'ca.pem'),
+  };
   fs.writeFileSync(join(cluster.data, 'hook.key'), `whsec_${hookSecret.toString('base64')}\n`, { mode: 0o600 });
   const conf = read(cluster.data, 'cluster.conf').replace('cluster\n', 'cluster\n    accounts = on\n');
   fs.writeFileSync(
@@ -103,7 +109,12 @@ ${Object.entries(push)
   const headers = { 'content-type': file.content_type, connection: 'close' };
   assert.ok((await fetch(url(link.url), { method: 'PUT', headers, body: upload })).ok);
   attachment = { ref: link.ref, name: 'cat.png', ...file };
-  ({ chat } = await post('send', account, { to: 'bob', client_msg_id: '1', body: 'pending', attachments: [attachment] }));
+  ({ chat } = await post('send', account, {
+    to: 'bob',
+    client_msg_id: '1',
+    body: 'pending',
+    attachments: [attachment],
+  }));
   uploaded = fs.statSync(fileOf(at('host', 'media'))).mtimeMs;
   const phone = new Client(cluster, 'cat', { device: 'phone' });
   await phone.start();
@@ -138,11 +149,16 @@ test('options leave out the secrets and the uploads, and the backup says so', ()
 test('files that this host lacks are listed as missing', () => {
   const operator = at('operator');
   fs.mkdirSync(join(operator, 'keys'), { recursive: true });
-  for (const name of ['cluster.conf', 'keys/operator.key']) fs.copyFileSync(join(cluster.data, name), join(operator, name));
+  for (const name of ['cluster.conf', 'keys/operator.key'])
+    fs.copyFileSync(join(cluster.data, name), join(operator, name));
   const text = succeeds('backup', '--data', operator, '--to', at('remote'));
   for (const what of ['edge.token_key_file', 'edge.api_key_file', 'hook.app', '5 of 6 node keys'])
     assert.ok(text.includes(`missing: ${what}`), text);
-  assert.deepEqual(fs.readdirSync(at('remote', 'secrets')).sort(), ['media.key', 'node.operator', 'push.apns_key_file']);
+  assert.deepEqual(fs.readdirSync(at('remote', 'secrets')).sort(), [
+    'media.key',
+    'node.operator',
+    'push.apns_key_file',
+  ]);
 });
 
 test('an unfinished backup starts over, and does not keep secrets that are now left out', () => {
@@ -227,12 +243,17 @@ test("the cluster's own files are newer than the backup and are kept", () => {
 
 test('the old config gets new node keys, and the loss of pending webhook events is announced', async () => {
   for (const name of ['keys', 'store1', 'store2']) fs.rmSync(join(cluster.data, name), { recursive: true });
-  fs.writeFileSync(join(cluster.data, 'cluster.conf'), read(cluster.data, 'cluster.conf').replace(/^hook\n( .*\n)*/m, ''));
+  fs.writeFileSync(
+    join(cluster.data, 'cluster.conf'),
+    read(cluster.data, 'cluster.conf').replace(/^hook\n( .*\n)*/m, ''),
+  );
   const text = succeeds('restore', at('bare'), '--data', cluster.data);
   assert.equal(text.match(/^new key for /gm).length, 6);
   assert.match(text, /warning: the webhook app has pending events but is not in /);
   await start();
-  await until('a store logs the loss', () => /event=hook_events_dropped hook=app/.test(cluster.log('store1') + cluster.log('store2')));
+  await until('a store logs the loss', () =>
+    /event=hook_events_dropped hook=app/.test(cluster.log('store1') + cluster.log('store2')),
+  );
 });
 
 test('parley serve gets its implicit media directory and its token key back', async () => {
