@@ -54,7 +54,7 @@ static void print_next_steps(const cmd_data_plan *plan)
                "bundle && rm -r bundle'\n",
                dir, host, host);
     }
-    printf("Check the result with:\n  parley cluster status --data %s\n\n", dir);
+    printf("Check the result with:\n  parley doctor --data %s\n\n", dir);
     printf(
         "Edges accept clients on port %d of all addresses, without TLS. `parley config nodes` lists the other ports.\n",
         plan->port);

@@ -119,8 +119,9 @@ test('three hosts form a cluster in ten steps, and it survives the loss of each 
     install(host); // steps 5 to 7
     host.startUnits(host.sh('cat /etc/started').trim().split(' '));
   }
-  await green(); // steps 8 and 9
-  for (const host of hosts) delivers(host);
+  for (const host of hosts) delivers(host); // step 8
+  await green();
+  assert.match(operator.sh(`parley doctor --data ${data}`), /^ok +media +all edges/m); // step 9
   const chat = `parley chat --data ${data} --user ann --url ws://10.0.0.2:8080/v1/ws`;
   operator.sh(`${chat} </dev/null`); // step 10
   assert.ok(existsSync(join(shared, 'parley-media/key')), 'the edges use the shared media directory');
