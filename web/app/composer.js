@@ -11,7 +11,7 @@ import {
   closeSuggestions,
   suggestionList,
   handleSuggestionKey,
-} from './mentions.js';
+} from './text/mentions.js';
 import { model } from './model.js';
 import { postingRestriction } from './people.js';
 import { isNearEnd } from './scroll.js';

@@ -1,11 +1,11 @@
 // Mentions: finds the users that a text mentions with @, and shows autocomplete suggestions above the composer.
-import { html } from './lit.js';
-import { model } from './model.js';
-import { isAdminOrOwner } from './roles.js';
-import { $ } from './text.js';
-import { t } from './texts.js';
+import { html } from '../lit.js';
+import { model } from '../model.js';
+import { isAdminOrOwner } from '../roles.js';
+import { $ } from '../text.js';
+import { t } from '../texts.js';
 
-/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('../../client/index.js').Chat} Chat */
 
 const OFFERED = 6;
 const PAGES_MAX = 10; // maximum pages of members to load for suggestions
