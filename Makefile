@@ -124,10 +124,10 @@ $(B)/tests/push/stand: $(B)/tests/push/stand.o $(B)/libparley.a
 $(RANDOM_T): $(RANDOM_O) $(SIM_O) $(B)/libparley.a
 	$(LINK) $(LDLIBS)
 
-# ---- web app: web/app and lit-html, assembled in build/web ----
+# ---- web app: web/app and its libraries, assembled in build/web ----
 page: build/web/index.html
 
-build/web/index.html: $(shell find web -type f) scripts/page.sh
+build/web/index.html: $(shell find web -type f) scripts/page.sh scripts/page-libraries.mjs
 	@scripts/page.sh
 
 build-unit: $(UNIT)

@@ -160,7 +160,7 @@ peers)
     installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
     ;;
 esac
-# npm installs lit-html for the web app, the lint tools and the test dependencies.
+# npm installs the libraries of the web app, the lint tools and the test dependencies.
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)
 
 # Installs a program that Debian lacks from conda-forge. Without micromamba, the tests that need the program are skipped.

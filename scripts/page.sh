@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the web app into build/web, from where edges serve it. It copies web/app/ and web/client/ without bundling, and adds
-# the lit-html version pinned in web/app/package-lock.json. `make` runs this script. Only the first run needs the network.
+# the libraries pinned in web/app/package-lock.json. `make` runs this script. Only the first run needs the network.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 packages=build/page
@@ -14,8 +14,8 @@ if ! cmp -s "$lock" "$packages/built.json"; then
     }
     mkdir -p "$packages"
     cp web/app/package.json "$lock" "$packages/"
-    npm ci --prefix "$packages" --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null || {
-        echo "page.sh: cannot build the web app: npm failed to install lit-html (see above). Everything else is built." >&2
+    npm ci --prefix "$packages" --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel=error >/dev/null || {
+        echo "page.sh: cannot build the web app: npm failed to install its libraries (see above). Everything else is built." >&2
         exit 1
     }
     cp "$lock" "$packages/built.json"
@@ -35,14 +35,10 @@ for file in lit-html directive directive-helpers directives/{guard,live,repeat};
 done
 cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 
-# Preload all modules in parallel to avoid an import waterfall. Translations other than English load on demand.
-preload=$(cd "$new" && find app client lit -name '*.js' ! -name 'node*' ! -name file.js ! -name boot.js ! -path 'app/texts/[!e]*' | sort |
-    sed 's#.*#  <link rel="modulepreload" href="&">#')
-awk -v links="$preload" '/<script type="module"/ { print links } { print }' "$new/index.html" >"$new/index.html.new"
-mv "$new/index.html.new" "$new/index.html"
+node scripts/page-libraries.mjs "$packages" "$new"
 
 # Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker.
-mapfile -t kept < <(cd "$new" && find app client lit \( -name '*.js' -o -name '*.css' -o -name '*.svg' \) ! -name 'node*' | sort)
+mapfile -t kept < <(cd "$new" && find app client lib lit -regextype egrep -regex '.*\.(js|json|css|svg|png)' ! -name 'node*' ! -name 'package*' | sort)
 node - "$new" index.html icon.svg "${kept[@]}" <<'END'
 const { createHash } = require('node:crypto');
 const { readFileSync, writeFileSync } = require('node:fs');

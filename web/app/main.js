@@ -15,7 +15,7 @@ import { chatList } from './list.js';
 import { reloadAs, findLogin, logIn } from './login.js';
 import { startMenus } from './menus.js';
 import { model } from './model.js';
-import { profileHeader } from './profile_menu.js';
+import { profileHeader } from './settings/profile_menu.js';
 import { startNotifications } from './notify.js';
 import { startNavigation } from './open.js';
 import { panel } from './panel.js';

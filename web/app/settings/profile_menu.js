@@ -1,24 +1,24 @@
 // The sidebar header and the profile menu: name, photo, status, privacy, contacts, notifications, account and logout.
-import { askNewChannel } from './channels/settings.js';
-import { offlineNote, connectionState } from './connection.js';
-import { chooseOwnAvatar, removeOwnAvatar } from './avatars.js';
-import { countUnsent } from './files.js';
-import { PASSWORD_MIN } from './form.js';
-import { html, nothing } from './lit.js';
-import { changePassword, deleteAccount, hasPassword, logOut, logOutEverywhere } from './login.js';
-import { model } from './model.js';
-import { sanitizeName } from './names.js';
-import { notificationsEnabled, offersNotifications, stopNotifying, setNotifications } from './notify.js';
-import { messageUser } from './people.js';
-import { openList, openMenu, openPasswordPrompt, openPrompt } from './popup.js';
-import { hasStorage } from './storage.js';
-import { avatar, showError } from './text.js';
-import { t } from './texts.js';
-import { errorMessage, unsentText, formatTimestamp } from './format.js';
+import { askNewChannel } from '../channels/settings.js';
+import { offlineNote, connectionState } from '../connection.js';
+import { chooseOwnAvatar, removeOwnAvatar } from '../avatars.js';
+import { countUnsent } from '../files.js';
+import { PASSWORD_MIN } from '../form.js';
+import { html, nothing } from '../lit.js';
+import { changePassword, deleteAccount, hasPassword, logOut, logOutEverywhere } from '../login.js';
+import { model } from '../model.js';
+import { sanitizeName } from '../names.js';
+import { notificationsEnabled, offersNotifications, stopNotifying, setNotifications } from '../notify.js';
+import { messageUser } from '../people.js';
+import { openList, openMenu, openPasswordPrompt, openPrompt } from '../popup.js';
+import { hasStorage } from '../storage.js';
+import { avatar, showError } from '../text.js';
+import { t } from '../texts.js';
+import { errorMessage, unsentText, formatTimestamp } from '../format.js';
 
-/** @typedef {import('./types.js').Task} Task */
-/** @typedef {import('../client/index.js').Shown} Shown */
-/** @typedef {import('../client/index.js').Status} Status */
+/** @typedef {import('../types.js').Task} Task */
+/** @typedef {import('../../client/index.js').Shown} Shown */
+/** @typedef {import('../../client/index.js').Status} Status */
 
 const NAME_MAX = 64;
 const STATUS_MAX = 100;
@@ -145,7 +145,7 @@ function openBlocked(at) {
 
 // ---- settings ----
 
-/** @param {import('../client/index.js').Settings} change */
+/** @param {import('../../client/index.js').Settings} change */
 function saveSetting(change) {
   const { hideRead = false, requests = false } = model.client.me.settings;
   model.client.saveSettings({ hideRead, requests, ...change }).catch(showError);

@@ -1,0 +1,101 @@
+// Adds the third-party libraries and the icons to the built web app, and writes its preload list. page.sh runs it.
+// usage: node page-libraries.mjs PACKAGES_DIRECTORY OUTPUT_DIRECTORY
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
+
+/**
+ * One row per library. Versions are pinned in web/app/package.json.
+ * - `bundle` is the source of an ES module, which is bundled with its imports into lib/NAME.js.
+ * - `copy` maps file names in lib/ to files in node_modules.
+ * The licences of all packages that a row uses are written to lib/NAME.LICENSE.txt.
+ * @type {Record<string, {bundle?: string, copy?: Record<string, string>}>}
+ */
+const LIBRARIES = {
+  // For example: purify: { bundle: "export { default } from 'dompurify';" },
+};
+
+const [packages, out] = process.argv.slice(2).map((path) => resolve(path));
+const modules = join(packages, 'node_modules');
+const esbuild = createRequire(`${packages}/`)('esbuild');
+const read = (...path) => readFileSync(join(...path), 'utf8');
+
+/** Writes the licences of the packages that contain these files. */
+function writeLicences(name, files) {
+  const folders = new Set(files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []));
+  const texts = [...folders].sort().map((relative) => {
+    const folder = resolve(packages, relative);
+    const about = JSON.parse(read(folder, 'package.json'));
+    const file = readdirSync(folder).find((entry) => /^(licen[sc]e|copying)/i.test(entry));
+    return `${about.name} ${about.version}\n\n${file ? read(folder, file) : `Licence: ${about.license}\n`}`;
+  });
+  writeFileSync(join(out, 'lib', `${name}.LICENSE.txt`), texts.join('\n\n'));
+}
+
+async function addLibrary(name, { bundle = '', copy = {} }) {
+  const used = Object.values(copy).map((file) => join(modules, file));
+  for (const [to, from] of Object.entries(copy)) cpSync(join(modules, from), join(out, 'lib', to));
+  if (bundle) {
+    const { metafile } = await esbuild.build({
+      stdin: { contents: bundle, resolveDir: packages },
+      absWorkingDir: packages,
+      outfile: join(out, 'lib', `${name}.js`),
+      bundle: true,
+      format: 'esm',
+      minify: true,
+      charset: 'utf8',
+      metafile: true,
+    });
+    used.push(...Object.keys(metafile.inputs));
+  }
+  writeLicences(name, used);
+}
+
+/** Returns the names of the icons in use: the string literals in `icon(…)` calls and in `icon: …` properties. */
+function iconsInUse() {
+  const sources = readdirSync(join(out, 'app'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.js'))
+    .map((file) => read(out, 'app', file));
+  const expressions = sources.join('\n').match(/\bicon\([^()]*\)|\bicon: [^,}\n]*/g) ?? [];
+  const literals = expressions.flatMap((text) => [...text.matchAll(/(?<!== )'([a-z0-9-]+)'/g)]);
+  return [...new Set(literals.map((match) => match[1]))].sort();
+}
+
+/** Writes lib/icons.css, with one class per icon in use. */
+function addIcons() {
+  const folder = join(modules, 'lucide-static/icons');
+  const rules = iconsInUse().map((name) => {
+    if (!existsSync(join(folder, `${name}.svg`))) throw new Error(`Lucide has no icon named "${name}"`);
+    const svg = read(folder, `${name}.svg`)
+      .replace(/<!--.*?-->|class="[^"]*"/g, '')
+      .replace(/\s+/g, ' ')
+      .replaceAll('"', "'");
+    return `.icon-${name} { --icon: url("data:image/svg+xml,${svg.trim()}"); }\n`;
+  });
+  writeFileSync(join(out, 'lib/icons.css'), rules.join(''));
+  writeLicences('icons', [folder]);
+}
+
+/** Preloads the modules that main.js imports statically, to avoid an import waterfall. import() stays lazy. */
+async function addPreloads() {
+  const { metafile } = await esbuild.build({
+    entryPoints: ['app/main.js'],
+    absWorkingDir: out,
+    bundle: true,
+    format: 'esm',
+    write: false,
+    metafile: true,
+    logLevel: 'error',
+  });
+  const eager = new Set(['app/main.js']);
+  for (const file of eager)
+    for (const { path, kind } of metafile.inputs[file].imports) if (kind === 'import-statement') eager.add(path);
+  const links = [...eager].sort().map((file) => `  <link rel="modulepreload" href="${file}">\n`);
+  const page = read(out, 'index.html').replace(/^ *<script type="module"/m, (script) => links.join('') + script);
+  writeFileSync(join(out, 'index.html'), page);
+}
+
+mkdirSync(join(out, 'lib'), { recursive: true });
+await Promise.all(Object.entries(LIBRARIES).map(([name, library]) => addLibrary(name, library)));
+addIcons();
+await addPreloads();
