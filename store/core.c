@@ -179,7 +179,8 @@ static void begin(store_core *core)
 
 /* Transfers leadership if there is a reason to:
  *   - The process is stopping: transfer to any voter.
- *   - The disk is low on space: transfer to a voter with enough space. If there is none, remain the leader. */
+ *   - The disk is low on space: transfer to a voter with enough space. If there is none, remain the leader.
+ *   - The shard's preferred leader is healthy: transfer to it (store/replica/balance.h). */
 static void hand_over(store_core *core)
 {
     if (core->now.mono < core->next_handover || store_consensus_voters(core->cons) < 2) {
@@ -190,11 +191,14 @@ static void hand_over(store_core *core)
         (void)!store_consensus_transfer(core->cons, 0, core->now);
         return;
     }
-    uint64_t to = core->enough_space ? 0 : store_group_with_space(core->group, core->cons);
+    uint64_t to = core->enough_space
+                      ? store_balance_turn(&core->balance, core->conf, core->self, core->group, core->cons, core->now)
+                      : store_group_with_space(core->group, core->cons);
     if (to != 0) {
-        core->next_handover = core->now.mono + STORE_SPACE_HANDOVER_MS;
+        core->next_handover = core->enough_space ? 0 : core->now.mono + STORE_SPACE_HANDOVER_MS;
         mesh_err err = store_consensus_transfer(core->cons, to, core->now);
-        mesh_log(MESH_INFO, "handing_over", "shard=%u reason=space_low to=%016llx result=%s", core->fsm->shard,
+        mesh_log(MESH_INFO, "handing_over", "shard=%u reason=%s to=%016llx result=%s", core->fsm->shard,
+                 core->enough_space ? "balance" : "space_low",
                  (unsigned long long)to, mesh_err_name(err));
     }
 }
@@ -300,6 +304,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         core->hooks = store_webhooks_new(core->fsm, ~seed);
         core->expiry = store_retention_scan_new(core->fsm, now);
         core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring, core->peers) : NULL;
+        store_snapshot_tail_open(core);
         err = begin_or_wait(core, why, why_size);
     }
     if (err == MESH_OK) {

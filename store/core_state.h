@@ -1,5 +1,5 @@
 /* The state and internal functions of the store's core. Private to store/core*.c, store/leader.c, store/command.c,
- * store/purge.c and store/snapshot.c. */
+ * store/purge.c and store/snapshot*.c. */
 #ifndef STORE_CORE_STATE_H
 #define STORE_CORE_STATE_H
 
@@ -14,9 +14,11 @@
 #include "store/outbox/outbox.h"
 #include "store/purge.h"
 #include "store/push/pusher.h"
+#include "store/replica/balance.h"
 #include "store/replica/fetch.h"
 #include "store/replica/group.h"
 #include "store/replica/log_retention.h"
+#include "store/replica/tail.h"
 #include "store/replica/transfer.h"
 #include "store/retention_scan.h"
 #include "store/slot_move.h"
@@ -44,6 +46,9 @@ struct store_core {
     store_group *group;
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
+    store_tail_request tail;
+    /* The log tail that is stored in `kv`: a lower bound of its first key (0 if it is empty), and its last index. */
+    uint64_t tail_first, tail_end;
     store_log_retention *retain;
     /* True if a lagging replica asked this store to keep its log, and the request was dropped because the log
      * exceeded the size limit. */
@@ -59,6 +64,7 @@ struct store_core {
     mesh_ms *announced_at;
     bool enough_space, leaving, lost_logged;
     mesh_ms next_handover;
+    store_balance balance;
     /* log compaction */
     uint64_t safe_applied; /* the rows written by log entries up to this index are on disk */
     /* A pending durability check: once the kv write sample_ticket is durable, so are the rows up to log index
@@ -165,5 +171,15 @@ uint64_t store_snapshot_retain(store_core *core);
 /* Adds the snapshot transfer counters to core->stats. Call it before printing the stats and before destroying
  * core->fetch. */
 void store_snapshot_count(store_core *core);
+
+/* ---- snapshot_tail.c ---- */
+void store_snapshot_tail_open(store_core *core); /* finds the stored tail; call it once */
+/* Returns the index after which the rebuild needs further entries, or 0 if it cannot use any. */
+uint64_t store_snapshot_tail_position(const store_core *core);
+/* Returns true if the rows can still advance without a new snapshot. core->cons must not be NULL. */
+bool store_snapshot_tail_continues(const store_core *core);
+mesh_ms store_snapshot_tail_turn(store_core *core); /* returns the next deadline */
+/* Handles a TailAsk or TailEntries from another store of the shard. Errors: MESH_MALFORMED. */
+MESH_MUST mesh_err store_snapshot_tail_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 
 #endif

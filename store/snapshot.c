@@ -5,7 +5,9 @@
  * Receiving (store/replica/fetch.h): consensus requests a snapshot and pauses. The snapshot is written to the incoming
  * database, and the outcome is a verdict for store/database.c:
  *   STORE_SWITCH        the snapshot is complete: close the core and the database, and open the snapshot instead
- *   STORE_REOPEN_LATER  the disk cannot store the snapshot: reopen the old database, and the fetch starts over */
+ *   STORE_REOPEN_LATER  the disk cannot store the snapshot: reopen the old database, and the fetch starts over
+ *
+ * store/snapshot_tail.c handles the entries that are committed in the meantime. */
 #include <string.h>
 
 #include "mesh/log.h"
@@ -57,7 +59,7 @@ static void begin(store_core *core)
         core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_CONTINUE;
         return;
     }
-    if (core->path == NULL) {
+    if (core->path == NULL || store_snapshot_tail_continues(core)) {
         return;
     }
     size_t n = sources(core, leader, peers);
@@ -115,7 +117,7 @@ static mesh_ms send_needed(store_core *core)
 {
     bool copies;
     uint64_t index = needed_log(core, &copies);
-    return store_log_retention_send(core->retain, index, copies, core->up, core->now, core->out);
+    return store_log_retention_send(core->retain, index, store_snapshot_tail_position(core), copies, core->up, core->now, core->out);
 }
 
 static mesh_err receive_needed(store_core *core, mesh_peer from, const Mesh__StateHold *msg)
@@ -143,20 +145,27 @@ static void log_dropped(store_core *core, uint64_t index, bool dropped)
         mesh_log(MESH_WARN, "log_hold_dropped", "shard=%u index=%llu held_mib=%llu reason=%s next=%s", core->fsm->shard,
                  (unsigned long long)index, (unsigned long long)(store_consensus_log_bytes(core->cons, index) >> 20),
                  core->enough_space ? "store.log_hold_mib" : "space",
-                 "the replica that needs these entries will start over with a new snapshot");
+                 "the replica that needs these entries may have to start over with a new snapshot");
     }
     core->retain_dropped = dropped;
 }
 
 uint64_t store_snapshot_retain(store_core *core)
 {
-    uint64_t needed[MESH_REPLICAS_MAX + 1], kept = STORE_LOG_RETENTION_NONE, dropped = STORE_LOG_RETENTION_NONE;
-    size_t n =
-        store_log_retention_indexes(core->retain, store_consensus_min_catch_up_index(core->cons), core->now, needed);
-    needed[n++] = store_transfer_oldest(core->transfer);
+    store_log_hold holds[MESH_REPLICAS_MAX];
+    uint64_t first = store_consensus_min_catch_up_index(core->cons), dropped = STORE_LOG_RETENTION_NONE;
+    size_t n = store_log_retention_holds(core->retain, first, core->now, holds);
+    /* A snapshot session retains the log until its receiver's own request arrives. Only that request shows whether the
+     * receiver can do without the entries, so only a request counts as dropped. */
+    uint64_t kept = store_transfer_oldest(core->transfer);
+    kept = kept != STORE_TRANSFER_NONE && kept >= first && may_keep(core, kept) ? kept : STORE_LOG_RETENTION_NONE;
     for (size_t i = 0; i < n; i++) {
-        uint64_t *least = needed[i] == STORE_TRANSFER_NONE || may_keep(core, needed[i]) ? &kept : &dropped;
-        *least = needed[i] < *least ? needed[i] : *least;
+        uint64_t index = may_keep(core, holds[i].index) ? holds[i].index : holds[i].tail;
+        if (may_keep(core, index)) {
+            kept = mesh_min(kept, index);
+        } else if (store_consensus_log_is_long(core->cons, index)) { /* store.log_trail_kib keeps a shorter log */
+            dropped = mesh_min(dropped, index);
+        }
     }
     mesh_stats_set(core->stats, STORE_M_LOG_HELD,
                    kept != STORE_LOG_RETENTION_NONE ? store_consensus_log_bytes(core->cons, kept) : 0);
@@ -197,6 +206,7 @@ mesh_ms store_snapshot_turn(store_core *core)
     if (core->verdict != STORE_CONTINUE) {
         return next;
     }
+    next = mesh_earlier(next, store_snapshot_tail_turn(core));
     if (core->fetch != NULL) {
         next = mesh_earlier(next, store_fetch_turn(core->fetch, core->now, core->out));
         mesh_err err = store_fetch_state(core->fetch);
@@ -211,6 +221,9 @@ mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Ms
 {
     if (msg->body_case == MESH__MSG__BODY_STATE_HOLD) {
         return receive_needed(core, from, msg->state_hold);
+    }
+    if (msg->body_case == MESH__MSG__BODY_TAIL_ASK || msg->body_case == MESH__MSG__BODY_TAIL_ENTRIES) {
+        return store_snapshot_tail_message(core, from, msg);
     }
     if (store_transfer_handles(msg)) {
         store_transfer_message(core->transfer, from, msg, core->now, core->out);

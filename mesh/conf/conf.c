@@ -195,6 +195,9 @@ static const mesh_setting settings[] = {
         "leader."),
     INT("store.heartbeat_ms", "50", 5, 10000,
         "Raft heartbeat interval in milliseconds. Must be a fraction of store.election_ms."),
+    INT("store.balance_leaders_s", "60", 0, 86400,
+        "Seconds for which a shard's preferred leader must be healthy before leadership moves to it. Applies only to "
+        "stores with a zone. 0 turns leader balancing off."),
     INT("store.copy_mib_s", "64", 0, 100000,
         "Maximum rate at which a replica sends snapshots, in MiB per second. 0 means unlimited."),
     INT("store.keep_days", "0", 0, 36500,

@@ -266,6 +266,20 @@ bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest 
  * the batch with sync. */
 void store_consensus_install_put(const store_consensus *cons, store_kv *own, store_kv_batch *batch);
 
+/* Returns true from the installation of a snapshot until the log has caught up with the rows. While this is true and
+ * store_consensus_needs_snapshot is too, the owner may apply committed entries that it gets elsewhere. */
+bool store_consensus_is_ahead(const store_consensus *cons);
+
+typedef struct store_command {
+    uint64_t index, term;
+    mesh_slice payload;
+} store_command;
+/* Reads the first delivered entry above index `after` that is meant for the state machine. The payload may point into
+ * row, and is valid until the next non-const call. Errors: MESH_AGAIN if there is none yet; MESH_NOT_FOUND if the log
+ * does not reach back to `after`; MESH_CORRUPT. */
+MESH_MUST mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mesh_buf *row,
+                                                store_command *command);
+
 /* ---- disaster recovery: founding a new group and inspecting an old one ---- */
 
 /* Adds the rows that turn existing data without a log into the database of a new single-voter group, using

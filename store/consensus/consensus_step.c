@@ -129,6 +129,26 @@ mesh_err consensus_entry_get(store_consensus *cons, uint64_t index, mesh_buf *ro
     return consensus_log_read(cons->kv, index, row, entry);
 }
 
+mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mesh_buf *row, store_command *command)
+{
+    if (after < cons->log.first - 1) {
+        return MESH_NOT_FOUND;
+    }
+    for (uint64_t index = after; index < mesh_min(cons->passed, cons->log.last); index++) {
+        consensus_entry entry;
+        mesh_buf_clear(row);
+        mesh_err err = consensus_entry_get(cons, index + 1, row, &entry);
+        if (err != MESH_OK) {
+            return err;
+        }
+        if (entry.type == RAFT_COMMAND) {
+            *command = (store_command){ index + 1, entry.term, entry.payload };
+            return MESH_OK;
+        }
+    }
+    return MESH_AGAIN;
+}
+
 /* ---- locally submitted entries ---- */
 
 void consensus_own_add(store_consensus *cons, consensus_own *own)
@@ -219,6 +239,11 @@ static void no_longer_ahead(store_consensus *cons)
     cons->ahead = false;
     consensus_ahead_put(cons->batch, false);
     (void)store_kv_write(cons->kv, cons->batch, false);
+}
+
+bool store_consensus_is_ahead(const store_consensus *cons)
+{
+    return cons->ahead;
 }
 
 bool store_consensus_is_behind(const store_consensus *cons)

@@ -24,6 +24,8 @@ typedef struct store_key {
 mesh_slice store_key_slice(const store_key *key);      /* borrowed from key */
 void store_key_from(store_key *key, mesh_slice bytes); /* copies a key of at most STORE_KEY_MAX bytes */
 
+#define STORE_KEY_TAIL 'Q' /* second byte of the keys in store/replica/tail.h; the first is 0 */
+
 void store_key_applied(store_key *key);
 void store_key_shard(store_key *key);
 void store_key_ring(store_key *key);

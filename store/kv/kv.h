@@ -197,6 +197,9 @@ void store_kv_incoming_close(store_kv_incoming **in_p); /* keeps the rows on dis
  * MESH_MALFORMED if the rows are invalid (nothing is written); MESH_IO, MESH_NO_SPACE or MESH_CORRUPT, after which the
  * caller must close and discard the database. */
 MESH_MUST mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slice note);
+/* Writes and syncs one row that is local to the replica: its key starts with 0x00. It does not affect the order that
+ * store_kv_incoming_put requires of table rows. Errors: MESH_IO, MESH_NO_SPACE, MESH_CORRUPT. */
+MESH_MUST mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh_slice value);
 mesh_slice store_kv_incoming_note(const store_kv_incoming *in);     /* empty if none; valid until the next put */
 mesh_slice store_kv_incoming_last_key(const store_kv_incoming *in); /* empty if none; valid until the next put */
 /* Completes the incoming database: deletes the note, adds the rows of extra, syncs, and marks the database as finished.

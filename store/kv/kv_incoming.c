@@ -139,6 +139,13 @@ mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slic
     return err;
 }
 
+mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh_slice value)
+{
+    leveldb_writebatch_clear(in->group);
+    leveldb_writebatch_put(in->group, (const char *)key.data, key.size, (const char *)value.data, value.size);
+    return write_group(in);
+}
+
 mesh_slice store_kv_incoming_note(const store_kv_incoming *in)
 {
     return mesh_buf_slice(&in->note);

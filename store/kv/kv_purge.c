@@ -290,6 +290,7 @@ void store_kv_purge_compact(store_kv *kv)
         }
     }
     rewrite_range(kv, first, last);
+    rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8); /* log entries that a rebuild stored as rows */
     /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the compaction. */
     flush_memtable(kv);
 }

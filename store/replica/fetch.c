@@ -14,6 +14,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
+#include "mesh/num.h"
 #include "mesh/rand.h"
 #include "mesh/version.h"
 #include "store/kv/key.h"
@@ -28,7 +29,7 @@ typedef enum fetch_state { FETCH_REQUESTING, FETCH_BACKOFF, FETCH_COMPLETE, FETC
 static const uint32_t moves[] = {
     [FETCH_REQUESTING] = TO(FETCH_BACKOFF) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* waiting for a chunk */
     [FETCH_BACKOFF] = TO(FETCH_REQUESTING) | TO(FETCH_FAILED),                      /* backing off: every peer failed */
-    [FETCH_COMPLETE] = TO(FETCH_FINISHED),                                          /* all chunks are on disk */
+    [FETCH_COMPLETE] = TO(FETCH_FINISHED) | TO(FETCH_FAILED),                                          /* all chunks are on disk */
     [FETCH_FINISHED] = 0,
     [FETCH_FAILED] = 0, /* the local disk failed */
 };
@@ -49,6 +50,7 @@ struct store_fetch {
     uint64_t session;                   /* 0 until the sender assigns one */
     uint64_t chunk;                     /* number of the chunk being requested */
     uint64_t index;                     /* the snapshot's applied index */
+    uint64_t tail_end;                  /* the last log entry that this process has stored; 0 if none */
     uint8_t digest[STORE_TRANSFER_SUM]; /* running digest of the chunks received */
     store_kv_incoming *in;
     store_fetch_counts counts;
@@ -139,6 +141,7 @@ static void begin(store_fetch *fetch, mesh_time now)
     fetch->session = 0;
     fetch->chunk = 1;
     fetch->index = 0;
+    fetch->tail_end = 0;
     memset(fetch->digest, 0, sizeof fetch->digest);
     fetch->counts.begun++;
     open_empty(fetch);
@@ -372,6 +375,24 @@ void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *ms
         on_fault(fetch, msg->fault, now, out);
     }
     (void)store_fetch_turn(fetch, now, out);
+}
+
+/* ---- the log tail ---- */
+
+uint64_t store_fetch_tail_end(const store_fetch *fetch)
+{
+    return fetch->state == FETCH_REQUESTING || fetch->state == FETCH_COMPLETE ? mesh_max(fetch->index, fetch->tail_end) : 0;
+}
+
+void store_fetch_tail_put(store_fetch *fetch, mesh_slice key, mesh_slice value, uint64_t last)
+{
+    assert(store_fetch_tail_end(fetch) != 0);
+    mesh_err err = store_kv_incoming_put_local(fetch->in, key, value);
+    if (err == MESH_OK) {
+        fetch->tail_end = last;
+    } else {
+        fail(fetch, err);
+    }
 }
 
 /* ---- completion ---- */

@@ -302,24 +302,41 @@ void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, 
     }
 }
 
-uint64_t store_group_with_space(const store_group *group, const store_consensus *cons)
+uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
-    size_t n = members(cons, list);
-    uint64_t found = 0, furthest = 0;
     for (size_t i = 0; i < group->n; i++) {
         const replica *r = &group->replicas[i];
-        const store_replica_role *member = r->raft_id != 0 ? member_of(list, n, r->raft_id) : NULL;
-        if (!r->up || !r->known || r->low_space || member == NULL || member->role != STORE_VOTER) {
-            continue;
+        if (group->peers[i] == peer && r->up && r->known && !r->low_space) {
+            const store_replica_role *member = member_of(list, members(cons, list), r->raft_id);
+            return member != NULL && member->role == STORE_VOTER ? r->raft_id : 0;
         }
-        uint64_t match = store_consensus_match(cons, r->raft_id);
-        if (found == 0 || match > furthest) {
-            found = r->raft_id;
-            furthest = match;
+    }
+    return 0;
+}
+
+uint64_t store_group_with_space(const store_group *group, const store_consensus *cons)
+{
+    uint64_t found = 0, furthest = 0;
+    for (size_t i = 0; i < group->n; i++) {
+        uint64_t id = store_group_successor(group, cons, group->peers[i]);
+        if (id != 0 && (found == 0 || store_consensus_match(cons, id) > furthest)) {
+            found = id;
+            furthest = store_consensus_match(cons, id);
         }
     }
     return found;
+}
+
+size_t store_group_peers_at_level(const store_group *group, uint32_t level, mesh_peer peers[MESH_REPLICAS_MAX])
+{
+    size_t n = 0;
+    for (size_t i = 0; i < group->n; i++) {
+        if (group->replicas[i].up && group->replicas[i].known && group->replicas[i].level >= level) {
+            peers[n++] = group->peers[i];
+        }
+    }
+    return n;
 }
 
 uint32_t store_group_level(const store_group *group, const store_consensus *cons)

@@ -6,10 +6,12 @@
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
+#include "mesh/num.h"
 #include "store/replica/transfer.h"
 
 typedef struct need { /* another store's request to retain the log */
     uint64_t index;   /* the store needs the entries after this index; 0 if it needs none */
+    uint64_t tail;    /* see store_log_hold */
     mesh_ms until;
 } need;
 
@@ -40,7 +42,7 @@ void store_log_retention_destroy(store_log_retention **retain_p)
     *retain_p = NULL;
 }
 
-mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bool copies, const uint64_t *up,
+mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies, const uint64_t *up,
                                  mesh_time now, mesh_out *out)
 {
     bool changed = (index == 0) != (retain->sent_index == 0) || (index != 0 && copies != retain->sent_copies);
@@ -48,6 +50,7 @@ mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bo
         Mesh__StateHold body = MESH__STATE_HOLD__INIT;
         body.shard = mesh_conf_node(retain->conf, retain->self)->shard;
         body.index = index;
+        body.tail = index != 0 ? tail : 0;
         MESH_MSG(msg, STATE_HOLD, state_hold, &body);
         for (size_t i = 0; i < retain->n; i++) {
             if (retain->peers[i] != retain->self && up[retain->peers[i]] != 0) {
@@ -64,13 +67,14 @@ mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bo
 mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer, const Mesh__StateHold *msg,
                                      uint64_t first, mesh_time now)
 {
-    if (!store_transfer_is_replica(retain->conf, retain->self, peer) || msg->index >= STORE_LOG_RETENTION_NONE ||
+    uint64_t tail = mesh_max(msg->index, msg->tail);
+    if (!store_transfer_is_replica(retain->conf, retain->self, peer) || tail >= STORE_LOG_RETENTION_NONE ||
         msg->shard != mesh_conf_node(retain->conf, retain->self)->shard) {
         return MESH_MALFORMED;
     }
     for (size_t i = 0; i < retain->n; i++) {
-        if (retain->peers[i] == peer && (msg->index == 0 || msg->index >= first)) {
-            retain->needs[i] = (need){ msg->index, now.mono + STORE_TRANSFER_GRACE_MS };
+        if (retain->peers[i] == peer && (msg->index == 0 || tail >= first)) {
+            retain->needs[i] = (need){ msg->index, tail, now.mono + STORE_TRANSFER_GRACE_MS };
         }
     }
     return MESH_OK;
@@ -81,14 +85,14 @@ bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit)
     return bytes <= limit && entries <= STORE_LOG_RETENTION_ENTRIES;
 }
 
-size_t store_log_retention_indexes(const store_log_retention *retain, uint64_t first, mesh_time now,
-                                   uint64_t indexes[MESH_REPLICAS_MAX])
+size_t store_log_retention_holds(const store_log_retention *retain, uint64_t first, mesh_time now,
+                                   store_log_hold holds[MESH_REPLICAS_MAX])
 {
     size_t n = 0;
     for (size_t i = 0; i < retain->n; i++) {
         const need *needed = &retain->needs[i];
-        if (needed->index != 0 && now.mono < needed->until && needed->index >= first) {
-            indexes[n++] = needed->index;
+        if (needed->index != 0 && now.mono < needed->until && needed->tail >= first) {
+            holds[n++] = (store_log_hold){ needed->index >= first ? needed->index : needed->tail, needed->tail };
         }
     }
     return n;

@@ -11,8 +11,11 @@
  *
  * A hold expires after STORE_TRANSFER_GRACE_MS. A hold below the start of this store's log is ignored, because those
  * entries are already gone. store/snapshot.c drops a hold that exceeds a limit (store.log_hold_mib,
- * STORE_LOG_RETENTION_ENTRIES or low disk space). The log is then compacted, and the lagging replica starts over with a
- * new snapshot. */
+ * STORE_LOG_RETENTION_ENTRIES or low disk space). The log is then compacted.
+ *
+ * A replica that is being rebuilt also stores the new entries itself (store/replica/tail.h), and its hold says how far
+ * it has got. A store that cannot retain everything retains the log from there. Only a replica that loses these entries
+ * too starts over with a new snapshot. */
 #ifndef STORE_LOG_RETENTION_H
 #define STORE_LOG_RETENTION_H
 
@@ -33,10 +36,11 @@ void store_log_retention_destroy(store_log_retention **retain_p);
 /* ---- on the lagging replica ---- */
 
 /* Asks the other stores to keep their log entries after `index`, if such a request is due. Index 0 withdraws the
- * request. `copies` is true if this replica is fetching a snapshot that will be installed at that index; a change of
+ * request. `tail` is the last entry that it has stored outside its log, or 0.
+ * `copies` is true if this replica is fetching a snapshot that will be installed at that index; a change of
  * this flag is sent immediately. `up` is indexed by peer and is 0 for a link that is down. Returns the next
  * deadline. */
-mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bool copies, const uint64_t *up,
+mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies, const uint64_t *up,
                                  mesh_time now, mesh_out *out);
 
 /* ---- on the other stores ---- */
@@ -48,9 +52,14 @@ MESH_MUST mesh_err store_log_retention_receive(store_log_retention *retain, mesh
                                                uint64_t first, mesh_time now);
 /* Returns true if a log of this size may be retained for lagging replicas. limit is in bytes. */
 bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
-/* Writes to `indexes` the log index after which each lagging peer needs entries, in config order. Skips requests that
- * have expired or are below `first`. Returns the number written. */
-size_t store_log_retention_indexes(const store_log_retention *retain, uint64_t first, mesh_time now,
-                                   uint64_t indexes[MESH_REPLICAS_MAX]);
+
+typedef struct store_log_hold {
+    uint64_t index; /* the peer asks for the entries after this index */
+    uint64_t tail;  /* it can do without those up to here; at least `index` */
+} store_log_hold;
+/* Lists the requests of the lagging peers, in config order. An index below `first` is replaced by the tail. Skips
+ * requests that have expired or whose tail is below `first` too. Returns the number written. */
+size_t store_log_retention_holds(const store_log_retention *retain, uint64_t first, mesh_time now,
+                                 store_log_hold holds[MESH_REPLICAS_MAX]);
 
 #endif

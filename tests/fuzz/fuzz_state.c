@@ -121,16 +121,17 @@ static void send_to_receiver(world *w, Mesh__Msg *msg, bool right)
 /* Passes a log retention request to a store whose log starts at index 3. */
 static void send_hold(world *w, const Mesh__Msg *msg)
 {
-    uint64_t words[MESH_REPLICAS_MAX], index = msg->state_hold->index;
+    store_log_hold holds[MESH_REPLICAS_MAX];
+    uint64_t index = msg->state_hold->index;
     mesh_err err =
         store_log_retention_receive(w->hold, msg->key[0] == 'x' ? OTHER : RECEIVER, msg->state_hold, 3, w->now);
-    size_t n = store_log_retention_indexes(w->hold, 3, w->now, words);
+    size_t n = store_log_retention_holds(w->hold, 3, w->now, holds);
     bool found = false;
     for (size_t i = 0; i < n; i++) {
-        if (words[i] < 3 || words[i] == STORE_LOG_RETENTION_NONE) {
+        if (holds[i].index < 3 || holds[i].tail < holds[i].index || holds[i].tail == STORE_LOG_RETENTION_NONE) {
             abort();
         }
-        found = found || words[i] == index;
+        found = found || holds[i].index == index;
     }
     if (n > 2 || (err == MESH_OK && index >= 3 && !found)) {
         abort();

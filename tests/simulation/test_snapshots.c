@@ -3,9 +3,11 @@
 
 #include <limits.h>
 
+#include "store/core_state.h"
 #include "store/kv/kv.h"
 #include "store/replica/fetch.h"
 #include "store/replica/log_retention.h"
+#include "store/replica/tail.h"
 #include "store/replica/transfer.h"
 
 #define BIG 12000   /* size of a text written before the transfer */
@@ -255,7 +257,17 @@ TEST(snapshot_completes_after_the_receiver_restarts)
     }
 }
 
-/* Stores that are low on space stop retaining the log. The receiver then needs a second snapshot. */
+/* Keeps writing until the snapshot is installed, and then lets the replica fetch its log tail again. */
+static void install_without_tail(sim *s, sim_client *ann, const char *behind)
+{
+    for (mesh_ms begun = sim_now(s); sim_switches_at(s, behind) == 0; sim_run(s, EVERY_MS)) {
+        sim_send(ann, "bob", text_of(SMALL));
+        assert_true(sim_now(s) - begun < 20000);
+    }
+    sim_lose_none(s);
+}
+
+/* Stores that are low on space stop retaining the log. A receiver without a log tail then needs a second snapshot. */
 TEST(low_disk_space_releases_the_retained_log)
 {
     char behind[32];
@@ -265,6 +277,7 @@ TEST(low_disk_space_releases_the_retained_log)
         scenario_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
     }
     sim_start(s, behind);
+    sim_lose(s, behind, NULL, MESH__MSG__BODY_TAIL_ENTRIES, UINT_MAX);
     write_until_copied(s, ann, behind, 1500000); /* long enough for the log to need compaction */
     sim_run(s, 500);
     for (unsigned i = 1; i <= 3; i++) {
@@ -279,6 +292,7 @@ TEST(low_disk_space_releases_the_retained_log)
     assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
     sim_space(s, true);
+    install_without_tail(s, ann, behind);
     keep_writing(s, ann, behind, 8000, 40000);
     assert_int_equal(sim_switches_at(s, behind), 2);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
@@ -291,14 +305,110 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2050, .log_hold_mib = 1 }, behind, &ann);
     sim_start(s, behind);
+    sim_lose(s, behind, NULL, MESH__MSG__BODY_TAIL_ENTRIES, UINT_MAX);
     write_until_copied(s, ann, behind, 300000);
     assert_true(sum(s, behind, "parley_store_log_held_bytes") > 0);
     for (int i = 0; i < 100; i++) {
         sim_send(ann, "bob", text_of(BIG));
         sim_run(s, 10);
     }
-    assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
+    /* Both stores drop the log after the offered index, and then the log after the snapshot's own index. */
+    assert_in_range(sum(s, behind, "parley_store_log_holds_dropped_total"), 2, 4);
+    install_without_tail(s, ann, behind);
     keep_writing(s, ann, behind, 8000, 40000);
+    assert_int_equal(sim_switches_at(s, behind), 2);
+    scenario_end(&s);
+}
+
+/* ---- the log tail ---- */
+
+/* Starts the lagging replica and writes texts of this size until its snapshot is installed. Every chunk is lost once,
+ * which makes the transfer slow. Returns the bytes written. */
+static unsigned long long outrun_the_snapshot(sim *s, sim_client *ann, const char *behind, size_t size)
+{
+    unsigned long long written = 0, copied = 0;
+    sim_start(s, behind);
+    while (sim_switches_at(s, behind) == 0) {
+        unsigned long long bytes = scenario_store_metric(s, behind, "parley_store_copy_bytes");
+        if (bytes > copied) {
+            copied = bytes;
+            sim_lose(s, behind, NULL, MESH__MSG__BODY_STATE_CHUNK, 1);
+        }
+        sim_send(ann, "bob", text_of(size));
+        sim_run(s, 4 * EVERY_MS);
+        written += size;
+        assert_true(written < 20 << 20);
+    }
+    return written;
+}
+
+static void assert_rebuilt_once(sim *s, sim_client *ann, const char *behind)
+{
+    keep_writing(s, ann, behind, 1000, 20000);
+    WITHIN(s, 10000, scenario_store_metric(s, behind, "parley_store_votes") == 1);
+    assert_int_equal(sim_switches_at(s, behind), 1);
+    assert_int_equal(store_tail_end(sim_store_at(s, behind)->kv), 0);
+}
+
+TEST(rebuild_finishes_however_far_the_log_moves)
+{
+    char behind[32];
+    sim_client *ann;
+    sim *s = one_is_behind((sim_conf){ .seed = 2110, .log_hold_mib = 1 }, behind, &ann);
+    sim_disk_wipe_at(s, behind);
+    assert_true(outrun_the_snapshot(s, ann, behind, BIG) > 2 << 20);
+    assert_rebuilt_once(s, ann, behind);
+    assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 0);
+    scenario_end(&s);
+}
+
+/* A purge compacts the log even if a lagging replica has asked for it. */
+TEST(rebuild_finishes_although_a_purge_compacts_the_log)
+{
+    char behind[32];
+    sim_client *ann;
+    sim *s = one_is_behind((sim_conf){ .seed = 2120, .forget_s = 12 }, behind, &ann);
+    sim_op *sent = sim_send(ann, "bob", "to be deleted");
+    scenario_acked(s, sent, 5000);
+    sim_change_message(ann, SIM_DELETE, sim_chat(sent), sim_sent(sent)->seq, "");
+    outrun_the_snapshot(s, ann, behind, 100);
+    assert_true(SIM_WAIT(s, 5000, scenario_store_metric(s, behind, "parley_store_tail_applied_total") > 0));
+    assert_rebuilt_once(s, ann, behind);
+    scenario_end(&s);
+}
+
+TEST(log_tail_survives_a_crash_of_the_receiver_and_the_leader)
+{
+    char behind[32], leader[32];
+    sim_client *ann;
+    sim *s = one_is_behind((sim_conf){ .seed = 2130, .replicas = 5, .log_hold_mib = 1 }, behind, &ann);
+    assert_true(outrun_the_snapshot(s, ann, behind, BIG) > 2 << 20);
+    scenario_leader(s, 0, leader);
+    sim_kill(s, leader);
+    sim_kill(s, behind);
+    sim_start(s, behind);
+    assert_true(SIM_WAIT(s, 10000, scenario_store_metric(s, behind, "parley_store_tail_applied_total") > 100));
+    assert_true(store_tail_end(sim_store_at(s, behind)->kv) > 0);
+    sim_kill(s, behind);
+    sim_start(s, behind);
+    sim_start(s, leader);
+    assert_rebuilt_once(s, ann, behind);
+    scenario_end(&s);
+}
+
+TEST(replica_takes_a_new_snapshot_if_the_log_after_its_tail_is_gone)
+{
+    char behind[32];
+    sim_client *ann;
+    sim *s = one_is_behind((sim_conf){ .seed = 2140 }, behind, &ann);
+    outrun_the_snapshot(s, ann, behind, 100);
+    sim_kill(s, behind);
+    for (int i = 0; i < 100; i++) { /* outlasts the replica's request to retain the log */
+        scenario_acked(s, sim_send(ann, "bob", text_of(SMALL)), 5000);
+        sim_run(s, STORE_TRANSFER_GRACE_MS / 50);
+    }
+    sim_start(s, behind);
+    WITHIN(s, 30000, has_caught_up(s, behind));
     assert_int_equal(sim_switches_at(s, behind), 2);
     scenario_end(&s);
 }

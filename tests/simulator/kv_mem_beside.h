@@ -169,6 +169,16 @@ mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slic
     return MESH_OK;
 }
 
+mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh_slice value)
+{
+    mesh_err err = incoming_error(in);
+    if (err == MESH_OK) {
+        row *r = row_new(key, value);
+        free(map_set(in->disk->incoming.rows, row_key(r), r));
+    }
+    return err;
+}
+
 mesh_slice store_kv_incoming_note(const store_kv_incoming *in)
 {
     return in->disk != NULL ? mesh_buf_slice(&in->disk->incoming.note) : (mesh_slice){ NULL, 0 };

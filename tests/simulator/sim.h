@@ -47,6 +47,7 @@ typedef struct sim_conf {
     unsigned keep_days;                /* message retention period (store.keep_days) */
     unsigned forget_s;                 /* seconds until deleted texts leave the Raft log; 0 for the default */
     unsigned new_chats, invitations;   /* daily quotas per user; 0 means unlimited */
+    unsigned balance_leaders_s;        /* if not 0, replica n of each shard is in zone n, and leaders are balanced */
     uint64_t seed;
     bool trace;             /* record a readable trace (slow); the hash is always computed */
     bool echo;              /* also print the trace as it is recorded */

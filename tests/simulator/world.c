@@ -206,6 +206,9 @@ static void add_node(sim *s, mesh_role role, unsigned n, uint32_t shard)
     if (role != MESH_EDGE && role != MESH_OPERATOR) {
         snprintf(node.endpoint, sizeof node.endpoint, "inproc://%s", node.name);
     }
+    if (role == MESH_STORE && s->conf.balance_leaders_s) {
+        snprintf(node.zone, sizeof node.zone, "zone%u", (n - 1) % s->conf.replicas + 1);
+    }
     mesh_err err = mesh_conf_add_node(s->mesh, &node);
     assert(!err);
 }
@@ -264,6 +267,7 @@ static mesh_conf *make_conf(sim *s)
     set_number(s, "edge.invitations", s->conf.invitations);
     set_number(s, "store.copy_mib_s", s->conf.copy_mib_s);
     set_number(s, "store.log_hold_mib", s->conf.log_hold_mib);
+    set_number(s, "store.balance_leaders_s", s->conf.balance_leaders_s);
     set_number(s, "store.keep_days", s->conf.keep_days);
     set_number(s, "store.forget_s", s->conf.forget_s);
     return s->mesh;

@@ -98,6 +98,8 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_COPY_BAD, "copy_bad_chunks_total", "Snapshot chunks with an invalid checksum or invalid rows"),
     GAUGE(STORE_M_COPY_INDEX, "copy_index", "Log index of the snapshot being downloaded; 0 if there is none"),
     GAUGE(STORE_M_COPY_BYTES, "copy_bytes", "Bytes of that snapshot received since the database was opened"),
+    COUNTER(STORE_M_TAIL_TAKEN, "tail_taken_bytes_total", "Bytes of new log entries stored during a rebuild"),
+    COUNTER(STORE_M_TAIL_APPLIED, "tail_applied_total", "Stored log entries applied because the leader no longer had them"),
     COUNTER(STORE_M_LOG_BYTES, "log_bytes_total", "Bytes of log entries, including those present at startup"),
     GAUGE(STORE_M_FORGETTING, "forgetting", "1 while deleted text remains in the log or in table files"),
     GAUGE(STORE_M_LOG_HELD, "log_held_bytes", "Bytes of the log retained for lagging replicas"),

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <sys/stat.h>
 
+#include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/files.h"
@@ -74,6 +75,21 @@ TEST(purge_removes_deleted_text_from_table_files)
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
     assert_false(store_kv_purge_pending(kv));
+    store_kv_close(&kv);
+}
+
+TEST(purge_removes_the_log_tail_of_a_rebuild)
+{
+    const char *path = kv_steps_dir_named("tail");
+    store_kv *kv = kv_log_steps_new(path);
+    put(kv, 0, STORE_KEY_TAIL << 8, CANARY, false);
+    store_kv_compact_range(kv, 0, STORE_KEY_TAIL << 8);
+    put(kv, 0, STORE_KEY_TAIL << 8, NULL, false);
+    store_kv_compact_range(kv, 0, 0); /* flushes the deletion, so that it shares no file with a table's rows */
+    put(kv, 'm', 7, "deleted", true);
+    assert_true(files_with(path, CANARY) > 0);
+    run_purge(kv);
+    assert_int_equal(files_with(path, CANARY), 0);
     store_kv_close(&kv);
 }
 

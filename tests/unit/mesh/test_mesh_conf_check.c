@@ -86,6 +86,25 @@ TEST(hint_port_conflict_is_reported)
     }
 }
 
+#define ZONED(name, zone) STORE(name, "0") "        zone = " zone "\n"
+
+TEST(shard_must_survive_the_loss_of_a_zone)
+{
+    assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") TOKENS, "");
+    assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") ZONED("s2", "b") ZONED("s3", "c") TOKENS, "");
+    assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") ZONED("s2", "b") ZONED("s3", "c") ZONED("s4", "a")
+                        ZONED("s5", "b") TOKENS, "");
+    assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") ZONED("s2", "b") ZONED("s3", "b") TOKENS,
+                    "node s2: zone b has 2 of the 3 stores of shard 0, so its failure would stop the shard; "
+                    "place at most 1 in one zone\n");
+    assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") STORE("s2", "0") ZONED("s3", "c") TOKENS,
+                    "node s2: has no zone, but another store of shard 0 has one; set it on all of them or on none\n");
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(load(conf, KEY "node\n" ZONED("s1", "\"EU west\"")), MESH_MALFORMED);
+    assert_non_null(strstr(why, "zone"));
+    mesh_conf_destroy(&conf);
+}
+
 TEST(incomplete_cluster_is_reported)
 {
     assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS, "");

@@ -87,25 +87,25 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
 {
     const unsigned all = 1u << S2 | 1u << S3;
     world *w = world_new();
-    assert_int_equal(store_log_retention_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
+    assert_int_equal(store_log_retention_send(w->hold, 0, 0, false, w->up, w->now, w->out), MESH_NEVER);
     assert_int_equal(hold_recipients(w, 0), 0); /* there is no earlier hold to release */
-    assert_int_equal(store_log_retention_send(w->hold, 7, false, w->up, w->now, w->out),
+    assert_int_equal(store_log_retention_send(w->hold, 7, 0, false, w->up, w->now, w->out),
                      w->now.mono + STORE_LOG_RETENTION_SEND_MS);
     assert_int_equal(hold_recipients(w, 7), all);
     w->now.mono += STORE_LOG_RETENTION_SEND_MS - 1;
-    assert_int_equal(store_log_retention_send(w->hold, 8, false, w->up, w->now, w->out), w->now.mono + 1);
+    assert_int_equal(store_log_retention_send(w->hold, 8, 0, false, w->up, w->now, w->out), w->now.mono + 1);
     assert_int_equal(hold_recipients(w, 8), 0); /* normal progress waits for the next interval */
-    (void)store_log_retention_send(w->hold, 100, true, w->up, w->now, w->out);
+    (void)store_log_retention_send(w->hold, 100, 0, true, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 100), all); /* the index of a new snapshot is announced immediately */
     w->now.mono += STORE_LOG_RETENTION_SEND_MS;
     w->up[S2] = 0;
-    (void)store_log_retention_send(w->hold, 100, true, w->up, w->now, w->out);
+    (void)store_log_retention_send(w->hold, 100, 0, true, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 100), 1u << S3);
     w->up[S2] = 2;
-    assert_int_equal(store_log_retention_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
+    assert_int_equal(store_log_retention_send(w->hold, 0, 0, false, w->up, w->now, w->out), MESH_NEVER);
     assert_int_equal(hold_recipients(w, 0), all);
     w->now.mono += 10 * STORE_LOG_RETENTION_SEND_MS;
-    (void)store_log_retention_send(w->hold, 0, false, w->up, w->now, w->out);
+    (void)store_log_retention_send(w->hold, 0, 0, false, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 0), 0); /* the release is not repeated; if it is lost, the hold expires */
     world_destroy(w);
 }
@@ -123,12 +123,29 @@ static mesh_err receive_hold(world *w, mesh_peer from, uint32_t shard, uint64_t 
 /* Returns the lowest index of all active holds. */
 static uint64_t lowest(world *w, uint64_t first)
 {
-    uint64_t words[MESH_REPLICAS_MAX], least = STORE_LOG_RETENTION_NONE;
-    size_t n = store_log_retention_indexes(w->hold, first, w->now, words);
+    store_log_hold holds[MESH_REPLICAS_MAX];
+    uint64_t least = STORE_LOG_RETENTION_NONE;
+    size_t n = store_log_retention_holds(w->hold, first, w->now, holds);
     for (size_t i = 0; i < n; i++) {
-        least = words[i] < least ? words[i] : least;
+        least = holds[i].index < least ? holds[i].index : least;
     }
     return least;
+}
+
+TEST(hold_falls_back_to_the_tail_once_its_index_is_compacted)
+{
+    world *w = world_new();
+    Mesh__StateHold msg = MESH__STATE_HOLD__INIT;
+    msg.shard = SHARD;
+    msg.index = 10;
+    msg.tail = 500;
+    assert_int_equal(store_log_retention_receive(w->hold, S2, &msg, 400, w->now), MESH_OK);
+    assert_int_equal(lowest(w, 10), 10);
+    assert_int_equal(lowest(w, 11), 500);
+    assert_int_equal(lowest(w, 501), STORE_LOG_RETENTION_NONE);
+    msg.tail = STORE_LOG_RETENTION_NONE;
+    assert_int_equal(store_log_retention_receive(w->hold, S2, &msg, 400, w->now), MESH_MALFORMED);
+    world_destroy(w);
 }
 
 TEST(hold_expires_unless_renewed)

@@ -1,0 +1,80 @@
+/* Chooses the preferred leader of a shard and decides when to hand over to it. */
+#include "store/replica/balance.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/alloc.h"
+
+/* Returns true if the endpoints of two stores differ at most in the port. */
+static bool same_host(const mesh_node_conf *a, const mesh_node_conf *b)
+{
+    size_t size = (size_t)(strrchr(a->endpoint, ':') - a->endpoint);
+    return strncmp(a->endpoint, b->endpoint, size + 1) == 0;
+}
+
+/* Returns the store of the shard whose zone and host have the fewest of the n leaders. */
+static mesh_peer choose(const mesh_conf *conf, uint32_t shard, const mesh_peer *leaders, size_t n)
+{
+    mesh_peer stores[MESH_REPLICAS_MAX], best = MESH_NO_PEER;
+    size_t n_stores = mesh_conf_stores(conf, shard, stores), best_zone = SIZE_MAX, best_host = SIZE_MAX;
+    for (size_t i = 0; i < n_stores; i++) {
+        const mesh_node_conf *node = mesh_conf_node(conf, stores[i]);
+        size_t zone = 0, host = 0;
+        for (size_t k = 0; k < n; k++) {
+            const mesh_node_conf *leader = mesh_conf_node(conf, leaders[k]);
+            if (strcmp(leader->zone, node->zone) == 0) {
+                zone++;
+                host += same_host(leader, node);
+            }
+        }
+        if (node->zone[0] != '\0' && (zone < best_zone || (zone == best_zone && host < best_host))) {
+            best = stores[i];
+            best_zone = zone;
+            best_host = host;
+        }
+    }
+    return best;
+}
+
+mesh_peer store_balance_preferred(const mesh_conf *conf, uint32_t shard)
+{
+    mesh_peer *leaders = mesh_alloc(mesh_conf_nodes(conf) * sizeof *leaders);
+    size_t n = 0;
+    for (uint32_t earlier = 0; earlier < shard; earlier++) {
+        leaders[n] = choose(conf, earlier, leaders, n);
+        n += leaders[n] != MESH_NO_PEER;
+    }
+    mesh_peer preferred = choose(conf, shard, leaders, n);
+    free(leaders);
+    return preferred;
+}
+
+uint64_t store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_peer self, const store_group *group,
+                            const store_consensus *cons, mesh_time now)
+{
+    const mesh_node_conf *node = mesh_conf_node(conf, self);
+    if (node->zone[0] == '\0') {
+        return 0;
+    }
+    if (balance->leadership != store_consensus_leadership(cons)) {
+        *balance = (store_balance){ .leadership = store_consensus_leadership(cons),
+                                    .preferred = store_balance_preferred(conf, node->shard),
+                                    .healthy_since = now.mono };
+    }
+    uint64_t id = store_group_successor(group, cons, balance->preferred);
+    uint64_t lag = id != 0 ? store_consensus_last_index(cons) - store_consensus_match(cons, id) : UINT64_MAX;
+    if (lag > STORE_BALANCE_LAG) {
+        balance->healthy_since = now.mono;
+        return 0;
+    }
+    /* Writes pause until the new leader has the whole log, so wait for a moment at which it lacks only the entries in
+     * flight. */
+    mesh_ms wait = mesh_conf_int(conf, "store.balance_leaders_s") * 1000;
+    if (wait == 0 || now.mono - balance->healthy_since < wait || lag > STORE_PIPELINE ||
+        store_consensus_changing(cons)) {
+        return 0;
+    }
+    balance->healthy_since = now.mono; /* a transfer that fails is repeated after the same time */
+    return id;
+}

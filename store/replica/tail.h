@@ -1,0 +1,70 @@
+/* The log tail of a rebuild: the committed entries that follow a snapshot.
+ *
+ * A large snapshot takes hours to fetch, and the other replicas cannot retain their logs for that long. The receiver
+ * therefore fetches the new entries at the same time and stores them with the snapshot's rows. After the switch it
+ * applies them, and keeps fetching, until the leader's log reaches back to its applied index. Only the receiver's disk
+ * limits the length of the tail. store/snapshot.c drives these steps.
+ *
+ * The tail is outside Raft. It contains only committed commands, so any replica can serve it, and storing it
+ * acknowledges nothing. Each response is stored as one row:
+ *   \0Q u64be index of the last entry   Mesh__TailEntries
+ * The rows form a chain: `after` in each row is the snapshot's index or the key of another row. */
+#ifndef STORE_TAIL_H
+#define STORE_TAIL_H
+
+#include "mesh/clock.h"
+#include "mesh/conf/conf.h"
+#include "mesh/msg/out.h"
+#include "store/consensus/consensus.h"
+#include "store/kv/key.h"
+
+#define STORE_TAIL_BYTES (256u * 1024) /* entry bytes per response; a larger entry is sent alone */
+#define STORE_TAIL_POLL_MS 100         /* delay of the next request after one that reached the end of the log */
+#define STORE_TAIL_TIMEOUT_MS 2000
+#define STORE_TAIL_TRIES 5 /* unanswered requests that count as one refusal */
+
+/* ---- serving ---- */
+
+/* Responds with the commands after ask->after that cons has delivered, or with `gone` if they are compacted. cons is
+ * NULL if this replica has no data. arena is scratch memory. */
+void store_tail_serve(store_consensus *cons, mesh_peer to, uint64_t corr, const Mesh__TailAsk *ask, mesh_arena *arena,
+                      mesh_out *out);
+
+/* ---- fetching ---- */
+
+typedef struct store_tail_request { /* all zeros before the first use */
+    uint64_t corr;                  /* of the pending request; 0 if there is none */
+    uint64_t after;
+    mesh_peer peer;
+    uint64_t sent;     /* number of requests sent */
+    size_t source;     /* selects the peer; advances after each response without entries */
+    unsigned failures; /* since entries last arrived: 1 for a timeout, STORE_TAIL_TRIES for a refusal */
+    mesh_ms due;       /* when the pending request times out, or the next one is sent */
+} store_tail_request;
+
+/* Requests the entries after index `after` from one of n peers, if a request is due. n must not be 0. Returns the next
+ * deadline. */
+mesh_ms store_tail_ask(store_tail_request *request, const mesh_peer *peers, size_t n, uint64_t after, mesh_time now,
+                       mesh_out *out);
+/* Handles a response. Returns MESH_OK if it has entries that follow index `after`; the caller must store them.
+ * Errors: MESH_AGAIN if it is late, empty or a refusal; MESH_MALFORMED. */
+MESH_MUST mesh_err store_tail_receive(store_tail_request *request, mesh_peer from, const Mesh__Msg *msg, uint64_t after,
+                                      mesh_time now);
+/* Returns true if n peers have failed since entries last arrived. */
+bool store_tail_exhausted(const store_tail_request *request, size_t n);
+
+/* ---- the stored rows ---- */
+
+/* Encodes the row for a response that store_tail_receive accepted. Returns the index of its last entry. */
+uint64_t store_tail_row(const Mesh__TailEntries *entries, store_key *key, mesh_buf *value);
+/* Returns the index of the last stored entry, or 0 if no row is stored. A read error fails kv. */
+uint64_t store_tail_end(store_kv *kv);
+/* Passes the entries above `applied` in the next row to the callback. Errors: MESH_NOT_FOUND if no row continues at
+ * `applied`; MESH_CORRUPT; MESH_IO. */
+MESH_MUST mesh_err store_tail_replay(store_kv *kv, uint64_t applied, mesh_arena *arena, store_committed *committed,
+                                     void *arg);
+/* Deletes some of the rows that have no entry above `applied`, starting at the row with key index `from`. Returns the
+ * key index of the first row that remains, or 0 if none does. */
+uint64_t store_tail_drop(store_kv *kv, uint64_t from, uint64_t applied);
+
+#endif

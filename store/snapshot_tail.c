@@ -1,0 +1,118 @@
+/* Fetches and applies the log tail of a rebuild (store/replica/tail.h).
+ *
+ * While the snapshot is being fetched, the tail goes into the incoming database. After the switch there are two cases:
+ *   - The leader still has the log after the snapshot. Raft sends it, and the tail is deleted unused.
+ *   - The leader offers a newer snapshot, which pauses Raft. The tail is then applied and extended until the rows reach
+ *     that snapshot's index, so store/snapshot.c only has to replace the log. This may repeat with a shorter distance.
+ *
+ * Only a replica whose rows may be ahead of its log (store_consensus_is_ahead) applies entries outside Raft. */
+#include "mesh/num.h"
+#include "mesh/version.h"
+#include "store/apply/model/metrics.h"
+#include "store/core_state.h"
+
+#define FULL_RETRY_MS 10 /* retry interval while the write queue is full */
+
+static bool is_paused(const store_core *core)
+{
+    return core->cons != NULL && store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT;
+}
+
+/* Lists the connected replicas that can serve a tail. */
+static size_t sources(const store_core *core, mesh_peer peers[MESH_REPLICAS_MAX])
+{
+    return store_group_peers_at_level(core->group, STORE_GROUP_LEVEL_OPERATIONS, peers);
+}
+
+void store_snapshot_tail_open(store_core *core)
+{
+    core->tail_end = store_tail_end(core->kv);
+    core->tail_first = core->tail_end != 0 ? 1 : 0;
+}
+
+uint64_t store_snapshot_tail_position(const store_core *core)
+{
+    if (core->fetch != NULL) {
+        return store_fetch_tail_end(core->fetch);
+    }
+    bool ahead = core->cons != NULL && store_consensus_is_ahead(core->cons);
+    return ahead ? mesh_max(core->tail_end, core->fsm->applied) : 0;
+}
+
+bool store_snapshot_tail_continues(const store_core *core)
+{
+    mesh_peer peers[MESH_REPLICAS_MAX];
+    /* Right after the switch, the leader's offer can arrive before the status that shows which peers serve a tail. */
+    bool undecided = store_group_peers_at_level(core->group, 0, peers) == 0;
+    return store_consensus_is_ahead(core->cons) && (core->tail_end > core->fsm->applied || undecided ||
+                                                    !store_tail_exhausted(&core->tail, sources(core, peers)));
+}
+
+/* Applies one stored row per turn, so that the event loop stays responsive. Returns the next deadline. */
+static mesh_ms replay(store_core *core)
+{
+    uint64_t applied = core->fsm->applied;
+    if (core->tail_end <= applied) {
+        return MESH_NEVER;
+    }
+    if (store_kv_full(core->kv)) {
+        return core->now.mono + FULL_RETRY_MS;
+    }
+    mesh_arena *arena = mesh_arena_new(); /* applying an entry uses core->arena */
+    mesh_err err = store_tail_replay(core->kv, applied, arena, store_leader_committed, core);
+    mesh_arena_destroy(&arena);
+    if (err != MESH_OK) {
+        core->error = err == MESH_NOT_FOUND ? MESH_CORRUPT : err;
+    }
+    mesh_stats_add(core->stats, STORE_M_TAIL_APPLIED, core->fsm->applied - applied);
+    return core->now.mono;
+}
+
+mesh_ms store_snapshot_tail_turn(store_core *core)
+{
+    mesh_ms next = MESH_NEVER;
+    mesh_peer peers[MESH_REPLICAS_MAX];
+    uint64_t position = is_paused(core) ? store_snapshot_tail_position(core) : 0;
+    size_t n = position != 0 ? sources(core, peers) : 0;
+    if (n > 0) {
+        next = store_tail_ask(&core->tail, peers, n, position, core->now, core->out);
+    }
+    if (position != 0 && core->fetch == NULL) {
+        next = mesh_earlier(next, replay(core));
+    }
+    if (core->tail_first != 0 && core->tail_first <= core->fsm->applied) {
+        core->tail_first = store_tail_drop(core->kv, core->tail_first, core->fsm->applied);
+        next = core->now.mono;
+    }
+    return next;
+}
+
+static void store_entries(store_core *core, const Mesh__TailEntries *entries)
+{
+    store_key key;
+    uint64_t last = store_tail_row(entries, &key, &core->scratch);
+    mesh_stats_add(core->stats, STORE_M_TAIL_TAKEN, core->scratch.size);
+    if (core->fetch != NULL) {
+        store_fetch_tail_put(core->fetch, store_key_slice(&key), mesh_buf_slice(&core->scratch), last);
+        return;
+    }
+    store_kv_batch *batch = store_kv_batch_new();
+    store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&core->scratch));
+    (void)store_kv_write(core->kv, batch, true);
+    store_kv_batch_destroy(&batch);
+    core->tail_end = last;
+    core->tail_first = core->tail_first != 0 ? core->tail_first : last;
+}
+
+mesh_err store_snapshot_tail_message(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    if (msg->body_case == MESH__MSG__BODY_TAIL_ASK) {
+        store_tail_serve(core->cons, from, msg->corr, msg->tail_ask, core->arena, core->out);
+        return MESH_OK;
+    }
+    mesh_err err = store_tail_receive(&core->tail, from, msg, store_snapshot_tail_position(core), core->now);
+    if (err == MESH_OK && !store_kv_full(core->kv)) {
+        store_entries(core, msg->tail_entries);
+    }
+    return err == MESH_MALFORMED ? err : MESH_OK;
+}
