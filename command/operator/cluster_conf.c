@@ -41,6 +41,9 @@ static void put_node(mesh_buf *out, const mesh_node_conf *node)
         mesh_buf_printf(out, "        endpoint = \"%s\"\n", node->endpoint);
     }
     mesh_buf_printf(out, "        public_key = \"%s\"\n", node->public_key);
+    if (node->zone[0] != '\0') {
+        mesh_buf_printf(out, "        zone = %s\n", node->zone);
+    }
     if (node->role == MESH_STORE) {
         mesh_buf_printf(out, "        shard = %u\n", node->shard);
     }

@@ -9,7 +9,7 @@
 #include "mesh/num.h"
 
 typedef struct cluster_args { /* command-line arguments */
-    const char *dir, *json, *shard, *endpoint, *exec, *wait, *to, *count, *slots;
+    const char *dir, *json, *shard, *endpoint, *zone, *exec, *wait, *to, *count, *slots;
     const char *words[3];
     int n; /* number of positional arguments after the subcommand */
 } cluster_args;
@@ -120,6 +120,11 @@ static int extend(const cluster_args *g, mesh_role role)
     if (strlen(endpoint) >= sizeof node.endpoint || (role != MESH_EDGE && strncmp(endpoint, "tcp://", 6) != 0)) {
         return cmd_args_fail("invalid endpoint '%s': expected tcp://HOST:PORT", endpoint);
     }
+    const char *zone = g->zone != NULL ? g->zone : "";
+    if (strlen(zone) > MESH_NODE_NAME_MAX || zone[strspn(zone, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0') {
+        return cmd_args_fail("invalid zone '%s': use 1 to %d characters from a-z 0-9 -", zone, MESH_NODE_NAME_MAX);
+    }
+    snprintf(node.zone, sizeof node.zone, "%s", zone);
     snprintf(node.name, sizeof node.name, "%s", name);
     snprintf(node.endpoint, sizeof node.endpoint, "%s", endpoint);
     node.shard = (uint32_t)shard;
@@ -171,7 +176,7 @@ static int run(size_t i, const cluster_args *g)
         bool edge = strcmp(commands[i].name, "add-edge") == 0, push = strcmp(commands[i].name, "add-push") == 0;
         return extend(g, edge ? MESH_EDGE : push ? MESH_PUSH : MESH_ROUTER);
     }
-    if (commands[i].run == add_store && (g->shard != NULL || g->endpoint != NULL)) {
+    if (commands[i].run == add_store && (g->shard != NULL || g->endpoint != NULL || g->zone != NULL)) {
         return extend(g, MESH_STORE);
     }
     if (!cmd_cluster_open(&c, g->dir)) {
@@ -191,6 +196,7 @@ int cmd_cluster_run(int argc, char **argv)
         { "shard", "N", "add-store: shard of a store that is not yet in the config", &g.shard },
         { "endpoint", "TCP",
           "add-store, add-router, add-push: address on which the new node listens, as tcp://HOST:PORT", &g.endpoint },
+        { "zone", "NAME", "add-store, add-router, add-edge, add-push: failure domain of the new node", &g.zone },
         { "to", "SHARD", "move-slots: destination shard", &g.to },
         { "count", "N", "move-slots: move N slots, taken from the shards that have the most", &g.count },
         { "slots", "A-B", "move-slots: move the slots in this range", &g.slots },

@@ -57,8 +57,9 @@ uint64_t store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_
     if (node->zone[0] == '\0') {
         return 0;
     }
-    if (balance->leadership != store_consensus_leadership(cons)) {
+    if (balance->leadership != store_consensus_leadership(cons) || balance->nodes != mesh_conf_nodes(conf)) {
         *balance = (store_balance){ .leadership = store_consensus_leadership(cons),
+                                    .nodes = mesh_conf_nodes(conf),
                                     .preferred = store_balance_preferred(conf, node->shard),
                                     .healthy_since = now.mono };
     }

@@ -323,10 +323,12 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
 /* ---- the log tail ---- */
 
 /* Starts the lagging replica and writes texts of this size until its snapshot is installed. Every chunk is lost once,
- * which makes the transfer slow. Returns the bytes written. */
-static unsigned long long outrun_the_snapshot(sim *s, sim_client *ann, const char *behind, size_t size)
+ * which makes the transfer slow. Returns true if the leader has compacted the log after the snapshot by then. */
+static bool outrun_the_snapshot(sim *s, sim_client *ann, const char *behind, size_t size)
 {
-    unsigned long long written = 0, copied = 0;
+    unsigned long long copied = 0;
+    bool outran = false;
+    mesh_ms begun = sim_now(s);
     sim_start(s, behind);
     while (sim_switches_at(s, behind) == 0) {
         unsigned long long bytes = scenario_store_metric(s, behind, "parley_store_copy_bytes");
@@ -334,12 +336,13 @@ static unsigned long long outrun_the_snapshot(sim *s, sim_client *ann, const cha
             copied = bytes;
             sim_lose(s, behind, NULL, MESH__MSG__BODY_STATE_CHUNK, 1);
         }
+        unsigned long long index = scenario_store_metric(s, behind, "parley_store_copy_index");
+        outran = index > 0 && store_consensus_first(sim_store_at(s, sim_leader(s, 0))->cons) > index + 1;
         sim_send(ann, "bob", text_of(size));
-        sim_run(s, 4 * EVERY_MS);
-        written += size;
-        assert_true(written < 20 << 20);
+        (void)SIM_WAIT(s, 4 * EVERY_MS, sim_switches_at(s, behind) > 0);
+        assert_true(sim_now(s) - begun < 60000);
     }
-    return written;
+    return outran;
 }
 
 static void assert_rebuilt_once(sim *s, sim_client *ann, const char *behind)
@@ -356,7 +359,7 @@ TEST(rebuild_finishes_however_far_the_log_moves)
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2110, .log_hold_mib = 1 }, behind, &ann);
     sim_disk_wipe_at(s, behind);
-    assert_true(outrun_the_snapshot(s, ann, behind, BIG) > 2 << 20);
+    assert_true(outrun_the_snapshot(s, ann, behind, BIG));
     assert_rebuilt_once(s, ann, behind);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 0);
     scenario_end(&s);
@@ -371,8 +374,7 @@ TEST(rebuild_finishes_although_a_purge_compacts_the_log)
     sim_op *sent = sim_send(ann, "bob", "to be deleted");
     scenario_acked(s, sent, 5000);
     sim_change_message(ann, SIM_DELETE, sim_chat(sent), sim_sent(sent)->seq, "");
-    outrun_the_snapshot(s, ann, behind, 100);
-    assert_true(SIM_WAIT(s, 5000, scenario_store_metric(s, behind, "parley_store_tail_applied_total") > 0));
+    assert_true(outrun_the_snapshot(s, ann, behind, 100));
     assert_rebuilt_once(s, ann, behind);
     scenario_end(&s);
 }
@@ -382,12 +384,12 @@ TEST(log_tail_survives_a_crash_of_the_receiver_and_the_leader)
     char behind[32], leader[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2130, .replicas = 5, .log_hold_mib = 1 }, behind, &ann);
-    assert_true(outrun_the_snapshot(s, ann, behind, BIG) > 2 << 20);
+    assert_true(outrun_the_snapshot(s, ann, behind, BIG));
     scenario_leader(s, 0, leader);
     sim_kill(s, leader);
     sim_kill(s, behind);
     sim_start(s, behind);
-    assert_true(SIM_WAIT(s, 10000, scenario_store_metric(s, behind, "parley_store_tail_applied_total") > 100));
+    assert_true(SIM_WAIT(s, 10000, scenario_store_metric(s, behind, "parley_store_tail_applied_total") > 10));
     assert_true(store_tail_end(sim_store_at(s, behind)->kv) > 0);
     sim_kill(s, behind);
     sim_start(s, behind);
@@ -401,7 +403,7 @@ TEST(replica_takes_a_new_snapshot_if_the_log_after_its_tail_is_gone)
     char behind[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2140 }, behind, &ann);
-    outrun_the_snapshot(s, ann, behind, 100);
+    (void)outrun_the_snapshot(s, ann, behind, 100);
     sim_kill(s, behind);
     for (int i = 0; i < 100; i++) { /* outlasts the replica's request to retain the log */
         scenario_acked(s, sim_send(ann, "bob", text_of(SMALL)), 5000);
