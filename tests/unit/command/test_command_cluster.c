@@ -288,6 +288,7 @@ TEST(new_node_is_appended_to_the_node_section)
     mesh_node_conf store = { .name = "store4", .role = MESH_STORE, .endpoint = "tcp://10.0.0.4:7101", .shard = 1 };
     mesh_node_conf router = { .name = "r2", .role = MESH_ROUTER, .endpoint = "tcp://10.0.0.5:7101" };
     mesh_buf out = { 0 };
+    snprintf(store.zone, sizeof store.zone, "b");
     snprintf(store.public_key, sizeof store.public_key, "KEY");
     assert_true(
         cmd_cluster_insert("# c\ncluster\n    name = \"x\"\nnode # all of them\n    store1\n        role = store\n\n"
@@ -297,7 +298,7 @@ TEST(new_node_is_appended_to_the_node_section)
     assert_string_equal((char *)out.data,
                         "# c\ncluster\n    name = \"x\"\nnode # all of them\n    store1\n        role = store\n"
                         "    store4\n        role = store\n        endpoint = \"tcp://10.0.0.4:7101\"\n"
-                        "        public_key = \"KEY\"\n        shard = 1\n"
+                        "        public_key = \"KEY\"\n        zone = b\n        shard = 1\n"
                         "\n# the edges\nedge\n    port = 1\n");
     mesh_buf_clear(&out);
     assert_true(cmd_cluster_insert("node\n    a\n        role = edge", &router, &out));
