@@ -61,7 +61,7 @@ function iconsInUse() {
   return [...new Set(literals.map((match) => match[1]))].sort();
 }
 
-/** Writes lib/icons.css, with one class per icon in use. */
+/** Writes lib/icons.css, with a variable and a class for each icon in use. */
 function addIcons() {
   const folder = join(modules, 'lucide-static/icons');
   const rules = iconsInUse().map((name) => {
@@ -70,7 +70,8 @@ function addIcons() {
       .replace(/<!--.*?-->|class="[^"]*"/g, '')
       .replace(/\s+/g, ' ')
       .replaceAll('"', "'");
-    return `.icon-${name} { --icon: url("data:image/svg+xml,${svg.trim()}"); }\n`;
+    const url = `url("data:image/svg+xml,${svg.trim()}")`;
+    return `:root { --icon-${name}: ${url}; }\n.icon-${name} { --icon: var(--icon-${name}); }\n`;
   });
   writeFileSync(join(out, 'lib/icons.css'), rules.join(''));
   writeLicences('icons', [folder]);

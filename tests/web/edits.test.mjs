@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bubble, choose, login, numbered, openChat, say, startChat, until } from './lib.mjs';
 
-const stored = (page, text) => bubble(page, text).locator('.meta', { hasText: '✓' }).waitFor();
+const stored = (page, text) => bubble(page, text).locator('.mark:not(.sending)').waitFor();
 
 async function pair(a, b) {
   const one = await login(a.toLowerCase(), a);

@@ -136,14 +136,14 @@ test('a chat whose creation was delayed does not interrupt typing in another cha
     await bubble(page, `hello, ${who}`).locator('.mark.sent').waitFor();
   }
   await context.setOffline(true);
-  await page.locator('#chat-detail', { hasText: 'No connection.' }).waitFor();
+  await page.locator('#why-offline').waitFor();
   await startChat(page, 'mia'); // this chat already exists
   await until('the existing chat opens offline', async () => (await title(page)) === 'mia');
   await choose(page, 'hello, mia', 'Forward…', 'ned');
   await until('the forward target opens offline', async () => (await title(page)) === 'ned');
   await page.fill('#new-who', 'oto');
   await page.press('#new-who', 'Enter');
-  await page.locator('#notice', { hasText: 'No connection.' }).waitFor();
+  await page.locator('#notice', { hasText: 'The chat will be created' }).waitFor();
   await page.fill('#text', 'for ned');
   await context.setOffline(false);
   await page.locator('.chats button', { hasText: 'oto' }).waitFor();
@@ -332,9 +332,9 @@ test('the arrow keys reach messages, and the chat header shows a lost connection
   await page.locator('#popup').getByRole('menuitem', { name: 'Reply' }).click();
   assert.equal(await page.textContent('#about-text'), 'first');
   await context.setOffline(true);
-  await page.locator('#chat-detail', { hasText: 'No connection.' }).waitFor();
+  await page.locator('#why-offline').waitFor();
   await context.setOffline(false);
   await page.locator('#state', { hasText: 'online' }).waitFor();
-  await page.locator('#chat-detail', { hasText: 'No connection.' }).waitFor({ state: 'detached' });
+  await page.locator('#why-offline').waitFor({ state: 'detached' });
   await context.close();
 });

@@ -176,7 +176,7 @@ test('a message that is too long can be edited after a reload, and does not bloc
   await say(page, 'x'.repeat(100001));
   await refused.waitFor();
   await say(page, 'short');
-  await page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
+  await page.locator('.bubble .mark:not(.sending)').waitFor();
   await page.reload();
   await refused.getByRole('button', { name: 'Edit and resend' }).click();
   await until('the text is back in the composer', async () => (await page.inputValue('#text')).length === 100001);

@@ -9,7 +9,7 @@ test('two users chat, with optimistic echo, a sent mark and an unread badge', as
   await startChat(ann.page, 'bob');
   await say(ann.page, 'hello bob');
   assert.deepEqual(await bodies(ann.page), ['hello bob'], 'echo before the server answered');
-  await ann.page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
+  await ann.page.locator('.bubble .mark:not(.sending)').waitFor();
   await bob.page.locator('.badge', { hasText: '1' }).waitFor();
   await bob.page.locator('.chats button').first().click();
   await bob.page.getByText('hello bob', { exact: true }).last().waitFor();
@@ -35,7 +35,7 @@ test('after a reconnect, both users have every message exactly once', async () =
   await bob.context.setOffline(false);
   const want = ['before', ...Array.from({ length: 20 }, (_, i) => `while away ${i + 1}`), 'written offline'].sort();
   await until('Dave has all messages', async () => (await bodies(bob.page)).length >= want.length);
-  await bob.page.locator('.bubble.mine .meta', { hasText: '✓' }).waitFor();
+  await bob.page.locator('.bubble.mine .mark:not(.sending)').waitFor();
   await until('Carol has all messages', async () => (await bodies(ann.page)).length >= want.length);
   assert.deepEqual((await bodies(bob.page)).sort(), want);
   assert.deepEqual((await bodies(ann.page)).sort(), want);
@@ -71,7 +71,7 @@ test('a chat on an unavailable shard is listed, and loads when the shard is back
   const ann = await login('ida', 'Ida');
   await startChat(ann.page, 'jo');
   await say(ann.page, 'first');
-  await ann.page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
+  await ann.page.locator('.bubble .mark:not(.sending)').waitFor();
   let silent = true;
   let asked = 0;
   const mute = ({ chat, kind, inbox_seq }) => ({ chat, kind, inbox_seq, unavailable: true });
@@ -134,7 +134,7 @@ test('HTML in a message is shown as text', async () => {
   await startChat(page, 'mallory');
   const text = '<img src=x onerror="document.title=1"> <script>alert(1)</script> & "quotes" \u202e reversed';
   await say(page, text);
-  await page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
+  await page.locator('.bubble .mark:not(.sending)').waitFor();
   assert.deepEqual(await bodies(page), [text]);
   assert.equal(await page.locator('.bubble img').count(), 0);
   assert.equal(await page.title(), 'parley');
@@ -146,7 +146,7 @@ test('a letter with 10,000 combining marks is clipped to its bubble', async () =
   await startChat(page, 'nils');
   await say(page, 'above');
   await say(page, `e${'\u0301'.repeat(10000)}`);
-  await until('both are stored', async () => (await page.locator('.bubble .meta', { hasText: '✓' }).count()) === 2);
+  await until('both are stored', async () => (await page.locator('.bubble .mark:not(.sending)').count()) === 2);
   const clip = await page.locator('.bubble').first().boundingBox();
   const withAccents = await page.screenshot({ clip });
   await page
@@ -169,7 +169,7 @@ test('a phone shows one pane at a time, without horizontal scrolling', async () 
   });
   await startChat(page, 'grace heidi');
   await say(page, 'a'.repeat(300));
-  await page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
+  await page.locator('.bubble .mark:not(.sending)').waitFor();
   assert.equal(await page.locator('.sidebar').isVisible(), false);
   const wide = await page.evaluate(() => document.documentElement.scrollWidth > window.innerWidth);
   assert.equal(wide, false);

@@ -1,5 +1,6 @@
 // The "Add members" form in the group panel. Users are picked by name. An unknown ID is looked up first, so that a typo
 // does not add the wrong user.
+import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { PeopleBox } from './people_box.js';
@@ -105,7 +106,7 @@ function submit(e) {
 const chip = (
   user,
 ) => html`<li>${avatar({ id: user, name: model.names.of(user) })}<span dir="auto">${model.names.of(user)}</span><button class="quiet" type="button"
-  aria-label=${t.leaveOut(model.names.of(user))} @click=${() => set({ chosen: chosen.filter((one) => one !== user) })}>✕</button></li>`;
+  aria-label=${t.leaveOut(model.names.of(user))} @click=${() => set({ chosen: chosen.filter((one) => one !== user) })}>${icon('x')}</button></li>`;
 
 /** @param {Chat} chat */
 export function addMembersForm(chat) {

@@ -1,5 +1,6 @@
 // Renders message attachments: images with their space reserved before they load, and other files as a row. A click
 // opens images, audio and video in the viewer and downloads any other file. File content is never executed.
+import { icon } from './icons.js';
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
 import { localPreviews } from './files.js';
@@ -49,7 +50,7 @@ const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAI
 
 /** @param {Attachment} file */
 const row = (file) =>
-  html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
+  html`${icon('file')}<span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
 
 /**
  * An attachment. `address` is the local data URL of an image that this tab is uploading.
@@ -218,7 +219,7 @@ async function open(file, { chat, seq }, small) {
     render(
       html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? formatSize(file.size) : ''}</span>
       <button class="plain" type="button" @click=${() => save(url, name)}>${t.save}</button>
-      <button class="quiet" type="button" aria-label=${t.close} @click=${close}>✕</button></header>
+      <button class="quiet" type="button" aria-label=${t.close} @click=${close}>${icon('x')}</button></header>
       <div class="file" @click=${(/** @type {Event} */ e) => e.target === e.currentTarget && close()}>${inside}</div>`,
       viewer,
     );

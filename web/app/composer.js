@@ -3,6 +3,7 @@
 import { newId } from '../client/id.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './files.js';
+import { icon } from './icons.js';
 import { html, live, nothing } from './lit.js';
 import {
   activeSuggestionId,
@@ -181,7 +182,7 @@ function banner(chat) {
   const what = editing ? t.editMessage : about ? t.replyTo(senderLabel(model.names, model.me, about.sender)) : t.reply;
   return html`<div id="about" class="about">
     <div class="quote"><div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div>
-    <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(chat)}>✕</button></div>`;
+    <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(chat)}>${icon('x')}</button></div>`;
 }
 
 // ---- text input ----
@@ -276,7 +277,7 @@ export function composer(chat) {
       <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId() ?? nothing} dir="auto"
         .value=${live(text)} @input=${() => typed(chat)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${closeSuggestions}
         @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(chat.id, e)}></textarea>
-      <button type="submit" aria-label=${t.send} aria-disabled=${(secondsLeft(chat) > 0 && !model.edits.has(chat.id)) || nothing}>➤</button>
+      <button type="submit" aria-label=${t.send} aria-disabled=${(secondsLeft(chat) > 0 && !model.edits.has(chat.id)) || nothing}>${icon('send-horizontal')}</button>
     </form>`;
 }
 

@@ -1,5 +1,6 @@
 // Connection status: shows why the app is offline and when it retries. Browsers do not reveal why a WebSocket was
 // rejected, so the reason comes from an HTTP request.
+import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
@@ -64,7 +65,7 @@ export function startConnection() {
 }
 
 /** Returns the reason for being offline, or '' if there is none or it is unknown. */
-export function offlineReason() {
+function offlineReason() {
   const { state, error } = model.client.connection;
   if (state === 'online' || state === 'closed') return '';
   if (why) return why === 'tooMany' ? t.problems.rate_limited : t[why];
@@ -72,13 +73,13 @@ export function offlineReason() {
 }
 
 /**
- * Renders the offline notice below the user's name. The countdown is hidden from screen readers, which would announce
+ * Renders the app's only offline notice, at the top of the window. The countdown is hidden from screen readers, which would announce
  * every second.
  */
 export function offlineNote() {
   const { state, retryAtMs = 0 } = model.client.connection;
-  const words = offlineReason();
+  const words = offlineReason() || (model.wasOffline ? t.noConnection : '');
   if (!words) return nothing;
   const seconds = state === 'offline' ? Math.max(0, Math.ceil((retryAtMs - Date.now()) / 1000)) : 0;
-  return html`<p id="why-offline" class="lost"><span role="status">${words} <span class="said">${t.triesSoon}</span></span> <span aria-hidden="true">${t.triesIn(seconds)}</span></p>`;
+  return html`<p id="why-offline" class="offline">${icon('wifi-off')} <span role="status"><b>${words}</b> ${t.sentLater} <span class="said">${t.triesSoon}</span></span> <span aria-hidden="true">${t.triesIn(seconds)}</span></p>`;
 }

@@ -1,6 +1,6 @@
 // The open chat: header, message list, infinite scrolling and sending read receipts.
-import { offlineReason } from './connection.js';
 import { openSearch } from './search.js';
+import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { composerBar, composer } from './composer.js';
 import { openChatMenu } from './menus.js';
@@ -57,7 +57,6 @@ function markReadIfVisible() {
 
 /** @param {Chat} chat */
 function detail(chat) {
-  if (model.wasOffline) return [t.sentLater, offlineReason()].filter(Boolean).join(' ');
   const names = model.typing.map((user) => model.names.of(user));
   if (names.length > TYPING_NAMES) return t.manyTyping(names.length);
   if (names.length > 0) return t.typing(names);
@@ -71,9 +70,9 @@ function detail(chat) {
 function head(chat) {
   const name = model.titleOf(chat);
   const state = model.presenceOf(chat.peer)?.state;
-  const style = model.typing.length > 0 ? 'typing' : model.wasOffline ? 'off' : '';
+  const style = model.typing.length > 0 ? 'typing' : '';
   return html`<header class="bar">
-    <button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>‹</button>
+    <button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>${icon('arrow-left')}</button>
     ${avatarOf(chat, state)}
     <div class="who"><h2 id="chat-title" dir="auto" title=${chat.peer}>${
       chat.kind === 'group'
@@ -81,9 +80,9 @@ function head(chat) {
       @click=${() => openPanel(model.panel === 'group' ? '' : 'group')}>${name}</button>`
         : name
     }</h2><span id="chat-detail" class="state ${style}" role="status">${detail(chat)}</span></div>
-    <button id="find-here" class="quiet" type="button" title=${t.search} aria-label=${t.searchHere} @click=${() => openSearch(true)}><span class="sign search"></span></button>
+    <button id="find-here" class="quiet" type="button" title=${t.search} aria-label=${t.searchHere} @click=${() => openSearch(true)}>${icon('search')}</button>
     <button id="chat-menu" class="quiet" type="button" title=${t.options} aria-label=${t.chatOptions} aria-haspopup="menu"
-      @click=${(/** @type {Event} */ e) => openChatMenu(chat, /** @type {Element} */ (e.currentTarget))}>⋮</button>
+      @click=${(/** @type {Event} */ e) => openChatMenu(chat, /** @type {Element} */ (e.currentTarget))}>${icon('ellipsis-vertical')}</button>
   </header>`;
 }
 
@@ -91,8 +90,8 @@ function head(chat) {
 function pinned({ id, pinnedMessages }) {
   const seq = pinnedMessages.findLast((one) => !model.pinnedMessage(id, one)?.deleted);
   const message = seq && model.pinnedMessage(id, seq);
-  return html`<button id="pinned" class="pinned" type="button" ?hidden=${!seq} data-go=${seq ?? ''}><span class="sign pin" role="img"
-    aria-label=${t.pinned}></span> <span>${message ? textOf(message) : t.pinnedMessage}</span></button>`;
+  return html`<button id="pinned" class="pinned" type="button" ?hidden=${!seq} data-go=${seq ?? ''}><span class="sign" role="img"
+    aria-label=${t.pinned}>${icon('pin')}</span> <span>${message ? textOf(message) : t.pinnedMessage}</span></button>`;
 }
 
 const MISSING = html`<p class="event">${t.olderLater}</p>`;
@@ -134,7 +133,7 @@ export function conversation() {
   return html`<main id="conversation" class="conversation" data-drop=${t.dropHere} @click=${onClick}>
     ${head(chat)}${pinned(chat)}
     <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${canRead(chat) ? messageList(chat) : nothing}${model.isEndMissing ? END_MISSING : nothing}</div>
-    <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest}</button></div>
+    <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
     ${composerBar(chat) ?? html`${unknownPeerWarning(chat)}${composer(chat)}`}
   </main>`;
 }

@@ -1,5 +1,6 @@
 // Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
 // created in pictures.js, and received files are rendered by attachments.js.
+import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { sanitizeName } from './names.js';
@@ -128,9 +129,9 @@ export function chosenFiles({ chat }) {
   if (files.length === 0) return nothing;
   return html`<ul id="chosen" class="chosen" aria-label=${t.filesToSend}>${files.map(
     (one) => html`<li>
-    ${one.address ? html`<img src=${one.address} alt="">` : html`<span class="sign file"></span>`}
+    ${one.address ? html`<img src=${one.address} alt="">` : html`${icon('file')}`}
     <span class="name" dir="auto">${one.name}</span> <span class="size">${formatSize(one.size)}</span>
-    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => removeFile(chat, one)}>✕</button></li>`,
+    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => removeFile(chat, one)}>${icon('x')}</button></li>`,
   )}</ul>`;
 }
 
@@ -143,7 +144,7 @@ export function attachButton(chat) {
     // Clearing the input lets the user select the same file again.
     addFiles(chat, input.files ?? []).finally(() => (input.value = ''));
   };
-  return html`<button id="attach" class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $('file').click()}><span class="sign clip"></span></button>
+  return html`<button id="attach" class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $('file').click()}>${icon('paperclip')}</button>
     <input id="file" type="file" multiple hidden accept=${types} @change=${given}>`;
 }
 

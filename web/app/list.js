@@ -1,4 +1,5 @@
 // The chat list: pinned chats first, then by latest activity. Archived chats are in a separate view.
+import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { model } from './model.js';
 import { openChat } from './open.js';
@@ -34,16 +35,16 @@ function preview(chat) {
 function badge(chat) {
   const { unread } = chat;
   if (unread === 0 && !chat.markedUnread) return nothing;
-  const text = unread > 99 ? '99+' : String(unread || '•');
+  const text = unread > 99 ? '99+' : String(unread || '');
   const words = unread > 0 ? t.unread(unread) : t.markedUnread;
   return html`<span class="badge ${isMuted(chat) ? 'muted' : ''}" role="img" aria-label=${words}>${text}</span>`;
 }
 
 /**
- * @param {string} name
+ * @param {unknown} picture
  * @param {string} words
  */
-const sign = (name, words) => html`<span class="sign ${name}" role="img" aria-label=${words}></span>`;
+const sign = (picture, words) => html`<span class="sign" role="img" aria-label=${words}>${picture}</span>`;
 
 /**
  * @param {Chat} chat
@@ -57,7 +58,7 @@ function row(chat, isStop) {
     ${avatarOf(chat, state)}
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(chat)}</div></div>
     <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
-      ${isMuted(chat) ? sign('muted', t.muted) : nothing}${chat.pinned ? sign('pin', t.pinned) : nothing}
+      ${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
       ${chat.mentions ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${badge(chat)}
     </div></div></button></li>`;
 }
@@ -147,5 +148,5 @@ export function chatList() {
   return html`${model.isListed && chats.length === 0 ? NONE : nothing}
     <ul id="chats" class="chats" aria-label=${t.chats} @keydown=${moved}
       @focusin=${(/** @type {Event} */ e) => setFocused(/** @type {HTMLElement} */ (e.target).dataset.chat)} @focusout=${() => setFocused()}>${repeat(shown, idOf, look)}</ul>
-    <button id="archived" class="archived" type="button" ?hidden=${archived.length === 0} @click=${toggle}>${showsArchived ? t.allChats : t.archivedChats(archived.length)}</button>`;
+    <button id="archived" class="archived" type="button" ?hidden=${archived.length === 0} @click=${toggle}>${icon(showsArchived ? 'arrow-left' : 'archive')} ${showsArchived ? t.allChats : t.archivedChats(archived.length)}</button>`;
 }

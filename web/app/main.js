@@ -6,7 +6,7 @@ import { startModeration } from './channels/moderation.js';
 import { startSubscribers } from './channels/subscribers.js';
 import { startUnread } from './channels/unread.js';
 import { resizeTextarea, startDrafts } from './composer.js';
-import { startConnection } from './connection.js';
+import { offlineNote, startConnection } from './connection.js';
 import { conversation, renderKeepingScroll } from './conversation.js';
 import { startFiles } from './files.js';
 import { hideForm, showForm } from './form.js';
@@ -30,7 +30,7 @@ const IDLE_MS = 5 * 60000; // the user counts as idle after this long without in
 // ---- rendering ----
 
 const page =
-  () => html`<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
+  () => html`${offlineNote()}<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
   <nav class="sidebar" aria-label=${t.chats}>${profileHeader()}${newChatForm()}${chatList()}</nav>${conversation()}${panel()}
   <p id="notice" class="notice" role="status">${toastText}</p></div>`;
 

@@ -1,8 +1,10 @@
 // Renders the rows of the message list: message bubbles, pending messages, system events and separators.
+import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
 import { attachments, attachmentDeps } from './attachments.js';
 import { restoreToComposer } from './composer.js';
 import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from './files.js';
+import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { linesOf } from './lines.js';
 import { openMessageMenu, react } from './menus.js';
@@ -15,7 +17,8 @@ import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize,
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */
 
-const MARKS = { sending: '◷', sent: '✓', delivered: '✓✓', read: '✓✓' };
+const MARKS = { sending: icon('clock'), sent: icon('check'), delivered: icon('check-check'), read: icon('check-check') };
+const MARK_SPACE = '\u2003\u2002'; // as wide as a mark
 const LONG = 3000; // longer messages are collapsed to this many characters
 
 /** @type {Set<string>} IDs of long messages that the user has expanded. */
@@ -135,7 +138,7 @@ function stored(chat, message, isNext) {
   const classes = [isMine && 'mine', isForMe && 'for-me', isAction && 'action', deleted && 'deleted', isNext && 'next'];
   const time = editedMs ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine ? markOf(chat, seq) : '';
-  const withMark = mark ? `${time} ${MARKS[mark]}` : time;
+  const withMark = mark ? `${time}${MARK_SPACE}` : time;
   const isTextLast = !message.attachments?.length && !message.reactions?.length;
   const from =
     !isMine &&
@@ -166,7 +169,7 @@ function stored(chat, message, isNext) {
     attachments: message.attachments && attachments(message.attachments, { chat: chat.id, seq }),
     reactions: message.reactions?.length ? reactions(message) : undefined,
     after: html`<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} aria-haspopup="menu"
-      @click=${(/** @type {Event} */ e) => openMessageMenu(/** @type {Element} */ (e.currentTarget), seq)}>⋯</button>`,
+      @click=${(/** @type {Event} */ e) => openMessageMenu(/** @type {Element} */ (e.currentTarget), seq)}>${icon('ellipsis')}</button>`,
   });
 }
 
@@ -182,6 +185,14 @@ function editAndResend(item) {
   else restoreFiles(item);
   restoreToComposer(chat, item.fields);
   if (!upload) model.discard(item.id).catch(showError);
+}
+/**
+ * Sends a rejected message again, unchanged.
+ * @param {Pending} item
+ */
+function retry({ id, fields }) {
+  model.discard(id).catch(showError);
+  model.send(newId(), /** @type {import('../client/index.js').NewMessage} */ (fields));
 }
 /** @param {Pending} item */
 function drop(item) {
@@ -203,11 +214,11 @@ function waiting(item) {
   const again =
     !fields.forward &&
     html`<button class="plain again" type="button" @click=${() => editAndResend(item)}>${t.writeAgain}</button>`;
-  const actions = html`<div class="actions">${again || nothing}<button class="plain discard" type="button" @click=${() => drop(item)}>${t.discard}</button></div>`;
+  const actions = html`<div class="actions">${upload ? nothing : html`<button class="plain retry" type="button" @click=${() => retry(item)}>${t.retry}</button>`}${again || nothing}<button class="plain discard" type="button" @click=${() => drop(item)}>${t.discard}</button></div>`;
   return bubble({
     classes: ['mine', error && 'failed'],
     quote: replied && quoted({ seq: replied.seq, sender: replied.sender, body: replied.body }),
-    text: body(id, fields.body ?? '', { time: error || files ? '' : `${time} ${MARKS.sending}` }),
+    text: body(id, fields.body ?? '', { time: error || files ? '' : `${time}${MARK_SPACE}` }),
     attachments: files && attachments(files),
     time,
     mark: error ? '' : 'sending',

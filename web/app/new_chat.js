@@ -4,6 +4,7 @@ import { truncate } from '../client/text.js';
 import { askNewChannel } from './channels/settings.js';
 import { openSearch } from './search.js';
 import { USER_ID } from './form.js';
+import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { sanitizeName } from './names.js';
@@ -213,8 +214,8 @@ function startWith() {
 
 export const newChatForm = () => html`<form id="new-form" class="new" @submit=${submit}>
     ${box.input(() => setProblem(''))}
-    <button type="submit" class=${box.text.trim() ? '' : 'quiet'} aria-label=${t.start}>+</button>
-    <button id="find-all" class="quiet" type="button" title=${t.search} aria-label=${t.searchAll} @click=${() => openSearch(false)}><span class="sign search"></span></button>
+    <button type="submit" class=${box.text.trim() ? '' : 'quiet'} aria-label=${t.start}>${icon('plus')}</button>
+    <button id="find-all" class="quiet" type="button" title=${t.search} aria-label=${t.searchAll} @click=${() => openSearch(false)}>${icon('search')}</button>
     ${box.list()}
   </form>
   <p id="new-error" class="problem" role="alert">${problem}</p>`;

@@ -1,6 +1,7 @@
 // The side panel, which shows group info (group.js) or search (search.js). On a phone it replaces the chat.
 import { searchPanel } from './search.js';
 import { groupInfo } from './group.js';
+import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { openPanel } from './open.js';
@@ -16,7 +17,7 @@ function pressed(e) {
  * @param {unknown} inside
  */
 const frame = (title, inside) => html`<aside id="panel" class="panel" aria-labelledby="panel-title" @keydown=${pressed}>
-    <header class="bar"><h2 id="panel-title" tabindex="-1">${title}</h2><button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel('')}>✕</button></header>
+    <header class="bar"><h2 id="panel-title" tabindex="-1">${title}</h2><button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel('')}>${icon('x')}</button></header>
     ${inside}</aside>`;
 
 export function panel() {

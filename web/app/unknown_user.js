@@ -2,6 +2,7 @@
 // similar users. If the server reports that the user does not exist, the app shows a placeholder chat in which nothing
 // can be sent.
 import { moveDraft } from './composer.js';
+import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { similarUsers } from './names.js';
@@ -113,12 +114,12 @@ export function unknownUserChat() {
   };
   const pressed = (/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.shiftKey && !e.isComposing && refuse(e);
   return html`<main id="conversation" class="conversation">
-    <header class="bar"><button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>‹</button>
+    <header class="bar"><button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>${icon('arrow-left')}</button>
       ${avatar({ id: user, name: user })}<div class="who"><h2 id="chat-title" dir="auto">${user}</h2></div></header>
     <div id="messages" class="messages"></div>
     ${unknownUserWarning(words, [user], (_, right) => void turnTo(right).catch(showError))}
     <form id="composer" class="composer" @submit=${refuse}><textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} dir="auto"
       .value=${text} @input=${(/** @type {Event} */ e) => (text = /** @type {HTMLTextAreaElement} */ (e.target).value)} @keydown=${pressed}></textarea>
-      <button type="submit" aria-label=${t.send}>➤</button></form>
+      <button type="submit" aria-label=${t.send}>${icon('send-horizontal')}</button></form>
   </main>`;
 }

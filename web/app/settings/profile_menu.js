@@ -1,9 +1,10 @@
 // The sidebar header and the profile menu: name, photo, status, privacy, contacts, notifications, account and logout.
 import { askNewChannel } from '../channels/settings.js';
-import { offlineNote, connectionState } from '../connection.js';
+import { connectionState } from '../connection.js';
 import { chooseOwnAvatar, removeOwnAvatar } from '../avatars.js';
 import { countUnsent } from '../files.js';
 import { PASSWORD_MIN } from '../form.js';
+import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { changePassword, deleteAccount, hasPassword, logOut, logOutEverywhere } from '../login.js';
 import { model } from '../model.js';
@@ -263,9 +264,9 @@ export function profileHeader() {
   const name = nameOf(model.me);
   return html`<header class="bar">
     ${avatar({ id: model.me, name, state: state === 'online' ? shown : '' })}
-    <div class="who"><h2 id="me" dir="auto" title=${model.me}>${name}</h2><span id="state" class="state ${state === 'online' ? '' : 'off'}" role="status"
+    <div class="who"><h2 id="me" dir="auto" title=${model.me}>${name}</h2><span id="state" class="state ${state === 'online' ? '' : 'off'} ${model.wasOffline ? 'said' : ''}"
       ?hidden=${isTold}>${t.states[state]}</span><span id="my-status" class="state" ?hidden=${!isTold}>${isTold ? [t.states[shown], text].filter(Boolean).join(': ') : ''}</span></div>
     <button id="my-menu" class="quiet" type="button" title=${t.options} aria-label=${t.yourOptions} aria-haspopup="menu"
-      @click=${(/** @type {Event} */ e) => openProfileMenu(/** @type {Element} */ (e.currentTarget))}>⋮</button>
-  </header>${offlineNote()}${hasStorage ? nothing : html`<p id="not-kept" class="lost" role="status">${t.nothingKept}</p>`}`;
+      @click=${(/** @type {Event} */ e) => openProfileMenu(/** @type {Element} */ (e.currentTarget))}>${icon('ellipsis-vertical')}</button>
+  </header>${hasStorage ? nothing : html`<p id="not-kept" class="lost" role="status">${t.nothingKept}</p>`}`;
 }

@@ -39,6 +39,7 @@ export default {
   // ---- common ----
   save: 'حفظ',
   cancel: 'إلغاء',
+  retry: 'إعادة المحاولة',
   close: 'إغلاق',
   search: 'بحث',
   options: 'خيارات',
@@ -66,12 +67,13 @@ export default {
   noNetwork: 'لا يوجد اتصال بالإنترنت.',
   triesSoon: 'ستتم إعادة الاتصال تلقائيًا.',
   triesIn: (seconds) => (seconds > 0 ? `المحاولة التالية خلال ${count(seconds, SECONDS)}` : 'جارٍ إعادة الاتصال…'),
-  sentLater: 'لا يوجد اتصال. ستُرسل الرسائل عند عودة الاتصال.',
-  beginsLater: 'لا يوجد اتصال. ستُنشأ المحادثة عند عودة الاتصال.',
+  sentLater: 'ستُرسل الرسائل عند عودة الاتصال.',
+  noConnection: 'لا يوجد اتصال.',
+  beginsLater: 'ستُنشأ المحادثة عند عودة الاتصال.',
 
   // ---- chat list ----
   chats: 'المحادثات',
-  allChats: '‹ كل المحادثات',
+  allChats: 'كل المحادثات',
   archivedChats: (n) => `المؤرشفة (${n})`,
   noChats: 'لا توجد محادثات بعد.',
   noChatsHow:
@@ -123,8 +125,8 @@ export default {
   olderLater: 'تظهر الرسائل الأقدم عند عودة الاتصال.',
   newerLater: 'تظهر الرسائل الأحدث عند عودة الاتصال.',
   messageGone: 'لم تعد هذه الرسالة متاحة.',
-  newBelow: 'رسائل جديدة ↓',
-  latest: 'الأحدث ↓',
+  newBelow: 'رسائل جديدة',
+  latest: 'الأحدث',
   newMessages: 'رسائل جديدة',
   readBy: (n) => `قرأها ${count(n, PEOPLE)}`,
   today: 'اليوم',
