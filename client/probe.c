@@ -14,6 +14,7 @@ typedef struct probe {
     client_session *session;
     mesh_ms until;
     bool (*give_up)(void);
+    bool reached; /* the edge has accepted a connection */
     uint64_t send_id;
     char chat[MESH_ID_MAX + 1]; /* ID of the chat that holds the probe message; empty until the ack arrives */
     uint64_t sent_seq;
@@ -25,6 +26,12 @@ typedef struct probe {
 static bool through(const probe *p)
 {
     return p->sent_seq > 0 && p->got_seq == p->sent_seq && strcmp(p->chat, p->got_chat) == 0;
+}
+
+static void on_state(void *arg, client_state state)
+{
+    probe *p = arg;
+    p->reached = p->reached || state == CLIENT_HELLO;
 }
 
 static void on_live(void *arg, const Client__Live *live)
@@ -63,7 +70,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (!p->session) {
         return MESH_NEVER; /* no session exists during startup and shutdown */
     }
-    bool stopped = client_session_state(p->session) == CLIENT_STOPPED || (p->give_up && p->give_up());
+    bool stopped = client_session_state(p->session) == CLIENT_STOPPED || (p->reached && p->give_up && p->give_up());
     if (through(p) || stopped || now.mono >= p->until || mesh_loop_stopping()) {
         mesh_loop_stop(p->loop);
     }
@@ -71,7 +78,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     return mesh_earlier(p->until, now.mono + 20);
 }
 
-static const client_handler handler = { .live = on_live, .answer = on_answer, .message = on_message };
+static const client_handler handler = { .state = on_state, .live = on_live, .answer = on_answer, .message = on_message };
 
 mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, bool (*give_up)(void), char *why,
                       size_t why_size)

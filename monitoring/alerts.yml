@@ -44,6 +44,13 @@ groups:
         annotations:
           summary: "{{ $labels.node }} read corrupt data from disk and is rebuilding from another replica"
           next: "Check the disk; see docs/operations/recovery.md"
+      - alert: ParleyPurgeLate
+        expr: parley_store_forget_lag_ms > parley_store_forget_limit_ms and parley_store_forget_limit_ms > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} keeps deleted text on disk for longer than store.forget_s"
+          next: "Raise store.forget_mib_s or store.forget_s; see docs/operations/retention.md"
       - alert: ParleyDeliveriesHang
         expr: parley_store_outbox_age_ms > 5000
         for: 30s

@@ -428,6 +428,8 @@ static void count(store_core *core)
     mesh_stats_set(core->stats, STORE_M_APPLIED, core->fsm->applied);
     mesh_stats_set(core->stats, STORE_M_LEADER, core->leads ? 1 : 0);
     mesh_stats_set(core->stats, STORE_M_FORGETTING, core->purge.pending ? 1 : 0);
+    mesh_stats_set(core->stats, STORE_M_FORGET_LAG, (uint64_t)store_purge_lag(&core->purge, core->now.mono));
+    mesh_stats_set(core->stats, STORE_M_FORGET_LIMIT, (uint64_t)core->forget_ms);
     if (core->cons != NULL) {
         mesh_stats_set(core->stats, STORE_M_TERM, store_consensus_term(core->cons));
         mesh_stats_set(core->stats, STORE_M_VOTERS, store_consensus_voters(core->cons));

@@ -206,7 +206,7 @@ static void log_genesis(store_core *core, bool renew)
     Mesh__Genesis genesis = MESH__GENESIS__INIT;
     do {
         genesis.era = mesh_rand_next(&core->rand);
-    } while (genesis.era == 0);
+    } while (genesis.era == 0 || genesis.era == core->fsm->era);
     genesis.cluster = (char *)(uintptr_t)mesh_conf_str(core->conf, "cluster.name");
     genesis.renew = renew;
     MESH_MSG(msg, GENESIS, genesis, &genesis);

@@ -26,6 +26,8 @@ static mesh_ms renew(store_core *core, mesh_ms step)
     }
     f->first = log ? store_consensus_rewrite_last(core->cons, core->fsm->purge_index) : 0;
     if (!log || f->first != 0) {
+        f->rewritten_at = core->now.mono;
+        f->merge_began_at = f->merging ? f->merge_began_at : core->now.mono;
         f->merging = true;
         return step;
     }
@@ -46,6 +48,7 @@ static mesh_ms cut(store_core *core, mesh_ms step)
         return RETRY_MS;
     }
     f->first = 0;
+    f->log_clean_at = f->rewritten_at;
     f->asked = f->held = false;
     return step;
 }
@@ -55,6 +58,7 @@ static mesh_ms merge(store_core *core)
     store_purge_state *f = &core->purge;
     if (f->merging && core->now.mono >= f->merge_at) {
         f->merging = !store_kv_purge(core->kv, (uint64_t)core->forget_ms / 3);
+        f->tables_clean_at = f->merging ? f->tables_clean_at : f->merge_began_at;
         f->merge_at = core->now.mono + RETRY_MS;
     }
     return f->merging ? f->merge_at : MESH_NEVER;
@@ -64,9 +68,12 @@ mesh_ms store_purge_turn(store_core *core)
 {
     store_purge_state *f = &core->purge;
     mesh_ms now = core->now.mono, step = core->forget_ms / STORE_PURGE_STEPS;
-    f->pending = log_has_deleted_text(core) || store_kv_purge_pending(core->kv);
+    bool log = log_has_deleted_text(core), tables = store_kv_purge_pending(core->kv);
+    f->log_clean_at = f->pending && log ? f->log_clean_at : now;
+    f->tables_clean_at = f->pending && tables ? f->tables_clean_at : now;
+    f->pending = log || tables;
     if (step == 0 || !f->pending) {
-        *f = (store_purge_state){ .pending = f->pending, .due = MESH_NEVER };
+        *f = (store_purge_state){ .pending = f->pending, .due = MESH_NEVER, .log_clean_at = f->log_clean_at, .tables_clean_at = f->tables_clean_at };
         return MESH_NEVER;
     }
     f->due = f->due == MESH_NEVER ? now + step : f->due;
@@ -74,4 +81,9 @@ mesh_ms store_purge_turn(store_core *core)
         f->due = now + (f->first == 0 ? renew(core, step) : cut(core, step));
     }
     return mesh_earlier(f->due, merge(core));
+}
+
+mesh_ms store_purge_lag(const store_purge_state *state, mesh_ms now)
+{
+    return state->pending ? now - mesh_earlier(state->log_clean_at, state->tables_clean_at) : 0;
 }

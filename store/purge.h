@@ -37,6 +37,13 @@ typedef struct store_purge_state {
     mesh_ms due;      /* time of the next purge step; the first is due at startup */
     bool merging;     /* a LevelDB purge is running and must be polled */
     mesh_ms merge_at; /* time of the next store_kv_purge call */
+    /* Text that was deleted before these times has left the log, and LevelDB's files. Valid while `pending` is set. */
+    mesh_ms log_clean_at, tables_clean_at;
+    mesh_ms rewritten_at, merge_began_at; /* their next values, once the current step 3 or LevelDB purge completes */
 } store_purge_state;
+
+/* Returns an upper bound on the age of the oldest deletion whose text is still in a file, or 0 if there is none. The
+ * age counts from the start of the process at the earliest. */
+mesh_ms store_purge_lag(const store_purge_state *state, mesh_ms now);
 
 #endif

@@ -178,7 +178,7 @@ static const mesh_setting settings[] = {
          "data directory."),
     INT("store.write_buffer_mib", "64", 1, 4096, "Size of the LevelDB write buffer, in MiB."),
     INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
-    INT("store.max_open_files", "1000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
+    INT("store.max_open_files", "4000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
     INT("store.channel_posts", "20", 0, 100000,
         "Maximum posts per second by all subscribers of one channel together. Owners and admins are exempt. 0 means "
         "unlimited."),
@@ -205,6 +205,7 @@ static const mesh_setting settings[] = {
     INT("store.forget_s", "21600", 0, 31536000,
         "Time within which deleted message text is purged from the Raft log and LevelDB's files, in seconds. With 0, "
         "it remains until enough new data has been written."),
+    INT("store.forget_mib_s", "64", 0, 100000, "Maximum rate at which a store rewrites its files to purge deleted text, in MiB per second. It takes precedence over store.forget_s. 0 means unlimited."),
     { "store.group_presence", MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, the members of a group with at most 10 members see each other's presence." },
     INT("store.last_seen_step_s", "60", 1, 86400,

@@ -70,6 +70,7 @@ static store_kv *new (const char *path)
 mesh_err store_kv_open(const char *path, const store_kv_options *options, store_kv **kv_p, char *why, size_t why_size)
 {
     store_kv *kv = new (path);
+    kv->purge_rate_max = options->purge_rate_max;
     mesh_err err = store_kv_settle(path, why, why_size);
     if (err == MESH_OK) {
         err = store_kv_database_open(&kv->base, path, options, why, why_size);

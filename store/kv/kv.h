@@ -56,6 +56,7 @@ typedef struct store_kv_options {
     uint64_t write_buffer; /* size of LevelDB's memtable, in bytes */
     uint64_t block_cache;  /* size of LevelDB's block cache, in bytes */
     int max_open_files;
+    uint64_t purge_rate_max; /* bytes per second that store_kv_purge rewrites at most; 0 for no limit */
     /* NULL to reject damaged Raft log files. Otherwise the open describes the damage here and loads only the last
      * run of intact entries. If it found damage, the caller must delete the whole log before it appends an entry. */
     store_kv_log_damage *log_damage;
@@ -144,7 +145,8 @@ bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may sti
  * store_kv_batch_needs_purge before the first call.
  *
  * The compaction starts once the rows are durable and no view (store_kv_view) exists, because a view keeps old data
- * alive. It finishes within within_ms if the disk is fast enough. */
+ * alive. It finishes within within_ms if the disk and
+ * store_kv_options.purge_rate_max allow it. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 
 bool store_kv_full(const store_kv *kv);

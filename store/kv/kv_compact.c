@@ -4,7 +4,7 @@
  * compacts only key ranges that receive new writes. An idle store would never reclaim the space.
  *
  * This thread waits until deletions stop and then compacts one key range at a time. A range is limited to about
- * KV_COMPACT_BYTES, so that LevelDB can run its own compactions in between and a close does not wait long. A range in
+ * store_kv_compact_step, so that LevelDB can run its own compactions in between and a close does not wait long. A range in
  * which less than 1/KV_COMPACT_SHARE of the bytes were deleted is postponed, because compacting it would write more
  * than it frees.
  *
@@ -15,6 +15,7 @@
 
 #include "mesh/array.h"
 #include "mesh/clock.h"
+#include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
 #define KV_COMPACT_QUIET_US (5u * 1000 * 1000)
@@ -61,6 +62,12 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes)
 
 /* ---- the thread ---- */
 
+/* LevelDB also rewrites the files at both ends of a range in full, so a step must span several files. */
+uint64_t store_kv_compact_step(const store_kv *kv)
+{
+    return mesh_max(KV_COMPACT_BYTES, 4 * kv->base.table_bytes);
+}
+
 void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix)
 {
     for (size_t i = KV_COMPACT_PREFIX; i-- > 0; prefix >>= 8) {
@@ -95,7 +102,7 @@ static void compact_next_range(store_kv *kv, const kv_deleted_list *list, size_t
     uint64_t bytes = 0;
     size_t from = *at;
     bool worth = true;
-    while (*at < list->n && worth && bytes < KV_COMPACT_BYTES) {
+    while (*at < list->n && worth && bytes < store_kv_compact_step(kv)) {
         uint64_t size = store_kv_size(kv, list->items[*at].prefix, list->items[*at].prefix);
         worth = list->items[*at].bytes >= size / KV_COMPACT_SHARE;
         bytes += size;

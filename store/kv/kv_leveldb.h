@@ -20,6 +20,7 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
     leveldb_filterpolicy_t *bloom;
     leveldb_readoptions_t *read;   /* verifies checksums */
     leveldb_writeoptions_t *write; /* syncs every write */
+    uint64_t table_bytes; /* size of the SSTables that compactions write */
 } kv_database;
 
 typedef struct kv_pending { /* one queued batch */
@@ -48,7 +49,7 @@ typedef struct kv_part {
 } kv_part;
 
 #define KV_COMPACT_PREFIX 3                  /* length of a key prefix: table and slot */
-#define KV_COMPACT_BYTES (16u * 1024 * 1024) /* SSTable bytes per compaction step */
+#define KV_COMPACT_BYTES (16u * 1024 * 1024) /* minimum of store_kv_compact_step */
 
 typedef struct kv_deleted { /* bytes deleted under one key prefix */
     uint32_t prefix;
@@ -91,6 +92,7 @@ struct store_kv {
      * running purge started. If they differ, a new view may have kept deleted text on disk. */
     uint64_t viewed, viewed_at_purge_start;
     uint64_t merge_ms; /* time budget of the purge */
+    uint64_t purge_rate_max; /* as in store_kv_options */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */
     store_kv_counts counts; /* all counters except syncs and log_sync_us */
@@ -151,6 +153,8 @@ void store_kv_wake_loop(store_kv *kv); /* wakes the loop thread; call with the l
 
 /* ---- kv_compact.c ---- */
 
+/* Returns the SSTable bytes that one compaction step covers. */
+uint64_t store_kv_compact_step(const store_kv *kv);
 void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix);
 /* Compacts the key range from prefix first through prefix last. A prefix is KV_COMPACT_PREFIX bytes long. */
 void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last);
@@ -163,8 +167,8 @@ MESH_MUST mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size)
  * batch, so that it survives a crash. */
 void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
 /* Returns the compaction rate, in bytes per second, that is needed to purge `bytes` within within_ms. If within_ms
- * is 0, returns the default background rate. */
-uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms);
+ * is 0, returns the default background rate. The result never exceeds max, unless max is 0. */
+uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms, uint64_t max);
 void store_kv_purge_compact(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
 
 /* ---- kv_queue.c ---- */

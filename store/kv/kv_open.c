@@ -6,11 +6,16 @@
 #include <unistd.h>
 
 #include "mesh/file.h"
+#include "mesh/num.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_leveldb.h"
 
 #define KV_BLOOM_BITS 10
+/* SSTables have half the size of the write buffer, within these bounds. Large files let max_open_files cover a large
+ * replica. A store with a small buffer keeps small files, whose compactions need less free disk space. */
+#define KV_TABLE_MIN (2u * 1024 * 1024)
+#define KV_TABLE_MAX (32u * 1024 * 1024)
 
 /* Returns true if a LevelDB error message of the form "IO error: FILE: REASON" means that the disk cannot read an
  * existing file, which counts as corruption. A failed write produces the same message, so this function reads the
@@ -121,6 +126,8 @@ static void set_options(kv_database *base, const store_kv_options *options)
     leveldb_options_set_create_if_missing(base->options, 1);
     leveldb_options_set_paranoid_checks(base->options, 1);
     leveldb_options_set_write_buffer_size(base->options, (size_t)options->write_buffer);
+    base->table_bytes = mesh_min(mesh_max(options->write_buffer / 2, KV_TABLE_MIN), KV_TABLE_MAX);
+    leveldb_options_set_max_file_size(base->options, (size_t)base->table_bytes);
     leveldb_options_set_max_open_files(base->options, options->max_open_files);
     leveldb_options_set_cache(base->options, base->cache);
     leveldb_options_set_filter_policy(base->options, base->bloom);

@@ -34,9 +34,8 @@
 #define OUTBOX 'o'
 
 /* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
- * deadline. */
+ * deadline. store_kv_options.purge_rate_max takes precedence over both. */
 #define KV_PURGE_RATE (4u * 1024 * 1024)
-#define KV_PURGE_OVERHEAD (4u * 1024 * 1024) /* estimated overhead per compaction: LevelDB rewrites whole SSTables */
 
 #define KV_TABLE_TRIES 1000
 
@@ -234,30 +233,51 @@ static bool may_have(const store_kv *kv, char table, unsigned slot)
     return table == OUTBOX ? slot == 0 : strchr(COPY_TABLES, table) != NULL || has(&kv->merging, slot);
 }
 
-uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms)
+uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms, uint64_t max)
 {
-    return mesh_max(KV_PURGE_RATE, within_ms > 0 ? bytes * 1000 / within_ms : 0);
+    uint64_t rate = mesh_max(KV_PURGE_RATE, within_ms > 0 ? bytes * 1000 / within_ms : 0);
+    return max > 0 ? mesh_min(rate, max) : rate;
 }
 
-static uint64_t rate_of(store_kv *kv)
+typedef struct key_range { /* the key prefixes of one compaction step */
+    uint32_t first, last;
+    uint64_t bytes; /* estimate of the bytes that it rewrites */
+} key_range;
+
+static void add_range(store_kv *kv, mesh_buf *ranges, uint32_t first, uint32_t last)
 {
-    uint64_t bytes = 0;
+    /* LevelDB rewrites the SSTables at both ends in full. */
+    key_range range = { first, last, store_kv_size(kv, first, last) + 2 * kv->base.table_bytes };
+    mesh_buf_put(ranges, &range, sizeof range);
+}
+
+/* Appends the steps of the purge to `ranges`, an array of key_range. There is at least one. */
+static void plan(store_kv *kv, mesh_buf *ranges)
+{
+    uint32_t first = 0, last = 0; /* 0 if the next range has no prefix yet */
     for (const char *table = TEXT_TABLES; *table != '\0'; table++) {
         for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
             uint32_t prefix = (uint32_t)*table << 16 | slot;
-            bytes += may_have(kv, *table, slot) ? store_kv_size(kv, prefix, prefix) : 0;
+            if (!may_have(kv, *table, slot)) {
+                continue;
+            }
+            if (first != 0 && store_kv_size(kv, first, prefix) > store_kv_compact_step(kv)) {
+                add_range(kv, ranges, first, last);
+                first = 0;
+            }
+            first = first == 0 ? prefix : first;
+            last = prefix;
         }
     }
-    return store_kv_purge_rate(bytes, kv->merge_ms);
+    add_range(kv, ranges, first, last);
 }
 
 /* Compacts the range, then sleeps long enough to respect the rate limit. Returns false if the handle is closing or has
  * failed. */
-static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
+static bool merge(store_kv *kv, const key_range *range, uint64_t rate)
 {
-    uint64_t bytes = store_kv_size(kv, first, last) + KV_PURGE_OVERHEAD;
-    uint64_t until_us = mesh_clock_us() + bytes * 1000000 / rate;
-    rewrite_range(kv, first, last);
+    uint64_t until_us = mesh_clock_us() + range->bytes * 1000000 / rate;
+    rewrite_range(kv, range->first, range->last);
     struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
     pthread_mutex_lock(&kv->lock);
     while (!kv->closing && kv->error == MESH_OK && mesh_clock_us() < until_us) {
@@ -270,27 +290,25 @@ static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
 
 void store_kv_purge_compact(store_kv *kv)
 {
-    uint32_t first = 0, last = 0; /* first and last key prefix of the next range to compact; 0 if there is none */
+    mesh_buf planned = { 0 };
     flush_memtable(kv);
-    uint64_t rate = rate_of(kv);
-    for (const char *table = TEXT_TABLES; *table != '\0'; table++) {
-        for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
-            uint32_t prefix = (uint32_t)*table << 16 | slot;
-            if (!may_have(kv, *table, slot)) {
-                continue;
-            }
-            if (first != 0 && store_kv_size(kv, first, prefix) > KV_COMPACT_BYTES) {
-                if (!merge(kv, first, last, rate)) {
-                    return;
-                }
-                first = 0;
-            }
-            first = first == 0 ? prefix : first;
-            last = prefix;
-        }
+    plan(kv, &planned);
+    const key_range *ranges = (const key_range *)(void *)planned.data;
+    size_t n = planned.size / sizeof *ranges;
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < n; i++) {
+        bytes += ranges[i].bytes;
     }
-    rewrite_range(kv, first, last);
-    rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8); /* log entries that a rebuild stored as rows */
-    /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the compaction. */
-    flush_memtable(kv);
+    uint64_t rate = store_kv_purge_rate(bytes, kv->merge_ms, kv->purge_rate_max);
+    bool more = true;
+    for (size_t i = 0; more && i + 1 < n; i++) {
+        more = merge(kv, &ranges[i], rate);
+    }
+    if (more) {
+        rewrite_range(kv, ranges[n - 1].first, ranges[n - 1].last);
+        rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8); /* log entries that a rebuild stored as rows */
+        /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the compaction. */
+        flush_memtable(kv);
+    }
+    mesh_buf_fini(&planned);
 }

@@ -102,6 +102,8 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_TAIL_APPLIED, "tail_applied_total", "Stored log entries applied because the leader no longer had them"),
     COUNTER(STORE_M_LOG_BYTES, "log_bytes_total", "Bytes of log entries, including those present at startup"),
     GAUGE(STORE_M_FORGETTING, "forgetting", "1 while deleted text remains in the log or in table files"),
+    GAUGE(STORE_M_FORGET_LAG, "forget_lag_ms", "Age of the oldest deletion whose text may still be in a file"),
+    GAUGE(STORE_M_FORGET_LIMIT, "forget_limit_ms", "The setting store.forget_s in milliseconds"),
     GAUGE(STORE_M_LOG_HELD, "log_held_bytes", "Bytes of the log retained for lagging replicas"),
     COUNTER(STORE_M_HOLDS_DROPPED, "log_holds_dropped_total",
             "Times the log was trimmed although a replica needed it, because of its size or low disk space"),

@@ -93,6 +93,8 @@ enum store_metric {
     STORE_M_LOG_BYTES,
     STORE_M_LOG_HELD,
     STORE_M_FORGETTING,
+    STORE_M_FORGET_LAG,
+    STORE_M_FORGET_LIMIT,
     STORE_M_HOLDS_DROPPED,
     STORE_M_ABSENT, /* referenced entries that are missing */
     STORE_M_KV_ROWS,

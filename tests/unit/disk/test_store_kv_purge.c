@@ -1,12 +1,15 @@
 /* Tests that data replaced or deleted by a purging batch is removed from LevelDB's files and the Raft log, even if
  * nothing else is written. An ordinary overwrite does not trigger a purge. */
 #include <dirent.h>
+#include <poll.h>
 #include <sys/stat.h>
 
+#include "mesh/clock.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/files.h"
+#include "tests/fixtures/shell.h"
 
 #define CANARY "kzqvxwjpfbymgcuhdnr" /* no repeated letters, so compression leaves it intact */
 #define WAIT_MS 60000                /* generous, for busy machines */
@@ -132,9 +135,52 @@ TEST(purge_removes_deleted_copies_of_any_slot)
 TEST(purge_rate_rises_to_meet_the_deadline)
 {
     const uint64_t mib = 1024 * 1024, hour = 3600 * 1000;
-    assert_int_equal(store_kv_purge_rate(1024 * mib, 2 * hour), 4 * mib);
-    assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 2 * hour), 50 * mib);
-    assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 0), 4 * mib);
+    assert_int_equal(store_kv_purge_rate(1024 * mib, 2 * hour, 0), 4 * mib);
+    assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 2 * hour, 0), 50 * mib);
+    assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 0, 0), 4 * mib);
+}
+
+TEST(purge_rate_never_exceeds_the_limit)
+{
+    const uint64_t mib = 1024 * 1024, hour = 3600 * 1000;
+    assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 2 * hour, 64 * mib), 50 * mib);
+    assert_int_equal(store_kv_purge_rate(7200 * 500 * mib, 2 * hour, 64 * mib), 64 * mib);
+    assert_int_equal(store_kv_purge_rate(mib, 2 * hour, mib), mib);
+}
+
+/* The first step covers 16 MiB, so the purge takes at least 250 ms although its deadline is 1 ms. */
+TEST(rate_limit_takes_precedence_over_the_deadline)
+{
+    char why[256];
+    store_kv *kv = NULL;
+    store_kv_options options = kv_steps_options;
+    options.purge_rate_max = 64u << 20;
+    assert_int_equal(store_kv_open(kv_steps_dir_named("limit"), &options, &kv, why, sizeof why), MESH_OK);
+    fill_copies(kv, 1, 20, 1u << 20);
+    put(kv, 'i', 7, NULL, true);
+    mesh_ms begin = mesh_clock_now().mono;
+    while (!store_kv_purge(kv, 1)) {
+        assert_true(mesh_clock_now().mono < begin + WAIT_MS);
+        poll(NULL, 0, 1);
+    }
+    assert_true(mesh_clock_now().mono - begin >= 250);
+    store_kv_close(&kv);
+}
+
+TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
+{
+    char why[256];
+    store_kv *kv = NULL;
+    const char *path = kv_steps_dir_named("tables");
+    store_kv_options options = kv_steps_options;
+    options.write_buffer = 64u << 20;
+    assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
+    fill_copies(kv, 1, 36, 1u << 20);
+    store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
+    fill_copies(kv, 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
+    store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
+    store_kv_close(&kv);
+    shell("test $(ls %s/*.ldb | wc -l) = 2", path);
 }
 
 /* Data that is deleted during a compaction is left for the next purge. */

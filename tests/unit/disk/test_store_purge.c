@@ -171,6 +171,26 @@ static void wait_until_purged(trio *t, size_t i)
     assert_int_equal(files_with(trio_path(t, i, path), CANARY), 0);
 }
 
+/* A view, as a backup holds one, blocks the purge of LevelDB's files. */
+TEST(lag_grows_while_the_purge_is_blocked_and_returns_to_zero)
+{
+    conversation k;
+    begin(&k, "store.forget_s", "12");
+    send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+    advance(k.t, STEP_MS);
+    assert_int_equal(trio_stat(k.t, 0, STORE_M_FORGET_LAG), 0);
+    store_kv_view *view = store_kv_view_new(k.t->kv[0]);
+    change(&k, (char[]){ "m2" }, 1, (char[]){ "" });
+    advance(k.t, FORGET_S * 1000 + STEP_MS);
+    uint64_t lag = trio_stat(k.t, 0, STORE_M_FORGET_LAG);
+    store_kv_view_destroy(&view);
+    assert_int_equal(trio_stat(k.t, 0, STORE_M_FORGET_LIMIT), FORGET_S * 1000);
+    assert_in_range(lag, FORGET_S * 1000, FORGET_S * 1000 + 2 * STEP_MS);
+    wait_until_purged(k.t, 0);
+    assert_int_equal(trio_stat(k.t, 0, STORE_M_FORGET_LAG), 0);
+    end(&k);
+}
+
 TEST(idle_store_purges_within_the_deadline)
 {
     conversation k;

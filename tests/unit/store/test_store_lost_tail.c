@@ -1,0 +1,50 @@
+/* Tests the new era that a sole voter starts when the end of its log may be lost. */
+#include "mesh/version.h"
+#include "store/core_state.h"
+#include "store/lost_tail.h"
+#include "tests/fixtures/store/two_shards.h"
+
+static void note_lost_tail(harness *r)
+{
+    store_kv_batch *batch = store_kv_batch_new();
+    store_kv_batch_put(batch, STORE_KV_LOST_TAIL_KEY, (mesh_slice){ (const uint8_t *)"", 0 });
+    assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, batch, true)), MESH_OK);
+    store_kv_batch_destroy(&batch);
+}
+
+TEST(new_era_also_covers_a_slot_that_came_from_another_shard)
+{
+    pair *p = pair_new();
+    harness *r = p->shards[0];
+    const char *ann = pair_name_on_shard(p, "ann", 1);
+    uint64_t era = fixture_hello(p->shards[1], ann, "phone", 0, UINT64_MAX)->attached->era;
+    pair_move(p, fixture_qualify(r, ann), 0);
+    assert_int_equal(fixture_hello(r, ann, "phone", era, 0)->attached->era, era);
+    note_lost_tail(r);
+    pair_restart(p, 0);
+    uint64_t renewed = fixture_hello(r, ann, "phone", era, 0)->attached->era;
+    assert_int_not_equal(renewed, era);
+    assert_false(store_lost_tail_noted(r->kv));
+    pair_restart(p, 0);
+    assert_int_equal(fixture_hello(r, ann, "phone", renewed, 0)->attached->era, renewed);
+    pair_destroy(p);
+}
+
+TEST(new_era_waits_for_the_feature_level_across_restarts)
+{
+    harness *r = fixture_new();
+    fixture_run(r);
+    uint64_t era = r->core->fsm->era;
+    note_lost_tail(r);
+    for (int life = 0; life < 2; life++) {
+        fixture_close(r);
+        fixture_open(r);
+        fixture_run(r);
+        assert_true(r->core->fsm->level < STORE_GROUP_LEVEL_OPERATIONS);
+        assert_int_equal(r->core->fsm->era, era);
+    }
+    fixture_raise_cluster_level(r);
+    fixture_run(r);
+    assert_int_not_equal(r->core->fsm->era, era);
+    fixture_destroy(r);
+}
