@@ -78,7 +78,9 @@ static mesh_ms turn(void *arg, mesh_time now)
     return mesh_earlier(p->until, now.mono + 20);
 }
 
-static const client_handler handler = { .state = on_state, .live = on_live, .answer = on_answer, .message = on_message };
+static const client_handler handler = {
+    .state = on_state, .live = on_live, .answer = on_answer, .message = on_message
+};
 
 mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, bool (*give_up)(void), char *why,
                       size_t why_size)

@@ -198,8 +198,7 @@ static void hand_over(store_core *core)
         core->next_handover = core->enough_space ? 0 : core->now.mono + STORE_SPACE_HANDOVER_MS;
         mesh_err err = store_consensus_transfer(core->cons, to, core->now);
         mesh_log(MESH_INFO, "handing_over", "shard=%u reason=%s to=%016llx result=%s", core->fsm->shard,
-                 core->enough_space ? "balance" : "space_low",
-                 (unsigned long long)to, mesh_err_name(err));
+                 core->enough_space ? "balance" : "space_low", (unsigned long long)to, mesh_err_name(err));
     }
 }
 

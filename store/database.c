@@ -103,7 +103,8 @@ static store_kv_options kv_options(const store_database *d)
 {
     return (store_kv_options){ .write_buffer = (uint64_t)mesh_conf_int(d->conf, "store.write_buffer_mib") * MIB,
                                .block_cache = (uint64_t)mesh_conf_int(d->conf, "store.block_cache_mib") * MIB,
-                               .max_open_files = (int)mesh_conf_int(d->conf, "store.max_open_files"), .purge_rate_max = (uint64_t)mesh_conf_int(d->conf, "store.forget_mib_s") * MIB };
+                               .max_open_files = (int)mesh_conf_int(d->conf, "store.max_open_files"),
+                               .purge_rate_max = (uint64_t)mesh_conf_int(d->conf, "store.forget_mib_s") * MIB };
 }
 
 static mesh_err open_core(store_database *d, mesh_time now, char *why)

@@ -73,7 +73,10 @@ mesh_ms store_purge_turn(store_core *core)
     f->tables_clean_at = f->pending && tables ? f->tables_clean_at : now;
     f->pending = log || tables;
     if (step == 0 || !f->pending) {
-        *f = (store_purge_state){ .pending = f->pending, .due = MESH_NEVER, .log_clean_at = f->log_clean_at, .tables_clean_at = f->tables_clean_at };
+        *f = (store_purge_state){ .pending = f->pending,
+                                  .due = MESH_NEVER,
+                                  .log_clean_at = f->log_clean_at,
+                                  .tables_clean_at = f->tables_clean_at };
         return MESH_NEVER;
     }
     f->due = f->due == MESH_NEVER ? now + step : f->due;

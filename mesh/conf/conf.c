@@ -205,7 +205,9 @@ static const mesh_setting settings[] = {
     INT("store.forget_s", "21600", 0, 31536000,
         "Time within which deleted message text is purged from the Raft log and LevelDB's files, in seconds. With 0, "
         "it remains until enough new data has been written."),
-    INT("store.forget_mib_s", "64", 0, 100000, "Maximum rate at which a store rewrites its files to purge deleted text, in MiB per second. It takes precedence over store.forget_s. 0 means unlimited."),
+    INT("store.forget_mib_s", "64", 0, 100000,
+        "Maximum rate at which a store rewrites its files to purge deleted text, in MiB per second. It takes "
+        "precedence over store.forget_s. 0 means unlimited."),
     { "store.group_presence", MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, the members of a group with at most 10 members see each other's presence." },
     INT("store.last_seen_step_s", "60", 1, 86400,

@@ -71,6 +71,7 @@ static const rule rules[] = {
     { "store.max_open_files", STORE, LOCAL },
     { "store.free_min_mib", STORE, LOCAL },
     { "store.copy_mib_s", STORE, LOCAL },
+    { "store.forget_mib_s", STORE, LOCAL },
     { "store.last_seen_step_s", ROUTER | STORE, 0 },
     { "store.", STORE, 0 },
     { "push.ca_file", PUSH, LOCAL },

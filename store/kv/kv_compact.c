@@ -4,8 +4,8 @@
  * compacts only key ranges that receive new writes. An idle store would never reclaim the space.
  *
  * This thread waits until deletions stop and then compacts one key range at a time. A range is limited to about
- * store_kv_compact_step, so that LevelDB can run its own compactions in between and a close does not wait long. A range in
- * which less than 1/KV_COMPACT_SHARE of the bytes were deleted is postponed, because compacting it would write more
+ * store_kv_compact_step, so that LevelDB can run its own compactions in between and a close does not wait long. A range
+ * in which less than 1/KV_COMPACT_SHARE of the bytes were deleted is postponed, because compacting it would write more
  * than it frees.
  *
  * The thread also runs the compactions that store/kv/kv_purge.c requests. */

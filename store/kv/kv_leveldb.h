@@ -20,7 +20,7 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
     leveldb_filterpolicy_t *bloom;
     leveldb_readoptions_t *read;   /* verifies checksums */
     leveldb_writeoptions_t *write; /* syncs every write */
-    uint64_t table_bytes; /* size of the SSTables that compactions write */
+    uint64_t table_bytes;          /* size of the SSTables that compactions write */
 } kv_database;
 
 typedef struct kv_pending { /* one queued batch */
@@ -91,7 +91,7 @@ struct store_kv {
     /* `viewed` counts the views (LevelDB snapshots) created so far. `viewed_at_purge_start` is its value when the
      * running purge started. If they differ, a new view may have kept deleted text on disk. */
     uint64_t viewed, viewed_at_purge_start;
-    uint64_t merge_ms; /* time budget of the purge */
+    uint64_t merge_ms;       /* time budget of the purge */
     uint64_t purge_rate_max; /* as in store_kv_options */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */

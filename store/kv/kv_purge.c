@@ -307,7 +307,8 @@ void store_kv_purge_compact(store_kv *kv)
     if (more) {
         rewrite_range(kv, ranges[n - 1].first, ranges[n - 1].last);
         rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8); /* log entries that a rebuild stored as rows */
-        /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the compaction. */
+        /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the
+         * compaction. */
         flush_memtable(kv);
     }
     mesh_buf_fini(&planned);
