@@ -269,6 +269,9 @@ static mesh_ms turn(void *arg, mesh_time now)
         start_drain(s, now);
     }
     mesh_ms next = edge_stall_tick(s->core, now.mono);
+    if (mesh_link_reload(s->link)) {
+        edge_core_nodes_added(s->core, now, s->out);
+    }
     bool more = mesh_link_receive(s->link, now);
     more = mesh_hint_socket_receive(s->hints, now) || more;
     next = mesh_earlier(next, edge_reload_tick(s->reload, now.mono));
@@ -429,7 +432,7 @@ static mesh_err start(serve *s, mesh_peer self)
         edge_jwt_keys_destroy(&keys);
         return err;
     }
-    s->out = mesh_out_new(mesh_conf_nodes(s->conf));
+    s->out = mesh_out_new(mesh_conf_capacity(s->conf));
     s->loop = mesh_loop_new(turn, s);
     edge_timezones_open(&s->zones, EDGE_TIMEZONES_FILE);
     edge_core_conf core_conf = {

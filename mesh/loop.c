@@ -54,6 +54,7 @@ struct mesh_loop {
 
 static struct {
     atomic_bool stopping;
+    atomic_bool reload;
     pthread_once_t once;
     int pipe[2];
     bool on_terminal; /* the process was started on a terminal */
@@ -80,8 +81,20 @@ bool mesh_loop_hangup(void)
     bool gone = stop.on_terminal && !isatty(STDIN_FILENO);
     if (gone) {
         on_signal(SIGHUP);
+    } else {
+        mesh_loop_request_reload();
     }
     return gone;
+}
+
+void mesh_loop_request_reload(void)
+{
+    atomic_store(&stop.reload, true);
+}
+
+bool mesh_loop_take_reload(void)
+{
+    return atomic_load(&stop.reload) && atomic_exchange(&stop.reload, false);
 }
 
 static void on_hangup(int signum)

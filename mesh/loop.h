@@ -54,5 +54,7 @@ bool mesh_loop_stopping(void);
 void mesh_loop_stop_all(void); /* same effect as SIGTERM */
 /* For custom SIGHUP handlers: if the terminal has closed, stops all loops and returns true. */
 bool mesh_loop_hangup(void);
+void mesh_loop_request_reload(void); /* any other SIGHUP has this effect */
+bool mesh_loop_take_reload(void);    /* returns true once after a reload was requested */
 
 #endif

@@ -101,6 +101,7 @@ static bool is_quiet(const serve *s)
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
+    (void)mesh_link_reload(s->link);
     bool more = mesh_link_receive(s->link, now);
     mesh_ms next = mesh_link_tick(s->link, now);
     check_stop(s, now);

@@ -67,8 +67,8 @@ static void relay_to_edge(router_command *commands, mesh_peer from, mesh_peer ed
     Mesh__Stats stats = MESH__STATS__INIT;
     stats.facts = msg->operate->facts;
     MESH_MSG(ask, STATS, stats, &stats);
-    MESH_MSG(drain, OPERATE, operate, msg->operate);
-    Mesh__Msg *onward = msg->operate->op == MESH__OPERATE_OP__OPERATE_STATS ? &ask : &drain;
+    MESH_MSG(order, OPERATE, operate, msg->operate);
+    Mesh__Msg *onward = msg->operate->op == MESH__OPERATE_OP__OPERATE_STATS ? &ask : &order;
     onward->corr = corr;
     mesh_out_put(out, edge, onward);
 }
@@ -78,7 +78,7 @@ bool router_command_handle(router_command *commands, mesh_peer from, const Mesh_
     const Mesh__Operate *o = msg->operate;
     bool drain = o->op == MESH__OPERATE_OP__OPERATE_DRAIN;
     mesh_peer node = mesh_conf_find(commands->conf, o->node);
-    if (!drain && o->op != MESH__OPERATE_OP__OPERATE_STATS) {
+    if (!drain && o->op != MESH__OPERATE_OP__OPERATE_STATS && o->op != MESH__OPERATE_OP__OPERATE_RELOAD) {
         reject(from, msg->corr, FAULT_UNKNOWN_TYPE, "a router does not support this command", out);
     } else if (drain && node == commands->self) {
         Mesh__Done done = MESH__DONE__INIT;

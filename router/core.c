@@ -133,7 +133,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->up = mesh_alloc(mesh_conf_peers(conf->conf) * sizeof *core->up);
     core->last_reply_at = mesh_alloc(mesh_conf_peers(conf->conf) * sizeof *core->last_reply_at);
     core->ring_sent_at = mesh_alloc(mesh_conf_peers(conf->conf) * sizeof *core->ring_sent_at);
-    core->state_shards = mesh_max(mesh_conf_shards(conf->conf), 1);
+    core->state_shards = mesh_conf_shard_capacity(conf->conf);
     core->state_lost_at = mesh_alloc(core->state_shards * sizeof *core->state_lost_at);
     core->next_lease = now.mono;
     core->lease_to = MESH_NO_PEER;
@@ -143,7 +143,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->follows = router_channel_follow_new(conf->conf);
     core->events = router_chat_event_new();
     core->hints = router_hints_new(conf->conf, now);
-    core->edges = mesh_alloc(mesh_conf_nodes(conf->conf) * sizeof *core->edges);
+    core->edges = mesh_alloc(mesh_conf_capacity(conf->conf) * sizeof *core->edges);
     core->now = now;
     if (mesh_conf_int(conf->conf, "cluster.presence") != 0) {
         router_presence_new(core, now);
@@ -394,6 +394,29 @@ void router_core_down(router_core *core, mesh_peer peer, mesh_time now, mesh_out
         edge_down(&turn, core, peer);
     } else if (role == MESH_STORE) {
         store_down(&turn, core, peer);
+    }
+}
+
+/* Recreates the metrics with one gauge for each current shard, and keeps the other values. */
+static void renew_stats(router_core *core)
+{
+    mesh_stats *old = core->stats;
+    free(core->stat_infos);
+    free(core->shard_labels);
+    create_stats(core);
+    for (unsigned i = 0; i < ROUTER_STATS; i++) {
+        mesh_stats_set(core->stats, i, mesh_stats_get(old, i));
+    }
+    mesh_stats_destroy(&old);
+}
+
+void router_core_nodes_added(router_core *core, mesh_time now, mesh_out *out)
+{
+    mesh_turn turn = begin_turn(core, now, out);
+    router_leaders_nodes_added(core->leaders);
+    renew_stats(core);
+    if (mesh_ring_nodes_added(core->ring)) {
+        router_lease_follow_ring(&turn, core);
     }
 }
 

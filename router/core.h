@@ -67,6 +67,8 @@ void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level);
 uint32_t router_core_cluster_level(const router_core *core); /* see mesh_ring_level */
 void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void router_core_down(router_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
+/* Call after nodes were added to the config (mesh_conf_grow). */
+void router_core_nodes_added(router_core *core, mesh_time now, mesh_out *out);
 /* Runs the timers: request deadlines, lease renewal, and the periodic report of each session's last inbox position.
  * Returns when to call it again. */
 mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out);

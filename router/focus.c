@@ -9,7 +9,7 @@ router_focuses *router_focus_new(const mesh_conf *conf)
     router_focuses *all = mesh_alloc(sizeof *all);
     all->open_chats = mesh_table_new(mesh_conf_hash_key(conf));
     all->focuses = mesh_table_new(mesh_conf_hash_key(conf));
-    all->of_edge = mesh_alloc(mesh_conf_nodes(conf) * sizeof *all->of_edge);
+    all->of_edge = mesh_alloc(mesh_conf_capacity(conf) * sizeof *all->of_edge);
     TAILQ_INIT(&all->queue);
     TAILQ_INIT(&all->confirmed);
     TAILQ_INIT(&all->typing);

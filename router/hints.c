@@ -22,7 +22,6 @@ struct router_hints {
         frame *frame;    /* the frame being built; NULL if there are no updates to send yet */
         unsigned frames; /* number of full frames already sent in this publishing interval */
     } * edges;           /* indexed by peer */
-    size_t n_edges;
     mesh_ms tick_ms, next_tick;
     mesh_ms planned; /* when router_hints_turn is expected to run next */
     bool late;       /* the event loop ran late since updates were last published, a sign of overload */
@@ -31,8 +30,7 @@ struct router_hints {
 router_hints *router_hints_new(const mesh_conf *conf, mesh_time now)
 {
     router_hints *hints = mesh_alloc(sizeof *hints);
-    hints->n_edges = mesh_conf_nodes(conf);
-    hints->edges = mesh_alloc(hints->n_edges * sizeof *hints->edges);
+    hints->edges = mesh_alloc(mesh_conf_capacity(conf) * sizeof *hints->edges);
     hints->tick_ms = ROUTER_HINTS_MS;
     hints->next_tick = now.mono;
     hints->planned = MESH_NEVER;
@@ -317,7 +315,7 @@ static mesh_ms heartbeat_at(const router_core *core, mesh_peer edge)
 
 static void send_frames(const mesh_turn *turn, router_core *core)
 {
-    for (mesh_peer i = 0; i < core->hints->n_edges; i++) {
+    for (mesh_peer i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->hints->edges[i].frame != NULL || turn->now.mono >= heartbeat_at(core, i)) {
             send_frame(turn, core, i);
         }
@@ -329,7 +327,7 @@ static void send_frames(const mesh_turn *turn, router_core *core)
 static mesh_ms next_heartbeat(const router_core *core)
 {
     mesh_ms next = MESH_NEVER;
-    for (size_t i = 0; i < core->hints->n_edges; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         next = mesh_earlier(next, heartbeat_at(core, (mesh_peer)i));
     }
     return next;
@@ -364,7 +362,7 @@ static void add_head(const mesh_turn *turn, router_core *core, mesh_peer edge, M
 
 void router_hints_flush(const mesh_turn *turn, router_core *core)
 {
-    for (mesh_peer i = 0; i < core->hints->n_edges; i++) {
+    for (mesh_peer i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->hints->edges[i].frame != NULL) {
             send_frame(turn, core, i);
             core->hints->edges[i].frames = 0;

@@ -26,6 +26,7 @@ struct router_leaders {
     bool *full; /* indexed by peer: the store's last rejection was due to a full disk */
     shard *shards;
     size_t n;
+    size_t n_nodes; /* number of config nodes that have been examined */
     uint64_t changes;
 };
 
@@ -56,27 +57,33 @@ static void add_store(router_leaders *leaders, mesh_peer store, uint32_t number)
         s = &leaders->shards[leaders->n++];
         s->number = number;
         s->leader = MESH_NO_PEER;
-        s->stores = mesh_alloc(mesh_conf_nodes(leaders->conf) * sizeof *s->stores);
     }
+    s->stores = mesh_realloc(s->stores, (s->n + 1) * sizeof *s->stores);
     s->stores[s->n++] = store;
 }
 
 router_leaders *router_leaders_new(const mesh_conf *conf)
 {
-    size_t nodes = mesh_conf_nodes(conf);
+    size_t nodes = mesh_conf_capacity(conf);
     router_leaders *leaders = mesh_alloc(sizeof *leaders);
     leaders->conf = conf;
     leaders->up = mesh_alloc(nodes * sizeof *leaders->up);
     leaders->full = mesh_alloc(nodes * sizeof *leaders->full);
     leaders->shards = mesh_alloc(nodes * sizeof *leaders->shards);
-    for (mesh_peer i = 0; i < nodes; i++) {
-        const mesh_node_conf *node = mesh_conf_node(conf, i);
+    router_leaders_nodes_added(leaders);
+    return leaders;
+}
+
+void router_leaders_nodes_added(router_leaders *leaders)
+{
+    while (leaders->n_nodes < mesh_conf_nodes(leaders->conf)) {
+        mesh_peer i = (mesh_peer)leaders->n_nodes++;
+        const mesh_node_conf *node = mesh_conf_node(leaders->conf, i);
         if (node->role == MESH_STORE) {
             add_store(leaders, i, node->shard);
         }
     }
     qsort(leaders->shards, leaders->n, sizeof *leaders->shards, by_number);
-    return leaders;
 }
 
 void router_leaders_destroy(router_leaders **leaders_p)

@@ -21,6 +21,7 @@ typedef struct router_leaders router_leaders;
 /* All stores start as down. conf is borrowed for the object's lifetime. */
 router_leaders *router_leaders_new(const mesh_conf *conf);
 void router_leaders_destroy(router_leaders **leaders_p);
+void router_leaders_nodes_added(router_leaders *leaders); /* call after nodes were added to the config */
 
 /* Returns the store to which the shard's requests are sent, or MESH_NO_PEER if none of its stores is up. */
 mesh_peer router_leaders_target(const router_leaders *leaders, uint32_t shard);

@@ -66,6 +66,15 @@ static void close_moved(const mesh_turn *turn, router_core *core)
     }
 }
 
+void router_lease_follow_ring(const mesh_turn *turn, router_core *core)
+{
+    close_moved(turn, core);
+    router_focus_ring(core);
+    router_presence_ring(core);
+    router_retry_ring(turn, core);
+    router_state_feed_mark_loss_all(core, turn->now);
+}
+
 void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     bool newer = msg->ring->epoch > mesh_ring_epoch(core->ring);
@@ -93,11 +102,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
             router_lease_push(turn, core, (mesh_peer)i);
         }
     }
-    close_moved(turn, core);
-    router_focus_ring(core);
-    router_presence_ring(core);
-    router_retry_ring(turn, core);
-    router_state_feed_mark_loss_all(core, turn->now);
+    router_lease_follow_ring(turn, core);
 }
 
 /* Returns true if a lease request has been pending for ROUTER_TRY_MS and the store has sent no response of any kind in

@@ -6,6 +6,8 @@
 
 void router_lease_renew(const mesh_turn *turn, router_core *core);
 void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+/* Updates sessions, subscriptions and pending requests after slots have changed their router or shard. */
+void router_lease_follow_ring(const mesh_turn *turn, router_core *core);
 /* Handles a store's rejection of the request with this corr. Returns true if it was a lease request, which is then
  * retried shortly at the next store. */
 bool router_lease_refused(router_core *core, mesh_peer store, uint64_t corr, mesh_time now);

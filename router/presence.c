@@ -11,7 +11,7 @@
 /* Initial capacity of the subscription array. With it, a router_watched fills its malloc block exactly. */
 #define SUBSCRIPTIONS_FIRST 1
 
-static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
+static_assert(MESH_NODES_MAX <= 1024, "a router_subscription has 10 bits for the edge");
 static_assert((offsetof(router_watched, subscriptions) + SUBSCRIPTIONS_FIRST * sizeof(router_subscription)) % 16 == 8,
               "see SUBSCRIPTIONS_FIRST");
 
@@ -22,12 +22,12 @@ void router_presence_new(router_core *core, mesh_time now)
     presence->core = presence_core_new(key, mesh_conf_int(core->conf, "router.away_s") * 1000, now.mono);
     presence->permits = presence_permit_new(key);
     presence->last_version = core->boot;
-    presence->of_edge = mesh_alloc(mesh_conf_nodes(core->conf) * sizeof *presence->of_edge);
-    presence->templates = mesh_alloc(mesh_conf_nodes(core->conf) * sizeof *presence->templates);
-    for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
-        presence->templates[i].edge = (uint8_t)i;
+    presence->of_edge = mesh_alloc(mesh_conf_capacity(core->conf) * sizeof *presence->of_edge);
+    presence->templates = mesh_alloc(mesh_conf_capacity(core->conf) * sizeof *presence->templates);
+    for (size_t i = 0; i < mesh_conf_capacity(core->conf); i++) {
+        presence->templates[i].edge = i & 1023u;
     }
-    presence->swept = mesh_alloc(mesh_conf_nodes(core->conf) * sizeof *presence->swept);
+    presence->swept = mesh_alloc(mesh_conf_capacity(core->conf) * sizeof *presence->swept);
     presence->next_tick = presence->next_write = now.mono;
     presence->tick_ms = ROUTER_PRESENCE_MS;
     presence->last_seen_step_ms = (uint64_t)mesh_conf_int(core->conf, "store.last_seen_step_s") * 1000;
@@ -324,7 +324,7 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_subscription next = presence->templates[edge];
     next.link_generation++;
-    /* Make the edge's existing subscriptions stale by advancing its link_generation, a 4-bit count of link failures.
+    /* Make the edge's existing subscriptions stale by advancing its link_generation, a 2-bit count of link failures.
      * The cleanup scan removes stale subscriptions later. If the count has wrapped around since the last completed
      * scan, old subscriptions would look current again, so finish the scan first. */
     if (next.link_generation == presence->swept[edge].link_generation) {
@@ -372,7 +372,7 @@ bool router_presence_sweep(router_core *core)
             presence_core_sweep(presence->core, presence->sweep, ROUTER_PRESENCE_SWEEP, clean, core, core->now.mono);
         presence->sweeping = presence->sweep != 0;
         if (!presence->sweeping) {
-            memcpy(presence->swept, presence->templates, mesh_conf_nodes(core->conf) * sizeof *presence->swept);
+            memcpy(presence->swept, presence->templates, mesh_conf_capacity(core->conf) * sizeof *presence->swept);
         }
     }
     return presence->sweeping;

@@ -28,13 +28,13 @@
 #define ROUTER_LAST_SEEN_PER_S 1000 /* last-seen writes per second across all routers; the rest wait */
 
 typedef struct router_subscription { /* one edge's subscription to a user; packed to save memory */
-    uint16_t edge : 8;
+    uint16_t edge : 10;
     /* The edge's link failure count when it subscribed; the subscription is stale once the count changes. */
-    uint16_t link_generation : 4;
+    uint16_t link_generation : 2;
     uint16_t permissions : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
     uint16_t due : 2;         /* pending notifications (ROUTER_DUE_*) */
 } router_subscription;
-#define ROUTER_LINK_GENERATIONS 16 /* link_generation wraps around at this value */
+#define ROUTER_LINK_GENERATIONS 4 /* link_generation wraps around at this value */
 /* Flags for what an edge must be sent. NOW: the user's state. AGAIN: a request to subscribe again. */
 enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 };
 

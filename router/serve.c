@@ -147,6 +147,9 @@ static mesh_ms turn_hints(serve *s, mesh_time now)
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
+    if (mesh_link_reload(s->link)) {
+        router_core_nodes_added(s->core, now, s->out);
+    }
     bool more = mesh_link_receive(s->link, now);
     mesh_link_require_level(s->link, router_core_cluster_level(s->core));
     mesh_ms next = mesh_link_tick(s->link, now);
@@ -175,7 +178,7 @@ static mesh_err start(serve *s)
     s->loop = mesh_loop_new(turn, s);
     s->commands = router_command_new(s->conf, s->self);
     s->core = router_core_new(&core_conf, mesh_clock_now());
-    s->hints_out = mesh_out_new(mesh_conf_nodes(s->conf));
+    s->hints_out = mesh_out_new(mesh_conf_capacity(s->conf));
     s->hints = mesh_hint_socket_new(s->loop, s->conf, s->self, NULL, NULL);
     mesh_err err = mesh_link_new(s->loop, s->conf, s->self, boot, &handler, s, &s->link);
     if (err != MESH_OK) {

@@ -9,7 +9,10 @@
 #include "mesh/num.h"
 
 struct router_shard_budget {
-    size_t shards;
+    const mesh_conf *conf;
+    size_t max, total;
+    size_t counters; /* length of `used` */
+    size_t shards;   /* number of shards among which the limit was divided */
     size_t reserved;   /* reserve of each shard */
     size_t common_max; /* size of the common pool */
     size_t common;
@@ -18,11 +21,11 @@ struct router_shard_budget {
 
 router_shard_budget *router_shard_budget_new(const mesh_conf *conf, size_t max)
 {
-    size_t shards = mesh_max(mesh_conf_shards(conf), 1);
-    router_shard_budget *quota = mesh_alloc(sizeof *quota + shards * sizeof *quota->used);
-    quota->shards = shards;
-    quota->reserved = max / 2 / shards;
-    quota->common_max = max - quota->reserved * shards;
+    size_t counters = mesh_conf_shard_capacity(conf);
+    router_shard_budget *quota = mesh_alloc(sizeof *quota + counters * sizeof *quota->used);
+    quota->conf = conf;
+    quota->max = max;
+    quota->counters = counters;
     return quota;
 }
 
@@ -32,11 +35,10 @@ void router_shard_budget_destroy(router_shard_budget **quota_p)
     *quota_p = NULL;
 }
 
-/* Returns the shard's usage counter. A shard that is not in the configuration shares the counter of the last configured
- * shard. */
+/* Returns the shard's usage counter. A shard beyond the capacity of the config shares the last counter. */
 static size_t *used_by(router_shard_budget *quota, uint32_t shard)
 {
-    return &quota->used[mesh_min(shard, quota->shards - 1)];
+    return &quota->used[mesh_min(shard, quota->counters - 1)];
 }
 
 static size_t common_part(const router_shard_budget *quota, size_t used)
@@ -44,14 +46,31 @@ static size_t common_part(const router_shard_budget *quota, size_t used)
     return used > quota->reserved ? used - quota->reserved : 0;
 }
 
+/* Divides the limit among the shards, again whenever one was added. The common pool may then be overdrawn for a while. */
+static void divide(router_shard_budget *quota)
+{
+    size_t shards = mesh_max(mesh_conf_shards(quota->conf), 1);
+    if (shards != quota->shards) {
+        quota->shards = shards;
+        quota->reserved = quota->max / 2 / shards;
+        quota->common_max = quota->max - quota->reserved * shards;
+        quota->common = 0;
+        for (size_t i = 0; i < quota->counters; i++) {
+            quota->common += common_part(quota, quota->used[i]);
+        }
+    }
+}
+
 bool router_shard_budget_acquire(router_shard_budget *quota, uint32_t shard, size_t amount)
 {
+    divide(quota);
     size_t *used = used_by(quota, shard);
     size_t more = common_part(quota, *used + amount) - common_part(quota, *used);
-    if (more > quota->common_max - quota->common) {
+    if ((more > 0 && quota->common + more > quota->common_max) || amount > quota->max - quota->total) {
         return false;
     }
     quota->common += more;
+    quota->total += amount;
     *used += amount;
     return true;
 }
@@ -61,5 +80,6 @@ void router_shard_budget_release(router_shard_budget *quota, uint32_t shard, siz
     size_t *used = used_by(quota, shard);
     assert(amount <= *used);
     quota->common -= common_part(quota, *used) - common_part(quota, *used - amount);
+    quota->total -= amount;
     *used -= amount;
 }

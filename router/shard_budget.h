@@ -8,7 +8,7 @@
 
 typedef struct router_shard_budget router_shard_budget;
 
-router_shard_budget *router_shard_budget_new(const mesh_conf *conf, size_t max); /* conf provides the shard count */
+router_shard_budget *router_shard_budget_new(const mesh_conf *conf, size_t max); /* conf is borrowed */
 void router_shard_budget_destroy(router_shard_budget **quota_p);
 /* Charges `amount` to the shard. Returns false and changes nothing if it does not fit into the shard's reserve plus the
  * common pool. */

@@ -32,6 +32,16 @@
 
 /* ---- links ---- */
 
+void store_core_nodes_added(store_core *core, mesh_time now, mesh_out *out)
+{
+    store_group_nodes_added(core->group);
+    store_log_retention_nodes_added(core->retain);
+    core->fsm->sharded = mesh_conf_shards(core->conf) > 1;
+    if (mesh_ring_nodes_added(core->fsm->ring)) {
+        store_outbox_ring(core->outbox, now, out);
+    }
+}
+
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out)
 {
     (void)out;

@@ -73,6 +73,8 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
 uint32_t store_core_cluster_level(const store_core *core); /* see mesh_ring_level */
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
+/* Call after nodes were added to the config (mesh_conf_grow). */
+void store_core_nodes_added(store_core *core, mesh_time now, mesh_out *out);
 /* Call at the end of each event loop iteration. Submits the batched writes, applies committed entries, retries
  * deliveries and expires leases. Returns the next deadline. */
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out);

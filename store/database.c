@@ -398,6 +398,15 @@ void store_database_up(store_database *d, mesh_peer peer, uint64_t boot, mesh_ti
     }
 }
 
+void store_database_nodes_added(store_database *d, mesh_time now)
+{
+    mesh_peer stores[MESH_REPLICAS_MAX];
+    d->alone = mesh_conf_stores(d->conf, d->node->shard, stores) == 1;
+    if (d->core != NULL) {
+        store_core_nodes_added(d->core, now, d->out);
+    }
+}
+
 void store_database_down(store_database *d, mesh_peer peer, mesh_time now)
 {
     d->boots[peer] = 0;

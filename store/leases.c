@@ -27,7 +27,6 @@ struct store_leases {
     mesh_ms first_lease_at;
     mesh_ms length; /* lease duration */
     mesh_ms last_tick;
-    size_t n;
     lease *of; /* the lease of each router, indexed by peer */
 };
 
@@ -40,8 +39,7 @@ store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring, con
     leases->first_lease_at = MESH_NEVER;
     leases->length = mesh_conf_int(conf, "store.lease_ms");
     leases->last_tick = MESH_NEVER;
-    leases->n = mesh_conf_nodes(conf);
-    leases->of = mesh_alloc(leases->n * sizeof *leases->of);
+    leases->of = mesh_alloc(mesh_conf_capacity(conf) * sizeof *leases->of);
     return leases;
 }
 
@@ -57,7 +55,7 @@ void store_leases_destroy(store_leases **leases_p)
 
 void store_leases_start(store_leases *leases, mesh_time now)
 {
-    for (size_t i = 0; i < leases->n; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
         if (mesh_ring_has(leases->ring, (mesh_peer)i) && !leases->of[i].live) {
             leases->of[i] = (lease){ .live = true,
                                      .boot = mesh_ring_boot(leases->ring, (mesh_peer)i),
@@ -70,7 +68,7 @@ void store_leases_tick(store_leases *leases, mesh_time now)
 {
     mesh_ms gap = leases->last_tick == MESH_NEVER ? 0 : now.mono - leases->last_tick;
     leases->last_tick = now.mono;
-    for (size_t i = 0; gap >= STALL_MS && i < leases->n; i++) {
+    for (size_t i = 0; gap >= STALL_MS && i < mesh_conf_nodes(leases->conf); i++) {
         leases->of[i].until += gap;
     }
 }
@@ -107,7 +105,7 @@ static uint32_t lowest_level(const store_leases *leases, mesh_time now, bool *co
     uint32_t lowest = leases->peers != NULL ? mesh_peer_levels_lowest(leases->peers) : STORE_GROUP_LEVEL;
     bool complete = leases->peers == NULL || mesh_ring_epoch(leases->ring) == 0 ||
                     !mesh_peer_levels_missing(leases->peers, MESH_PUSH, now);
-    for (size_t i = 0; i < leases->n; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
         const lease *of = &leases->of[i];
         if (mesh_conf_node(leases->conf, (mesh_peer)i)->role == MESH_ROUTER) {
             complete = complete && of->reported && !of->incomplete;
@@ -137,9 +135,9 @@ bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena,
 {
     uint32_t level;
     bool ready = next_level(leases, now, &level);
-    bool differ = level > 0;
+    bool differ = level > 0 || mesh_ring_has_unlisted(leases->ring);
     size_t n = 0;
-    for (size_t i = 0; i < leases->n; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
         bool live = is_live(leases, i, now);
         bool had = mesh_ring_has(leases->ring, (mesh_peer)i);
         leases->of[i].live = live;
@@ -152,7 +150,7 @@ bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena,
     mesh__ring_set__init(set);
     set->level = level;
     set->routers = mesh_arena_alloc(arena, (n + 1) * sizeof *set->routers);
-    for (size_t i = 0; i < leases->n; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
         if (leases->of[i].live) {
             Mesh__RingNode *node = mesh_arena_alloc(arena, sizeof *node);
             mesh__ring_node__init(node);
@@ -172,7 +170,7 @@ bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena,
 mesh_ms store_leases_deadline(const store_leases *leases)
 {
     mesh_ms next = MESH_NEVER;
-    for (size_t i = 0; i < leases->n; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(leases->conf); i++) {
         if (leases->of[i].live && leases->of[i].until < next) {
             next = leases->of[i].until;
         }

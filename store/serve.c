@@ -146,6 +146,12 @@ static void check_stop(serve *s, mesh_time now)
     }
 }
 
+static bool is_alone(const serve *s)
+{
+    mesh_peer stores[MESH_REPLICAS_MAX];
+    return mesh_conf_stores(s->conf, s->node->shard, stores) == 1;
+}
+
 static bool is_quiet(const serve *s)
 {
     const store_core *core = store_database_core(s->database);
@@ -156,6 +162,10 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
     check_stop(s, now);
+    if (mesh_link_reload(s->link)) {
+        s->alone = is_alone(s);
+        store_database_nodes_added(s->database, now);
+    }
     if (store_database_core(s->database) != NULL) {
         mesh_link_require_level(s->link, store_core_cluster_level(store_database_core(s->database)));
     }
@@ -228,8 +238,7 @@ int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     s->conf = conf;
     s->self = self;
     s->node = mesh_conf_node(conf, self);
-    mesh_peer stores[MESH_REPLICAS_MAX];
-    s->alone = mesh_conf_stores(conf, s->node->shard, stores) == 1;
+    s->alone = is_alone(s);
     s->loop = mesh_loop_new(turn, s);
     int status = start(s);
     if (status == 0) {

@@ -9,7 +9,7 @@
 #include "command/node/data.h"
 #include "command/node/paths.h"
 
-#define SHARDS_MAX 16
+#define SHARDS_MAX 16 /* of the default layout */
 
 /* Returns the default size of a cluster on n hosts. n is 0 without --hosts. */
 static cmd_data_plan default_size(unsigned n)
@@ -111,16 +111,21 @@ int cmd_init_run(int argc, char **argv)
         return CMD_EXIT_USAGE;
     }
     const cmd_data_plan size = default_size(layout.n_hosts);
-    if (!cmd_args_int("edges", edges, size.edges, 1, 64, &n_edges) ||
-        !cmd_args_int("routers", routers, size.routers, 1, 64, &n_routers) ||
-        !cmd_args_int("shards", shards, size.shards, 1, SHARDS_MAX, &n_shards) ||
+    if (!cmd_args_int("edges", edges, size.edges, 1, MESH_NODES_MAX, &n_edges) ||
+        !cmd_args_int("routers", routers, size.routers, 1, MESH_NODES_MAX, &n_routers) ||
+        !cmd_args_int("shards", shards, size.shards, 1, MESH_NODES_MAX, &n_shards) ||
         !cmd_args_int("replicas", replicas, size.replicas, 1, MESH_REPLICAS_MAX, &n_replicas) ||
-        !cmd_args_int("push", push, size.push, 0, 16, &n_push) ||
+        !cmd_args_int("push", push, size.push, 0, MESH_NODES_MAX, &n_push) ||
         !cmd_args_int("port", port, 8080, 1, 65535, &number)) {
         return CMD_EXIT_USAGE;
     }
     if (n_replicas % 2 == 0) {
         return cmd_args_fail("--replicas must be 1, 3 or %d", MESH_REPLICAS_MAX);
+    }
+    int64_t nodes = n_edges + n_routers + n_shards * n_replicas + n_push + 1;
+    if (nodes > MESH_NODES_MAX) {
+        return cmd_args_fail("the cluster would have %d nodes, including the operator; the limit is %d", (int)nodes,
+                             MESH_NODES_MAX);
     }
     cmd_data_plan plan = { .dir = dir,
                            .edges = (unsigned)n_edges,

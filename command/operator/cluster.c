@@ -107,6 +107,52 @@ int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer)
     return 0;
 }
 
+/* ---- reload ---- */
+
+static size_t count_outdated(cmd_cluster *c)
+{
+    size_t n = 0;
+    cmd_cluster_poll(c);
+    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
+        n += cmd_view_node(c->view, (mesh_peer)i)->config_differs;
+    }
+    return n;
+}
+
+int cmd_cluster_reload(cmd_cluster *c)
+{
+    size_t outdated = count_outdated(c);
+    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
+        if (cmd_view_node(c->view, (mesh_peer)i)->config_differs) { /* the metrics below show the result */
+            (void)cmd_operator_command(c->op, (mesh_peer)i, MESH__OPERATE_OP__OPERATE_RELOAD, name_of(c, (mesh_peer)i));
+        }
+    }
+    mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_RELOAD_MS;
+    while (outdated > 0 && count_outdated(c) > 0 && !timed_out(end)) {
+        cmd_operator_sleep(c->op, RETRY_MS);
+    }
+    int code = 0;
+    size_t up = 0;
+    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
+        const cmd_node_view *n = cmd_view_node(c->view, (mesh_peer)i);
+        up += n->up;
+        if (n->config_differs) {
+            code = fail("reload", n->node->name,
+                        "the config still differs; copy cluster.conf to its host, or see nodes_kept in its log");
+        } else if (!n->up && n->node->role != MESH_OPERATOR) {
+            printf("%s is down and will read the config when it starts\n", n->node->name);
+        }
+    }
+    if (up == 0) {
+        cmd_args_fail("reload: no node responded");
+        return 1;
+    }
+    if (code == 0) {
+        printf("reload complete: %zu running nodes have the current node list\n", up);
+    }
+    return code;
+}
+
 /* ---- leaders and members ---- */
 
 static mesh_peer leader_of(const cmd_cluster *c, uint32_t shard)

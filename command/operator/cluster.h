@@ -10,6 +10,7 @@
 #define CMD_CLUSTER_DRAIN_MS 40000 /* how long to wait for a drained node to exit */
 /* how long to wait for a new leader; the old leader cancels a transfer after 2 s */
 #define CMD_CLUSTER_TRANSFER_MS 5000
+#define CMD_CLUSTER_RELOAD_MS 2000 /* how long to wait for the nodes to report the new config */
 #define CMD_CLUSTER_CHANGE_MS 20000 /* how long to wait for a store to leave its Raft group */
 #define CMD_CLUSTER_JOIN_MS 600000  /* how long to wait for an added store to catch up and become a voter */
 #define CMD_CLUSTER_SLOT_MS 120000  /* how long to wait for a slot to arrive in its new shard */
@@ -31,6 +32,8 @@ mesh_peer cmd_cluster_node(const cmd_cluster *c, const char *name, mesh_role rol
 /* The operations below return an exit status: 0 on success, 1 on failure. */
 int cmd_cluster_status(cmd_cluster *c, bool json);
 int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer);
+/* Tells each running node whose config differs from the local one to load new nodes, and waits until none differs. */
+int cmd_cluster_reload(cmd_cluster *c);
 /* Transfers the shard's leadership to the store named `to`. If `to` is "", the follower with the longest log becomes
  * leader. */
 int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);

@@ -146,9 +146,9 @@ static void print_next(const char *dir, const mesh_node_conf *node)
     char *data = cmd_paths_quote(dir);
     printf("Added %s to %s/cluster.conf and created its key, %s/keys/%s.key. Next steps:\n"
            "  1. copy cluster.conf to every host, and the key to the host of %s only\n"
-           "  2. start the node on that host: systemctl enable --now parley-%s@%s\n"
-           "  3. parley cluster roll --data %s     (the other nodes read the config only at startup)\n",
-           node->name, dir, dir, node->name, node->name, mesh_role_name(node->role), node->name, data);
+           "  2. parley cluster reload --data %s\n"
+           "  3. start the node on that host: systemctl enable --now parley-%s@%s\n",
+           node->name, dir, dir, node->name, node->name, data, mesh_role_name(node->role), node->name);
     if (node->role == MESH_STORE) {
         printf("The store then joins shard %u and copies its data automatically; check with parley cluster status "
                "--data %s\n",

@@ -66,6 +66,12 @@ static int add_store(cmd_cluster *c, const cluster_args *g)
     return cmd_cluster_add_store(c, peer);
 }
 
+static int reload(cmd_cluster *c, const cluster_args *g)
+{
+    (void)g;
+    return cmd_cluster_reload(c);
+}
+
 static int roll(cmd_cluster *c, const cluster_args *g)
 {
     int64_t seconds;
@@ -146,6 +152,7 @@ static const struct {
     { "add-router", 1, 1, NULL },
     { "add-edge", 1, 1, NULL },
     { "add-push", 1, 1, NULL },
+    { "reload", 0, 0, reload },
     { "move-slots", 0, 0, move_slots },
     { "roll", 0, 0, roll },
 };
@@ -209,7 +216,7 @@ int cmd_cluster_run(int argc, char **argv)
     };
     const cmd_args args = {
         "parley cluster status | drain NODE | transfer-leader SHARD [NODE] | remove-store NODE | add-store NODE | "
-        "add-router NODE | add-edge NODE | add-push NODE | move-slots | roll [options]",
+        "add-router NODE | add-edge NODE | add-push NODE | reload | move-slots | roll [options]",
         "Inspects and administers a running cluster.\n"
         "status: show all nodes, shards and problems; exits with status 1 if there is a problem\n"
         "drain: make a node hand over its work and exit, as on SIGTERM\n"
@@ -217,6 +224,7 @@ int cmd_cluster_run(int argc, char **argv)
         "remove-store: remove a store from its shard's Raft group until add-store adds it back\n"
         "add-store: add a removed store back to its group; with --shard and --endpoint, add a new store to the config\n"
         "add-router, add-edge, add-push: add a new node to the config\n"
+        "reload: have all running nodes load the new nodes from their config file, without a restart\n"
         "move-slots: move users and chats to another shard, one slot at a time, without downtime\n"
         "roll: restart all nodes one at a time, waiting for the cluster to become healthy after each",
         options,

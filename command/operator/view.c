@@ -12,7 +12,7 @@
 #include "mesh/alloc.h"
 
 #define PROBLEM_SIZE 160
-#define PROBLEMS_MAX 1024 /* capacity of the problem list; each node adds at most four problems */
+#define PROBLEMS_MAX (4 * MESH_NODES_MAX) /* capacity of the problem list; each node adds at most four problems */
 
 struct cmd_view {
     const mesh_conf *conf;
@@ -242,7 +242,7 @@ static void check_node(cmd_view *view, cmd_node_view *n)
         check_store(view, n);
     }
     if (n->config_differs) {
-        add_problem(view, false, "%s runs with a different config (run parley cluster roll)", n->node->name);
+        add_problem(view, false, "%s runs with a different config (run parley cluster reload or roll)", n->node->name);
     }
     if (n->node->role == MESH_STORE && view->shards[n->node->shard].leader != MESH_NO_PEER) {
         check_member(view, n);

@@ -66,12 +66,12 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->ring = mesh_ring_new(conf->conf);
     core->stats = edge_metrics_new();
     core->arena = mesh_arena_new();
-    core->up = mesh_alloc(mesh_conf_nodes(conf->conf) * sizeof *core->up);
+    core->up = mesh_alloc(mesh_conf_capacity(conf->conf) * sizeof *core->up);
     core->sessions = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->requests = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->callers = mesh_table_new(NULL);
     core->user_rates = mesh_table_new(mesh_conf_hash_key(conf->conf));
-    core->load_shed = edge_load_shed_new(mesh_conf_shards(conf->conf));
+    core->load_shed = edge_load_shed_new(mesh_conf_shard_capacity(conf->conf));
     core->hint_sources = edge_hint_source_new(conf->conf);
     core->last_corr = mesh_rand_next(&core->rand);
     core->on_close = edge_session_cleanup_closed;

@@ -84,6 +84,8 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
                        mesh_out *out);
 void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
+/* Call after nodes were added to the config (mesh_conf_grow). */
+void edge_core_nodes_added(edge_core *core, mesh_time now, mesh_out *out);
 mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out);
 /* Starts a graceful shutdown: accepts no new sessions, and sends `reconnect` to one session every EDGE_DRAIN_EACH_MS,
  * or faster if needed to finish within edge.drain_ms. */

@@ -22,16 +22,8 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *ring)
+static void follow_ring(const mesh_turn *turn, edge_core *core)
 {
-    if (mesh_ring_is_epoch_jump(core->ring, ring->epoch)) {
-        mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
-        return;
-    }
-    if (mesh_ring_set(core->ring, ring) != MESH_OK) {
-        /* The ring is not newer than the current one. This is normal, because every router announces each new ring. */
-        return;
-    }
     mesh_stats_set(core->stats, EDGE_METRIC_EPOCH, mesh_ring_epoch(core->ring));
     mesh_stats_set(core->stats, EDGE_METRIC_CLUSTER_LEVEL, mesh_ring_level(core->ring));
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
@@ -43,6 +35,29 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
     edge_focus_update_routers(core);
     edge_channel_update_routers(core);
     edge_watch_update_routers(core);
+}
+
+static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *ring)
+{
+    if (mesh_ring_is_epoch_jump(core->ring, ring->epoch)) {
+        mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
+        return;
+    }
+    if (mesh_ring_set(core->ring, ring) != MESH_OK) {
+        /* The ring is not newer than the current one. This is normal, because every router announces each new ring. */
+        return;
+    }
+    follow_ring(turn, core);
+}
+
+void edge_core_nodes_added(edge_core *core, mesh_time now, mesh_out *out)
+{
+    const mesh_turn turn = { now, out, core->arena };
+    mesh_arena_reset(core->arena);
+    edge_discovery_nodes_added(core);
+    if (mesh_ring_nodes_added(core->ring)) {
+        follow_ring(&turn, core);
+    }
 }
 
 void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,

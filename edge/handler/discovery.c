@@ -15,12 +15,16 @@
 
 void edge_discovery_init(edge_core *core, mesh_time now)
 {
-    size_t n = mesh_conf_nodes(core->conf);
     core->discovery = mesh_alloc(sizeof *core->discovery);
     core->discovery->report_at = now.mono;
-    for (size_t i = 0; i < n && core->discovery->by_peer == NULL; i++) {
+    edge_discovery_nodes_added(core);
+}
+
+void edge_discovery_nodes_added(edge_core *core)
+{
+    for (size_t i = 0; i < mesh_conf_nodes(core->conf) && core->discovery->by_peer == NULL; i++) {
         if (mesh_conf_node(core->conf, (mesh_peer)i)->url[0] != '\0') {
-            core->discovery->by_peer = mesh_alloc(n * sizeof *core->discovery->by_peer);
+            core->discovery->by_peer = mesh_alloc(mesh_conf_capacity(core->conf) * sizeof *core->discovery->by_peer);
         }
     }
 }

@@ -26,6 +26,7 @@ typedef struct edge_discovery {   /* discovery state; one instance per edge core
 } edge_discovery;
 
 void edge_discovery_init(edge_core *core, mesh_time now);
+void edge_discovery_nodes_added(edge_core *core);
 void edge_discovery_fini(edge_core *core);
 void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__EdgeStates *states);
 /* Schedules an immediate load report. Called when a router comes up or this edge starts draining. */

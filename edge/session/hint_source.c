@@ -6,7 +6,7 @@
 
 edge_hint_source *edge_hint_source_new(const mesh_conf *conf)
 {
-    return mesh_alloc(mesh_conf_nodes(conf) * sizeof(edge_hint_source));
+    return mesh_alloc(mesh_conf_capacity(conf) * sizeof(edge_hint_source));
 }
 
 void edge_hint_source_begin(edge_core *core, mesh_time now)

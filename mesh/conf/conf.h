@@ -36,7 +36,7 @@
 #include "mesh/err.h"
 #include "mesh/id.h"
 
-#define MESH_NODES_MAX 256
+#define MESH_NODES_MAX 1024
 #define MESH_NODE_NAME_MAX 32
 #define MESH_ADMIN_MAX 80
 #define MESH_NODE_URL_MAX 200
@@ -189,11 +189,15 @@ bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
 const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf);
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant);
 size_t mesh_conf_nodes(const mesh_conf *conf);
-/* Returns the number of valid mesh_peer values. The configured nodes come first. Each operator node then has
- * MESH_OPERATOR_LINKS - 1 extra mesh_peer values, so that several `parley` commands can be connected at once with
- * the same operator key. For an extra value, mesh_conf_node returns the operator node. */
+/* These return the number of nodes and of shards that the config may reach while a node runs. Use them to size arrays.
+ * Without mesh_conf_allow_growth, they return the current numbers. */
+size_t mesh_conf_capacity(const mesh_conf *conf);
+size_t mesh_conf_shard_capacity(const mesh_conf *conf); /* at least 1 */
+/* Returns the upper bound of mesh_peer values. The first mesh_conf_capacity values are for nodes. Each operator node
+ * then has MESH_OPERATOR_LINKS - 1 extra values, so that several `parley` commands can be connected at once with the
+ * same operator key. For an extra value, mesh_conf_node returns the operator node. */
 size_t mesh_conf_peers(const mesh_conf *conf);
-const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* peer < mesh_conf_peers(conf) */
+const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* a node or an extra value */
 mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name);           /* MESH_NO_PEER if not found */
 size_t mesh_conf_shards(const mesh_conf *conf);                              /* highest shard number + 1 */
 /* Fills `stores` with up to MESH_REPLICAS_MAX stores of a shard, in node list order. Returns their number. */
@@ -214,6 +218,14 @@ bool mesh_conf_one_process(const mesh_conf *conf);
  * bytes, and the errors of mesh_conf_add_node. */
 MESH_MUST mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
 const char *mesh_role_name(mesh_role role);
+
+/* ---- adding nodes at run time (conf_growth.c) ---- */
+/* Reserves mesh_peer values for MESH_NODES_MAX nodes. Call before anything is sized from this config. */
+void mesh_conf_allow_growth(mesh_conf *conf);
+/* Appends the nodes that `next` lists after those of conf, so existing mesh_peer values stay valid. On error, nothing
+ * changes and `why` receives the reason. Errors: MESH_CONFLICT if `next` belongs to another cluster, adds an operator,
+ * or changes, moves or omits a node; MESH_MALFORMED if mesh_conf_check rejects it; MESH_FULL beyond the capacity. */
+MESH_MUST mesh_err mesh_conf_grow(mesh_conf *conf, const mesh_conf *next, char *why, size_t why_size);
 
 /* ---- per-tenant limits (conf_tenants.c) ---- */
 /* Sets one limit of a tenant. Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid tenant name or

@@ -73,6 +73,9 @@ mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node)
         conf->nodes = mesh_alloc(MESH_NODES_MAX * sizeof *conf->nodes);
     }
     conf->nodes[conf->n_nodes++] = *node;
+    if (node->role == MESH_STORE && node->shard >= conf->n_shards) {
+        conf->n_shards = (size_t)node->shard + 1;
+    }
     return MESH_OK;
 }
 
@@ -98,14 +101,14 @@ size_t mesh_conf_peers(const mesh_conf *conf)
     while (find_operator(conf, operators) != NULL) {
         operators++;
     }
-    return conf->n_nodes + operators * (MESH_OPERATOR_LINKS - 1);
+    return mesh_conf_capacity(conf) + operators * (MESH_OPERATOR_LINKS - 1);
 }
 
 const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer)
 {
     const mesh_node_conf *node = peer < conf->n_nodes
                                      ? &conf->nodes[peer]
-                                     : find_operator(conf, (peer - conf->n_nodes) / (MESH_OPERATOR_LINKS - 1));
+                                     : find_operator(conf, (peer - mesh_conf_capacity(conf)) / (MESH_OPERATOR_LINKS - 1));
     assert(node != NULL);
     return node;
 }
@@ -122,13 +125,7 @@ mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name)
 
 size_t mesh_conf_shards(const mesh_conf *conf)
 {
-    size_t shards = 0;
-    for (size_t i = 0; i < conf->n_nodes; i++) {
-        if (conf->nodes[i].role == MESH_STORE && conf->nodes[i].shard >= shards) {
-            shards = (size_t)conf->nodes[i].shard + 1;
-        }
-    }
-    return shards;
+    return conf->n_shards;
 }
 
 size_t mesh_conf_stores(const mesh_conf *conf, uint32_t shard, mesh_peer stores[MESH_REPLICAS_MAX])

@@ -23,6 +23,8 @@ struct mesh_conf {
     mesh_hash_key hash_key;
     mesh_node_conf *nodes;
     size_t n_nodes;
+    size_t n_shards;
+    bool may_grow; /* see mesh_conf_allow_growth */
     mesh_hook_conf *hooks;
     size_t n_hooks;
     mesh_tenant_conf *tenants; /* tenants with their own limits */

@@ -100,7 +100,7 @@ mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, m
     hints->message = message;
     hints->arg = arg;
     hints->n = mesh_conf_nodes(conf);
-    hints->sources = mesh_alloc(hints->n * sizeof *hints->sources);
+    hints->sources = mesh_alloc(mesh_conf_capacity(conf) * sizeof *hints->sources);
     hints->arena = mesh_arena_new();
     hints->stats = mesh_stats_new(stat_infos, STATS);
     for (size_t i = 0; i < hints->n; i++) {
@@ -141,7 +141,9 @@ void mesh_hint_socket_destroy(mesh_hint_socket **hints_p)
 
 void mesh_hint_socket_up(mesh_hint_socket *hints, mesh_peer router, mesh_time now)
 {
-    assert(router < hints->n);
+    for (; hints->n <= router; hints->n++) { /* the router was added to the config at run time */
+        hints->sources[hints->n].node = mesh_conf_node(hints->conf, (mesh_peer)hints->n);
+    }
     source *s = &hints->sources[router];
     if (!s->wanted && mesh_conf_hints(hints->conf, s->node, s->endpoint)) {
         s->wanted = true;

@@ -17,6 +17,7 @@
 #include "mesh/version.h"
 
 #define HELLO_MS 300   /* retry interval for an unanswered hello */
+#define PONG_SLACK_MS 50 /* see ping_time */
 #define RETRY_MS 5     /* retry interval for a frame that ZeroMQ did not accept */
 #define LINGER_MS 1000 /* how long ZeroMQ keeps sending queued frames after a link is destroyed */
 
@@ -72,9 +73,25 @@ static void free_frame(void *data, void *hint)
     free(data);
 }
 
+/* Returns when to ping a peer to which a frame has just been sent. A dialer uses multiples of LINK_PING_MS, so that it
+ * pings all idle peers in one wakeup. A listener waits a little longer, so that its pongs make its own pings
+ * unnecessary. */
+static mesh_ms ping_time(const mesh_link_peer *peer, mesh_time now)
+{
+    return now.mono + LINK_PING_MS + (peer->dialed ? -(now.mono % LINK_PING_MS) : PONG_SLACK_MS);
+}
+
+/* Any frame shows the peer that this node is alive, so a ping is needed only if nothing else was sent. */
+static void postpone_ping(mesh_link_peer *peer, mesh_time now)
+{
+    if (peer->sent) {
+        peer->next_ping = ping_time(peer, now);
+        peer->sent = false;
+    }
+}
+
 void mesh_link_send(mesh_link *link, mesh_out *out, mesh_time now)
 {
-    (void)now;
     mesh_peer to;
     mesh_buf bytes;
     while (mesh_out_take(out, &to, &bytes)) {
@@ -92,6 +109,7 @@ void mesh_link_send(mesh_link *link, mesh_out *out, mesh_time now)
         int rc = zmq_msg_init_data(&frame, bytes.data, bytes.size, free_frame, NULL);
         assert(rc == 0);
         mesh_link_queue_put(link, peer, &frame);
+        postpone_ping(peer, now);
     }
 }
 
@@ -124,12 +142,14 @@ static mesh_ms tick_up(mesh_link *link, mesh_link_peer *peer, mesh_time now)
         mesh_link_peer_down(link, peer, now, "silent");
         return now.mono;
     }
+    postpone_ping(peer, now);
     if (now.mono >= peer->next_ping) {
         Mesh__NodePing ping = MESH__NODE_PING__INIT;
         ping.n = (uint64_t)now.mono;
         MESH_MSG(msg, NODE_PING, node_ping, &ping);
         mesh_link_peer_send(link, peer, &msg);
-        peer->next_ping = now.mono + LINK_PING_MS;
+        peer->next_ping = ping_time(peer, now);
+        peer->sent = false;
     }
     mesh_ms next = mesh_earlier(peer->received_at + LINK_DEAD_MS, peer->next_ping);
     return peer->out.first != NULL ? mesh_earlier(next, now.mono + RETRY_MS) : next;
@@ -139,7 +159,7 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now)
 {
     link->urgent = false;
     mesh_ms next = MESH_NEVER;
-    for (size_t i = 0; i < link->n_peers; i++) {
+    for (size_t i = 0; i < link->n_peers; i = mesh_link_after(link, i)) {
         mesh_link_peer *peer = &link->peers[i];
         if (peer->state == LINK_UP) {
             next = mesh_earlier(next, tick_up(link, peer, now));
@@ -225,9 +245,10 @@ mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, u
     link->handler = *handler;
     link->arg = arg;
     link->n_nodes = mesh_conf_nodes(conf);
+    link->first_extra = mesh_conf_capacity(conf);
     link->n_peers = mesh_conf_peers(conf);
     link->peers = mesh_alloc(link->n_peers * sizeof *link->peers);
-    for (size_t i = 0; i < link->n_peers; i++) {
+    for (size_t i = 0; i < link->n_peers; i = mesh_link_after(link, i)) {
         link->peers[i].index = (mesh_peer)i;
         link->peers[i].node = mesh_conf_node(conf, (mesh_peer)i);
     }
@@ -252,7 +273,7 @@ void mesh_link_destroy(mesh_link **link_p)
     if (link == NULL) {
         return;
     }
-    for (size_t i = 0; i < link->n_peers; i++) {
+    for (size_t i = 0; i < link->n_peers; i = mesh_link_after(link, i)) {
         mesh_link_list_clear(&link->peers[i].out);
         mesh_link_list_clear(&link->peers[i].in);
         mesh_link_sock_close(&link->peers[i].socket, LINGER_MS);

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 #include <zmq.h>
 
@@ -24,7 +25,8 @@
 #define RAW_KEY 32
 #define ZAP_ENDPOINT "inproc://zeromq.zap.01"
 #define ZAP_PARTS 7 /* version, request, domain, address, identity, mechanism, key */
-#define MAX_SOCKETS 4096
+#define MAX_SOCKETS (16 * MESH_NODES_MAX) /* 3 per dialed link, 3 more for hints, and those that are still closing */
+#define FILES_WANTED (16 * MESH_NODES_MAX) /* a socket has one descriptor, and its connection another */
 #define SELF_TEST_MS 5000
 
 typedef struct known_key {
@@ -39,10 +41,11 @@ static struct {
     pthread_t thread;
     bool running;
     char keys_dir[PATH_MAX];
-    /* `node`, `known` and `n_known` need no lock, because they are written before the ZAP handler's thread starts. */
+    /* `node` is written before the ZAP handler's thread starts. `known` only grows, and an entry is complete before
+     * `n_known` includes it. None of them needs the lock. */
     char node[MESH_NODE_NAME_MAX + 1]; /* node name in the handler's log lines */
     known_key *known;
-    size_t n_known;
+    atomic_size_t n_known;
     atomic_uint_fast64_t refused;
     uint8_t probe[RAW_KEY]; /* the self-test's key; its rejection is neither logged nor counted */
     atomic_bool probe_set;
@@ -71,7 +74,7 @@ uint64_t mesh_link_auth_refused(void)
 
 static const char *name_of(const uint8_t *key)
 {
-    for (size_t i = 0; i < auth.n_known; i++) {
+    for (size_t i = 0; i < atomic_load(&auth.n_known); i++) {
         if (memcmp(auth.known[i].key, key, RAW_KEY) == 0) {
             return auth.known[i].name;
         }
@@ -245,19 +248,33 @@ static mesh_err self_test(void *context)
 
 /* ---- setup ---- */
 
+void mesh_link_auth_admit(const mesh_node_conf *node)
+{
+    if (auth.known == NULL) {
+        return;
+    }
+    known_key *known = &auth.known[atomic_load(&auth.n_known)];
+    if (strlen(node->public_key) == MESH_LINK_KEY_SIZE - 1 && zmq_z85_decode(known->key, node->public_key) != NULL) {
+        memcpy(known->name, node->name, sizeof known->name);
+        atomic_fetch_add(&auth.n_known, 1);
+    }
+}
+
 static void load_known_keys(const mesh_conf *conf)
 {
-    size_t n = mesh_conf_nodes(conf);
-    auth.known = mesh_alloc((n + 1) * sizeof *auth.known);
-    auth.n_known = 0;
-    for (size_t i = 0; i < n; i++) {
-        const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
-        known_key *known = &auth.known[auth.n_known];
-        if (strlen(node->public_key) == MESH_LINK_KEY_SIZE - 1 &&
-            zmq_z85_decode(known->key, node->public_key) != NULL) {
-            memcpy(known->name, node->name, sizeof known->name);
-            auth.n_known++;
-        }
+    auth.known = mesh_alloc(MESH_NODES_MAX * sizeof *auth.known);
+    for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
+        mesh_link_auth_admit(mesh_conf_node(conf, (mesh_peer)i));
+    }
+}
+
+/* The usual soft limit of 1,024 open files is enough for only about 250 links. */
+static void raise_file_limit(void)
+{
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < (rlim_t)FILES_WANTED) {
+        limit.rlim_cur = limit.rlim_max < (rlim_t)FILES_WANTED ? limit.rlim_max : (rlim_t)FILES_WANTED;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
 }
 
@@ -284,6 +301,7 @@ mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir)
     (void)snprintf(auth.node, sizeof auth.node, "%s", mesh_log_node());
     atomic_store(&auth.probe_set, false);
     load_known_keys(conf);
+    raise_file_limit();
     void *context = mesh_link_auth_context();
     void *handler = zmq_socket(context, ZMQ_REP);
     assert(handler != NULL);
@@ -315,7 +333,7 @@ void mesh_link_teardown(void)
     auth.running = false;
     free(auth.known);
     auth.known = NULL;
-    auth.n_known = 0;
+    atomic_store(&auth.n_known, 0);
 }
 
 mesh_err mesh_link_auth_own(const mesh_node_conf *node, mesh_link_keys *keys)

@@ -20,6 +20,8 @@ typedef struct mesh_link_keys { /* z85 */
 void *mesh_link_auth_context(void);
 /* Returns the number of connections that the ZAP handler has rejected since the process started. */
 uint64_t mesh_link_auth_refused(void);
+/* Accepts the key of a node that was added to the config after mesh_link_setup. */
+void mesh_link_auth_admit(const mesh_node_conf *node);
 /* Reads the keys of a local node. Call after mesh_link_setup. Errors: MESH_IO if the key file is missing, is accessible
  * to others, contains no key, or does not match the public key in the config. The reason is logged. */
 MESH_MUST mesh_err mesh_link_auth_own(const mesh_node_conf *node, mesh_link_keys *keys);

@@ -21,7 +21,7 @@ mesh_link_peer *mesh_link_backlog_next(mesh_link *link)
     mesh_link_peer *peer = NULL;
     while (link->backlog > 0 && (peer == NULL || peer->in.first == NULL)) {
         peer = &link->peers[link->next_peer];
-        link->next_peer = (link->next_peer + 1) % link->n_peers;
+        link->next_peer = mesh_link_after(link, link->next_peer) % link->n_peers;
     }
     return peer;
 }

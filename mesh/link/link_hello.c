@@ -38,7 +38,7 @@ static bool rid_number(const char *rid, const char *name, uint64_t boot, uint64_
 
 /* Returns true if node `from` may dial node `to`. Edges dial routers. Routers and push nodes dial stores. Within a
  * shard, the store listed earlier dials the one listed later. An operator may dial any node. */
-static bool may_dial(const mesh_link *link, mesh_peer from, mesh_peer to)
+bool mesh_link_hello_may_dial(const mesh_link *link, mesh_peer from, mesh_peer to)
 {
     const mesh_node_conf *dialer = link->peers[from].node;
     const mesh_node_conf *listener = link->peers[to].node;
@@ -103,7 +103,7 @@ static mesh_link_peer *operator_peer(mesh_link *link, mesh_link_peer *first, uin
     if (first->boot == boot) {
         return first;
     }
-    for (size_t i = link->n_nodes; i < link->n_peers; i++) {
+    for (size_t i = link->first_extra; i < link->n_peers; i++) {
         mesh_link_peer *peer = &link->peers[i];
         if (peer->node == first->node && peer->boot == boot) {
             return peer;
@@ -128,7 +128,7 @@ mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const 
     } else if (index == MESH_NO_PEER || index == link->self) {
         reason = "unknown node";
     } else if (strcmp(hello->role, mesh_role_name(link->peers[index].node->role)) != 0 ||
-               !may_dial(link, index, link->self)) {
+               !mesh_link_hello_may_dial(link, index, link->self)) {
         reason = "the role is wrong or may not connect to this node";
     } else if (hello->boot == 0 || !rid_number(rid, hello->node, hello->boot, number_p)) {
         reason = "identity does not match";

@@ -60,6 +60,7 @@ typedef struct mesh_link_peer {
     mesh_link_sock *socket; /* DEALER; NULL if the peer is not dialed or socket creation failed */
     mesh_ms received_at;    /* time of the last received message */
     mesh_ms next_ping;
+    bool sent; /* ZeroMQ has accepted a frame since next_ping was set */
     mesh_ms next_hello;
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
@@ -112,6 +113,7 @@ struct mesh_link {
     /* indexed by mesh_peer, including the extra entries for operators (see mesh_conf_peers) */
     mesh_link_peer *peers;
     size_t n_nodes, n_peers;
+    size_t first_extra; /* the entries from n_nodes up to this one are reserved for nodes that are added later */
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
     size_t backlog;     /* total bytes in the peers' `in` lists */
@@ -125,8 +127,20 @@ struct mesh_link {
     mesh_stats *stats;
 };
 
+/* Returns the index of the peer after peer i, skipping the reserved entries, or n_peers after the last one. */
+static inline size_t mesh_link_after(const mesh_link *link, size_t i)
+{
+    return i + 1 == link->n_nodes ? link->first_extra : i + 1;
+}
+
+/* ---- link_reload.c: adding nodes at run time ---- */
+
+/* Handles `parley cluster reload` if msg is that command and is addressed to this node. Otherwise returns false. */
+bool mesh_link_reload_command(mesh_link *link, const mesh_link_peer *peer, const Mesh__Msg *msg, mesh_time now);
+
 /* ---- link_hello.c: handshake validation ---- */
 
+bool mesh_link_hello_may_dial(const mesh_link *link, mesh_peer from, mesh_peer to);
 /* Writes the identity name.boot.number to rid, which must hold LINK_RID_MAX + 1 bytes. */
 void mesh_link_rid(char *rid, const char *name, uint64_t boot, uint64_t number);
 /* Returns true if a connection authenticated as `user` (NULL for inproc) may act as the node `name`. */

@@ -13,10 +13,13 @@ static void set_broken(mesh_link *link, mesh_link_peer *peer)
 /* Passes a frame to ZeroMQ, which takes ownership only if the result is MESH_LINK_SENT. */
 static mesh_link_sent try_send(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame)
 {
-    if (peer->dialed) {
-        return peer->socket != NULL ? mesh_link_sock_send(peer->socket, NULL, frame) : MESH_LINK_GONE;
+    mesh_link_sock *socket = peer->dialed ? peer->socket : link->listener;
+    if (socket == NULL) {
+        return MESH_LINK_GONE;
     }
-    return mesh_link_sock_send(link->listener, peer->rid, frame);
+    mesh_link_sent sent = mesh_link_sock_send(socket, peer->dialed ? NULL : peer->rid, frame);
+    peer->sent = peer->sent || sent == MESH_LINK_SENT;
+    return sent;
 }
 
 static uint64_t count_msgs(const uint8_t *frame, size_t size)

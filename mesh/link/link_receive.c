@@ -190,7 +190,9 @@ static void handle_frame(mesh_link *link, mesh_link_peer *peer, const char *rid,
             if (peer->node->role == MESH_OPERATOR) {
                 mesh_link_audit_asked(peer, msg);
             }
-            link->handler.message(link->arg, peer->index, msg, link->inbox[i].packed, now);
+            if (!mesh_link_reload_command(link, peer, msg, now)) {
+                link->handler.message(link->arg, peer->index, msg, link->inbox[i].packed, now);
+            }
         }
     }
 }
@@ -297,7 +299,7 @@ static void handle_next(mesh_link *link, mesh_link_peer *peer, mesh_time now)
  * backlog. */
 static bool process_backlog(mesh_link *link, mesh_time now)
 {
-    for (size_t i = 0; link->backlog > 0 && i < link->n_peers; i++) {
+    for (size_t i = 0; link->backlog > 0 && i < link->n_peers; i = mesh_link_after(link, i)) {
         while (link->peers[i].broken && link->peers[i].in.first != NULL) {
             handle_next(link, &link->peers[i], now);
         }

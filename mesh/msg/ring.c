@@ -7,6 +7,11 @@
 
 #include "mesh/alloc.h"
 
+typedef struct unlisted {
+    char name[MESH_NODE_NAME_MAX + 1];
+    uint64_t boot;
+} unlisted;
+
 struct mesh_ring {
     const mesh_conf *conf;
     uint64_t epoch;
@@ -15,6 +20,8 @@ struct mesh_ring {
     bool *live;        /* per peer: true for a router that is in the ring */
     uint64_t *boots;   /* per peer: the router's boot ID; 0 if it is not in the ring */
     size_t n_live;
+    unlisted *unlisted; /* routers of the ring that are not in this node's config */
+    size_t n_unlisted;
     uint32_t shard[MESH_SLOTS];  /* per slot: the shard that stores it */
     mesh_peer store[MESH_SLOTS]; /* per slot: the first store of its shard */
     mesh_peer owner[MESH_SLOTS]; /* per slot: the router that owns it */
@@ -31,6 +38,14 @@ static mesh_peer first_store(const mesh_conf *conf, uint32_t shard)
     return MESH_NO_PEER;
 }
 
+static void find_stores(mesh_ring *ring)
+{
+    for (size_t slot = 0; slot < MESH_SLOTS; slot++) {
+        bool same = slot > 0 && ring->shard[slot] == ring->shard[slot - 1];
+        ring->store[slot] = same ? ring->store[slot - 1] : first_store(ring->conf, ring->shard[slot]);
+    }
+}
+
 static void set_map(mesh_ring *ring, const Mesh__Ring *from)
 {
     memset(ring->shard, 0, sizeof ring->shard);
@@ -39,10 +54,7 @@ static void set_map(mesh_ring *ring, const Mesh__Ring *from)
             ring->shard[slot] = from->map[i]->shard;
         }
     }
-    for (size_t slot = 0; slot < MESH_SLOTS; slot++) {
-        bool same = slot > 0 && ring->shard[slot] == ring->shard[slot - 1];
-        ring->store[slot] = same ? ring->store[slot - 1] : first_store(ring->conf, ring->shard[slot]);
-    }
+    find_stores(ring);
 }
 
 static void no_owners(mesh_ring *ring)
@@ -54,15 +66,12 @@ static void no_owners(mesh_ring *ring)
 
 mesh_ring *mesh_ring_new(const mesh_conf *conf)
 {
-    size_t n = mesh_conf_nodes(conf);
+    size_t n = mesh_conf_capacity(conf);
     mesh_ring *ring = mesh_alloc(sizeof *ring);
     ring->conf = conf;
     ring->weights = mesh_alloc(n * sizeof *ring->weights);
     ring->live = mesh_alloc(n * sizeof *ring->live);
     ring->boots = mesh_alloc(n * sizeof *ring->boots);
-    for (size_t i = 0; i < n; i++) {
-        ring->weights[i] = mesh_id_hash(mesh_conf_hash_key(conf), mesh_conf_node(conf, (mesh_peer)i)->name);
-    }
     no_owners(ring);
     set_map(ring, &(Mesh__Ring)MESH__RING__INIT);
     return ring;
@@ -77,6 +86,7 @@ void mesh_ring_destroy(mesh_ring **ring_p)
     free(ring->weights);
     free(ring->live);
     free(ring->boots);
+    free(ring->unlisted);
     free(ring);
     *ring_p = NULL;
 }
@@ -154,6 +164,48 @@ static void put_map(const uint32_t *shards, mesh_arena *arena, Mesh__Ring *messa
     }
 }
 
+/* Returns false if the config has no node with this name. */
+static bool add_router(mesh_ring *ring, const char *name, uint64_t boot)
+{
+    mesh_peer peer = mesh_conf_find(ring->conf, name);
+    if (peer != MESH_NO_PEER && mesh_conf_node(ring->conf, peer)->role == MESH_ROUTER && !ring->live[peer]) {
+        ring->live[peer] = true;
+        ring->boots[peer] = boot;
+        ring->weights[peer] = mesh_id_hash(mesh_conf_hash_key(ring->conf), name);
+    }
+    return peer != MESH_NO_PEER;
+}
+
+static void keep_unlisted(mesh_ring *ring, const Mesh__RingNode *router)
+{
+    size_t size = strlen(router->name) + 1;
+    if (ring->n_unlisted < MESH_NODES_MAX && size <= sizeof ring->unlisted->name) {
+        ring->unlisted = mesh_realloc(ring->unlisted, (ring->n_unlisted + 1) * sizeof *ring->unlisted);
+        memcpy(ring->unlisted[ring->n_unlisted].name, router->name, size);
+        ring->unlisted[ring->n_unlisted++].boot = router->boot;
+    }
+}
+
+bool mesh_ring_nodes_added(mesh_ring *ring)
+{
+    size_t before = ring->n_unlisted;
+    ring->n_unlisted = 0;
+    for (size_t i = 0; i < before; i++) {
+        const unlisted router = ring->unlisted[i];
+        if (!add_router(ring, router.name, router.boot)) {
+            ring->unlisted[ring->n_unlisted++] = router;
+        }
+    }
+    find_stores(ring);
+    place_slots(ring);
+    return ring->n_unlisted < before;
+}
+
+bool mesh_ring_has_unlisted(const mesh_ring *ring)
+{
+    return ring->n_unlisted > 0;
+}
+
 mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from)
 {
     if (from->epoch <= ring->epoch) {
@@ -167,13 +219,11 @@ mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from)
         ring->live[i] = false;
         ring->boots[i] = 0;
     }
+    ring->n_unlisted = 0;
     for (size_t i = 0; i < from->n_routers; i++) {
-        mesh_peer peer = mesh_conf_find(ring->conf, from->routers[i]->name);
-        if (peer == MESH_NO_PEER || mesh_conf_node(ring->conf, peer)->role != MESH_ROUTER || ring->live[peer]) {
-            continue;
+        if (!add_router(ring, from->routers[i]->name, from->routers[i]->boot)) {
+            keep_unlisted(ring, from->routers[i]);
         }
-        ring->live[peer] = true;
-        ring->boots[peer] = from->routers[i]->boot;
     }
     ring->epoch = from->epoch;
     ring->level = from->level > ring->level ? from->level : ring->level;
@@ -211,22 +261,29 @@ uint32_t mesh_ring_level(const mesh_ring *ring)
     return ring->level;
 }
 
+static void put_router(const char *name, uint64_t boot, mesh_arena *arena, Mesh__Ring *message)
+{
+    Mesh__RingNode *node = mesh_arena_alloc(arena, sizeof *node);
+    mesh__ring_node__init(node);
+    node->name = mesh_arena_strdup(arena, name);
+    node->boot = boot;
+    message->routers[message->n_routers++] = node;
+}
+
 Mesh__Ring *mesh_ring_message(const mesh_ring *ring, mesh_arena *arena)
 {
     Mesh__Ring *message = mesh_arena_alloc(arena, sizeof *message);
     mesh__ring__init(message);
     message->epoch = ring->epoch;
     message->level = ring->level;
-    message->routers = mesh_arena_alloc(arena, ring->n_live * sizeof *message->routers);
+    message->routers = mesh_arena_alloc(arena, (ring->n_live + ring->n_unlisted) * sizeof *message->routers);
     for (size_t i = 0; i < mesh_conf_nodes(ring->conf); i++) {
-        if (!ring->live[i]) {
-            continue;
+        if (ring->live[i]) {
+            put_router(mesh_conf_node(ring->conf, (mesh_peer)i)->name, ring->boots[i], arena, message);
         }
-        Mesh__RingNode *node = mesh_arena_alloc(arena, sizeof *node);
-        mesh__ring_node__init(node);
-        node->name = mesh_arena_strdup(arena, mesh_conf_node(ring->conf, (mesh_peer)i)->name);
-        node->boot = ring->boots[i];
-        message->routers[message->n_routers++] = node;
+    }
+    for (size_t i = 0; i < ring->n_unlisted; i++) {
+        put_router(ring->unlisted[i].name, ring->unlisted[i].boot, arena, message);
     }
     put_map(ring->shard, arena, message);
     return message;

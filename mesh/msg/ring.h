@@ -18,10 +18,14 @@ typedef struct mesh_ring mesh_ring;
 mesh_ring *mesh_ring_new(const mesh_conf *conf); /* epoch 0, no routers; conf is borrowed for the ring's life */
 void mesh_ring_destroy(mesh_ring **ring_p);
 
-/* Adopts a newer ring, ignoring routers that are not in the config. On error, nothing changes.
+/* Adopts a newer ring. On error, nothing changes. A router that is not in the config gets no slots, but stays in
+ * mesh_ring_message, because the recipient may know it.
  * Errors: MESH_STALE if its epoch is not higher than the current one; MESH_MALFORMED if the map has an invalid
  * range. */
 MESH_MUST mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from);
+/* Call after nodes were added to the config. Returns true if one of them is in the ring and has now received slots. */
+bool mesh_ring_nodes_added(mesh_ring *ring);
+bool mesh_ring_has_unlisted(const mesh_ring *ring); /* the ring names a router that is not in the config */
 uint64_t mesh_ring_epoch(const mesh_ring *ring);
 /* Returns the cluster level: a feature level (mesh/version.h) that every node supports. It never decreases, and is 0
  * until all nodes have reached level 6. store/leases.h describes how it is determined. */

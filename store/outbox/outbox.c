@@ -250,7 +250,7 @@ static void count(store_outbox *ob, mesh_time now)
     mesh_stats *stats = ob->fsm->stats;
     mesh_stats_set(stats, STORE_M_OUTBOX_ITEMS, ob->backlog);
     mesh_stats_set(stats, STORE_M_OUTBOX_WINDOW, ob->n_open);
-    mesh_stats_set(stats, STORE_M_OUTBOX_AGE_MS, age(store_outbox_oldest(ob, false), now));
+    mesh_stats_set(stats, STORE_M_OUTBOX_AGE_MS, ob->n_open > 0 ? age(store_outbox_oldest(ob, false), now) : 0);
     mesh_stats_set(stats, STORE_M_OUTBOX_ASIDE, ob->n_waiting);
     mesh_stats_set(stats, STORE_M_OUTBOX_ASIDE_AGE_MS, ob->n_waiting > 0 ? age(store_outbox_oldest(ob, true), now) : 0);
 }
@@ -298,10 +298,9 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->fsm = fsm;
     ob->rows = mesh_table_new(fsm->hash_key);
     ob->deliveries = mesh_table_new(fsm->hash_key);
-    ob->n_routers = mesh_conf_nodes(fsm->conf);
-    ob->routers = mesh_alloc(ob->n_routers * sizeof *ob->routers);
+    ob->routers = mesh_alloc(mesh_conf_capacity(fsm->conf) * sizeof *ob->routers);
     ob->slot_route = mesh_alloc(MESH_SLOTS * sizeof *ob->slot_route);
-    ob->split = store_split_new(fsm->ring, ob->n_routers, fsm->eras);
+    ob->split = store_split_new(fsm->ring, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_stall_check = MESH_NEVER;
     /* Derive the first delivery number from the log index. A late response to an earlier leader's delivery then

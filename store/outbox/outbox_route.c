@@ -20,11 +20,6 @@
 
 typedef store_outbox_route route;
 
-static size_t width(const store_outbox *ob)
-{
-    return ob->n_routers + 1;
-}
-
 void store_outbox_route_make(store_outbox *ob, size_t which)
 {
     if (which >= ob->n_routes) {
@@ -38,7 +33,7 @@ void store_outbox_route_make(store_outbox *ob, size_t which)
 
 mesh_peer store_outbox_router_of(const store_outbox *ob, size_t which)
 {
-    return (mesh_peer)(which % width(ob) == 0 ? MESH_NO_PEER : which % width(ob) - 1);
+    return store_split_router(ob->split, which);
 }
 
 bool store_outbox_reachable(const store_outbox *ob, size_t which)
@@ -167,7 +162,7 @@ static void mark_stalled(store_outbox *ob, size_t which)
     store_outbox_rewind(ob, which, STORE_OUTBOX_PROBES);
     if (ob->n_waiting > before) {
         mesh_log(MESH_WARN, "deliveries_aside", "router=%s shard=%zu deliveries=%zu",
-                 mesh_conf_node(ob->fsm->conf, router)->name, which / width(ob), ob->n_waiting - before);
+                 mesh_conf_node(ob->fsm->conf, router)->name, (size_t)store_split_shard(ob->split, which), ob->n_waiting - before);
     }
 }
 
@@ -175,23 +170,24 @@ static void mark_stalled(store_outbox *ob, size_t which)
  * same router has queued items. */
 static bool blocks_other_routes(const store_outbox *ob, size_t which)
 {
-    if (ob->routers[store_outbox_router_of(ob, which)].flight < STORE_OUTBOX_FLIGHT_MAX) {
+    mesh_peer router = store_outbox_router_of(ob, which);
+    if (ob->routers[router].flight < STORE_OUTBOX_FLIGHT_MAX) {
         return false;
     }
-    size_t other = which % width(ob);
-    while (other < ob->n_routes && (other == which || ob->routes[other].n == 0)) {
-        other += width(ob);
+    size_t other = 0;
+    while (other < ob->n_routes && (other == which || ob->routes[other].n == 0 || store_outbox_router_of(ob, other) != router)) {
+        other++;
     }
     return other < ob->n_routes;
 }
 
 static bool some_router_is_full(const store_outbox *ob)
 {
-    size_t i = 0;
-    while (i < ob->n_routers && ob->routers[i].flight < STORE_OUTBOX_FLIGHT_MAX) {
+    size_t i = 0, n = mesh_conf_nodes(ob->fsm->conf);
+    while (i < n && ob->routers[i].flight < STORE_OUTBOX_FLIGHT_MAX) {
         i++;
     }
-    return i < ob->n_routers;
+    return i < n;
 }
 
 void store_outbox_detect_stalls(store_outbox *ob, mesh_time now)

@@ -261,7 +261,7 @@ store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64
     if (n == 0) {
         return NULL;
     }
-    if (route / (ob->n_routers + 1) == ob->fsm->shard && !announces_expiry(ob, chat, seq)) {
+    if (store_split_shard(ob->split, route) == ob->fsm->shard && !announces_expiry(ob, chat, seq)) {
         size_t kept = 0;
         for (size_t i = 0; i < share->n_users && ob->fsm->error == MESH_OK; i++) {
             if (needs_delivery(ob, chat, seq, share->users[i])) {

@@ -66,7 +66,6 @@ struct store_outbox {
     bool started;
     mesh_table *rows;       /* store_outbox_row by index */
     mesh_table *deliveries; /* open deliveries, by item ID and delivery number */
-    size_t n_routers;
     store_outbox_router *routers; /* indexed by peer */
     size_t n_routes;
     store_outbox_route *routes;

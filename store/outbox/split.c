@@ -12,9 +12,16 @@ typedef struct address {
     size_t route;
 } address;
 
+typedef struct route_ends {
+    mesh_peer router;
+    uint32_t shard;
+} route_ends;
+
 struct store_split {
     const mesh_ring *ring;
-    size_t n_peers;
+    route_ends *ends; /* indexed by route */
+    size_t n_ends;
+    uint32_t slot_route[MESH_SLOTS]; /* the route that each slot had when it was last looked up */
     const uint64_t *eras;
     size_t only;
     address *addresses;
@@ -26,11 +33,10 @@ struct store_split {
     size_t n_shares;
 };
 
-store_split *store_split_new(const mesh_ring *ring, size_t n_peers, const uint64_t *eras)
+store_split *store_split_new(const mesh_ring *ring, const uint64_t *eras)
 {
     store_split *split = mesh_alloc(sizeof *split);
     split->ring = ring;
-    split->n_peers = n_peers;
     split->eras = eras;
     return split;
 }
@@ -41,6 +47,7 @@ void store_split_destroy(store_split **split_p)
     if (split != NULL) {
         free(split->addresses);
         free(split->list);
+        free(split->ends);
         free(split->share_of);
         free(split->shares);
         free(split);
@@ -48,14 +55,42 @@ void store_split_destroy(store_split **split_p)
     }
 }
 
-size_t store_split_route(const store_split *split, mesh_peer router, uint32_t shard)
+static bool connects(const store_split *split, size_t route, route_ends ends)
 {
-    return shard * (split->n_peers + 1) + (router == MESH_NO_PEER ? 0 : (size_t)router + 1);
+    return route < split->n_ends && split->ends[route].router == ends.router && split->ends[route].shard == ends.shard;
 }
 
-size_t store_split_route_of(const store_split *split, mesh_slot slot)
+size_t store_split_route(store_split *split, mesh_peer router, uint32_t shard)
 {
-    return store_split_route(split, mesh_ring_router(split->ring, slot), mesh_ring_shard(split->ring, slot));
+    const route_ends ends = { router, shard };
+    size_t route = 0;
+    while (route < split->n_ends && !connects(split, route, ends)) {
+        route++;
+    }
+    if (route == split->n_ends) {
+        split->ends = mesh_realloc(split->ends, ++split->n_ends * sizeof *split->ends);
+        split->ends[route] = ends;
+    }
+    return route;
+}
+
+size_t store_split_route_of(store_split *split, mesh_slot slot)
+{
+    const route_ends ends = { mesh_ring_router(split->ring, slot), mesh_ring_shard(split->ring, slot) };
+    if (!connects(split, split->slot_route[slot], ends)) {
+        split->slot_route[slot] = (uint32_t)store_split_route(split, ends.router, ends.shard);
+    }
+    return split->slot_route[slot];
+}
+
+mesh_peer store_split_router(const store_split *split, size_t route)
+{
+    return split->ends[route].router;
+}
+
+uint32_t store_split_shard(const store_split *split, size_t route)
+{
+    return split->ends[route].shard;
 }
 
 void store_split_begin(store_split *split, size_t only)

@@ -17,13 +17,15 @@ typedef struct store_share { /* the recipients on one route */
 typedef struct store_split store_split;
 
 /* Borrows ring and eras. `eras` is store_fsm.eras: the history ID of each slot's inboxes, or 0 for the shard's own. */
-store_split *store_split_new(const mesh_ring *ring, size_t n_peers, const uint64_t *eras);
+store_split *store_split_new(const mesh_ring *ring, const uint64_t *eras);
 void store_split_destroy(store_split **split_p);
 
-/* Returns the number of the route through router to shard. router is MESH_NO_PEER if no router owns the slot. Route
- * numbers are dense: all routes to shard 0 come first, then those to shard 1, and so on. */
-size_t store_split_route(const store_split *split, mesh_peer router, uint32_t shard);
-size_t store_split_route_of(const store_split *split, mesh_slot slot); /* according to the current ring */
+/* Returns the number of the route through router to shard. router is MESH_NO_PEER if no router owns the slot. Routes
+ * are numbered from 0 in the order of their first use, so that pairs without a slot cost nothing. */
+size_t store_split_route(store_split *split, mesh_peer router, uint32_t shard);
+size_t store_split_route_of(store_split *split, mesh_slot slot); /* according to the current ring */
+mesh_peer store_split_router(const store_split *split, size_t route);
+uint32_t store_split_shard(const store_split *split, size_t route);
 
 #define STORE_SPLIT_ALL SIZE_MAX
 /* starts a new grouping; `only` is the route to keep, or STORE_SPLIT_ALL */

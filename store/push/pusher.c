@@ -374,7 +374,7 @@ void store_pusher_count(const store_pusher *p, mesh_time now)
 {
     const push_user *oldest = TAILQ_FIRST(&p->ready);
     size_t open = 0;
-    for (size_t i = 0; i < p->n_nodes; i++) {
+    for (size_t i = 0; i < mesh_conf_nodes(p->fsm->conf); i++) {
         open += p->nodes[i].n;
     }
     mesh_stats_set(p->fsm->stats, STORE_M_PUSH_OWED, mesh_table_size(p->users));

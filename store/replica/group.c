@@ -16,8 +16,13 @@ store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
     group->conf = conf;
     group->self = self;
     group->lost = lost;
-    group->n = mesh_conf_stores(conf, mesh_conf_node(conf, self)->shard, group->peers);
+    store_group_nodes_added(group);
     return group;
+}
+
+void store_group_nodes_added(store_group *group)
+{
+    group->n = mesh_conf_stores(group->conf, mesh_conf_node(group->conf, group->self)->shard, group->peers);
 }
 
 void store_group_destroy(store_group **group_p)

@@ -32,8 +32,13 @@ store_log_retention *store_log_retention_new(const mesh_conf *conf, mesh_peer se
     store_log_retention *retain = mesh_alloc(sizeof *retain);
     retain->conf = conf;
     retain->self = self;
-    retain->n = mesh_conf_stores(conf, mesh_conf_node(conf, self)->shard, retain->peers);
+    store_log_retention_nodes_added(retain);
     return retain;
+}
+
+void store_log_retention_nodes_added(store_log_retention *retain)
+{
+    retain->n = mesh_conf_stores(retain->conf, mesh_conf_node(retain->conf, retain->self)->shard, retain->peers);
 }
 
 void store_log_retention_destroy(store_log_retention **retain_p)

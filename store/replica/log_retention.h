@@ -32,6 +32,7 @@ typedef struct store_log_retention store_log_retention;
 /* conf is borrowed. */
 store_log_retention *store_log_retention_new(const mesh_conf *conf, mesh_peer self);
 void store_log_retention_destroy(store_log_retention **retain_p);
+void store_log_retention_nodes_added(store_log_retention *retain); /* call after nodes were added to the config */
 
 /* ---- on the lagging replica ---- */
 

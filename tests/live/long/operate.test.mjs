@@ -140,7 +140,7 @@ test('status reports a node that is down, and roll refuses to start', async () =
 
 test('a new router and shard reach all nodes through a rolling restart', async () => {
   const port = cluster.port + 1000 + 20;
-  assert.match(await done('add-router', 'router3', '--endpoint', `tcp://127.0.0.1:${port}`), /parley cluster roll/);
+  assert.match(await done('add-router', 'router3', '--endpoint', `tcp://127.0.0.1:${port}`), /parley cluster reload/);
   assert.match(readFileSync(join(cluster.data, 'cluster.conf'), 'utf8'), /^ {4}router3$/m);
   assert.equal((await operate('add-router', 'router3', '--endpoint', `tcp://127.0.0.1:${port}`)).code, 1);
   await done('add-store', 'store4', '--shard', '1', '--endpoint', `tcp://127.0.0.1:${port + 1}`);

@@ -35,6 +35,34 @@ TEST(ten_thousand_messages_arrive_in_order)
     stop(&router);
 }
 
+TEST(an_idle_link_stays_up_with_one_ping_and_one_pong_per_interval)
+{
+    static node edge, router;
+    pair(&edge, &router);
+    mesh_time now = now_of(&edge);
+    uint64_t pings = 0, pongs = 0;
+    for (int step = -20; step < 200; step++) { /* 20 intervals, after two in which the link settles */
+        pings = step == 0 ? mesh_stats_get(edge.link->stats, LINK_STAT_FRAMES_OUT) : pings;
+        pongs = step == 0 ? mesh_stats_get(router.link->stats, LINK_STAT_FRAMES_OUT) : pongs;
+        now.mono += LINK_PING_MS / 10;
+        for (int side = 0; side < 3; side++) {
+            mesh_link *from = side % 2 ? router.link : edge.link, *to = side % 2 ? edge.link : router.link;
+            mesh_link_tick(from, now);
+            mesh_ms give_up = mesh_clock_now().mono + 200;
+            uint64_t sent = mesh_stats_get(from->stats, LINK_STAT_FRAMES_OUT);
+            do {
+                (void)mesh_link_receive(to, now);
+            } while (mesh_stats_get(to->stats, LINK_STAT_FRAMES_IN) < sent && mesh_clock_now().mono < give_up &&
+                     poll(NULL, 0, 1) == 0);
+        }
+    }
+    assert_in_range(mesh_stats_get(edge.link->stats, LINK_STAT_FRAMES_OUT) - pings, 19, 24);
+    assert_in_range(mesh_stats_get(router.link->stats, LINK_STAT_FRAMES_OUT) - pongs, 19, 24);
+    assert_int_equal(edge.downs + router.downs, 0);
+    stop(&edge);
+    stop(&router);
+}
+
 TEST(a_full_queue_takes_the_peer_down)
 {
     static node edge, router;

@@ -272,7 +272,7 @@ TEST(each_share_has_one_router_and_one_shard)
     mesh_ring *ring = mesh_ring_new(conf);
     mesh_arena *arena = mesh_arena_new();
     const uint64_t eras[MESH_SLOTS] = { 0 };
-    store_split *split = store_split_new(ring, mesh_conf_nodes(conf), eras);
+    store_split *split = store_split_new(ring, eras);
     char users[100][24];
     for (int round = 0; round < 2; round++) { /* round 0 has no ring: no router, shard 0 */
         size_t n;

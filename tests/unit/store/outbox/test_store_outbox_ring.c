@@ -12,7 +12,7 @@ static size_t backlog_to(const post *p, size_t shard)
     const store_outbox *ob = p->r->core->outbox;
     size_t n = 0;
     for (size_t i = 0; i < ob->n_routes; i++) {
-        n += i / (ob->n_routers + 1) == shard ? ob->routes[i].n + ob->routes[i].n_open : 0;
+        n += store_split_shard(ob->split, i) == shard ? ob->routes[i].n + ob->routes[i].n_open : 0;
     }
     return n;
 }
