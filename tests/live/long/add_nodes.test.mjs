@@ -20,7 +20,7 @@ class CountingClient extends Client {
   }
 
   message(event) {
-    if (event.from !== this.user && event.body?.startsWith('load')) received++;
+    if (event.sender !== this.user && event.body?.startsWith('load')) received++;
     super.message(event);
   }
 }

@@ -13,6 +13,7 @@ static mesh_conf *conf_of(const char *nodes)
 {
     mesh_conf *conf = mesh_conf_new();
     mesh_node_conf node = { 0 };
+    assert_int_equal(mesh_conf_set(conf, "edge.token_key_file", "token.key"), MESH_OK);
     for (int n; sscanf(nodes, "%32s%n", node.name, &n) == 1; nodes += n) {
         node.role = (mesh_role)strcspn("erso", (char[]){ node.name[0], 0 });
         node.shard = node.role == MESH_STORE ? (uint32_t)(node.name[1] - '0') : 0;

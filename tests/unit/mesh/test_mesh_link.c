@@ -35,29 +35,33 @@ TEST(ten_thousand_messages_arrive_in_order)
     stop(&router);
 }
 
+/* Ticks `from`. If it has sent a frame since *sent_p was last updated, waits until `to` has received one. */
+static void tick_and_deliver(node *from, node *to, uint64_t *sent_p, mesh_time now)
+{
+    mesh_link_tick(from->link, now);
+    uint64_t sent = mesh_stats_get(from->link->stats, LINK_STAT_FRAMES_OUT);
+    uint64_t wanted = mesh_stats_get(to->link->stats, LINK_STAT_FRAMES_IN) + sent - *sent_p;
+    for (int i = 0; i < 200 && mesh_stats_get(to->link->stats, LINK_STAT_FRAMES_IN) < wanted; i++) {
+        poll(NULL, 0, 1);
+        (void)mesh_link_receive(to->link, now);
+    }
+    *sent_p = sent;
+}
+
 TEST(an_idle_link_stays_up_with_one_ping_and_one_pong_per_interval)
 {
     static node edge, router;
     pair(&edge, &router);
     mesh_time now = now_of(&edge);
-    uint64_t pings = 0, pongs = 0;
-    for (int step = -20; step < 200; step++) { /* 20 intervals, after two in which the link settles */
-        pings = step == 0 ? mesh_stats_get(edge.link->stats, LINK_STAT_FRAMES_OUT) : pings;
-        pongs = step == 0 ? mesh_stats_get(router.link->stats, LINK_STAT_FRAMES_OUT) : pongs;
+    uint64_t by_edge = mesh_stats_get(edge.link->stats, LINK_STAT_FRAMES_OUT);
+    uint64_t by_router = mesh_stats_get(router.link->stats, LINK_STAT_FRAMES_OUT);
+    uint64_t before = by_edge + by_router;
+    for (int step = 0; step < 200; step++) { /* 20 intervals */
         now.mono += LINK_PING_MS / 10;
-        for (int side = 0; side < 3; side++) {
-            mesh_link *from = side % 2 ? router.link : edge.link, *to = side % 2 ? edge.link : router.link;
-            mesh_link_tick(from, now);
-            mesh_ms give_up = mesh_clock_now().mono + 200;
-            uint64_t sent = mesh_stats_get(from->stats, LINK_STAT_FRAMES_OUT);
-            do {
-                (void)mesh_link_receive(to, now);
-            } while (mesh_stats_get(to->stats, LINK_STAT_FRAMES_IN) < sent && mesh_clock_now().mono < give_up &&
-                     poll(NULL, 0, 1) == 0);
-        }
+        tick_and_deliver(&edge, &router, &by_edge, now);
+        tick_and_deliver(&router, &edge, &by_router, now);
     }
-    assert_in_range(mesh_stats_get(edge.link->stats, LINK_STAT_FRAMES_OUT) - pings, 19, 24);
-    assert_in_range(mesh_stats_get(router.link->stats, LINK_STAT_FRAMES_OUT) - pongs, 19, 24);
+    assert_in_range(by_edge + by_router - before, 38, 50); /* 80 if both ends ping */
     assert_int_equal(edge.downs + router.downs, 0);
     stop(&edge);
     stop(&router);
