@@ -26,7 +26,7 @@ void store_outbox_route_make(store_outbox *ob, size_t which)
         size_t n = which + 1;
         ob->routes = mesh_realloc(ob->routes, n * sizeof *ob->routes);
         for (; ob->n_routes < n; ob->n_routes++) {
-            ob->routes[ob->n_routes] = (route){ .limit = STORE_OUTBOX_START };
+            ob->routes[ob->n_routes] = (route){ .limit = STORE_OUTBOX_OPEN_MAX };
         }
     }
 }

@@ -115,7 +115,7 @@ TEST(small_replicated_cluster_survives_the_loss_of_a_machine)
 TEST(output_shows_the_arithmetic_and_warns_of_limits)
 {
     assert_true(prints("--users 50e6", "50M users x 25% = 12.5M"));
-    assert_true(prints("--users 50e6", "a cluster can have at most"));
+    assert_true(prints("--users 50e6 --days 1825", "a cluster can have at most"));
     assert_true(prints("--users 50e6 --shard-gb 10", "more shards than the 4096 slots"));
     assert_true(prints("--users 50e6 --shard-gb 100", "each router needs"));
     assert_true(prints("--users 1e6 --edges 1", "number of edges is too small"));

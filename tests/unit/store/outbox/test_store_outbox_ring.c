@@ -123,8 +123,8 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
     post_remote_messages(p, 400);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 2300);
     move(p, who);
-    /* After move(), one batch of the backlog remains to be scanned for the moved user's deliveries. */
-    assert_int_equal(post_run_due_turns(p), 1);
+    /* After move(), two batches of the backlog remain to be scanned for the moved user's deliveries. */
+    assert_int_equal(post_run_due_turns(p), 2);
     post_work(p);
     assert_int_equal(p->confirmed[0], p->said[USERS + who]);
     post_assert_whole(p, p->there[who], p->said[USERS + who]);
