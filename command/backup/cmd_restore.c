@@ -218,6 +218,9 @@ static void print_counts(const restore_job *r, const store_restore_counts *count
                " of these chats removed from a user's list; %" PRIu64 " entries queued for redelivery\n",
                counts->rewound, counts->chats_removed, counts->redelivered);
     }
+    if (cmd_data_exists(r->data, "hosts")) {
+        printf("the bundles in %s/hosts are outdated; run `parley bundle` before you install them\n", r->data);
+    }
     printf("restore done: %" PRIu64 " rows, %zu shards in %s; start the cluster\n", counts->rows, r->backup->n_shards,
            r->data);
 }

@@ -211,7 +211,8 @@ test('a restore into an empty directory gives the same service', async () => {
   assert.equal((await post('send', apiKey, { to: 'bob', client_msg_id: '2', body: 'by key' })).status, 200);
   const link = await post('download', account, { chat, seq: 1, ref: attachment.ref });
   assert.ok(upload.equals(Buffer.from(await (await fetch(url(link.url))).arrayBuffer())));
-  assert.equal((await post('send', account, { to: 'cat', client_msg_id: '3', body: 'wake up' })).status, 200);
+  const pushed = run(parley, ['push', 'test', '--user', 'cat', '--data', cluster.data], { stdio: 'ignore' });
+  assert.equal((await pushed.ended).code, 0);
   await until('the pending event arrives', () => webhook.texts.includes('pending'));
   await until('the phone is notified', () => gateway.requests.some(({ path }) => path.endsWith('/ca71')));
   await Promise.all(cluster.names().map((name) => cluster.kill(name)));
@@ -227,6 +228,15 @@ test('a config from parley init keeps its nodes and gets the settings, webhooks 
   for (const name of ['token.key', 'api.keys', 'hook.key']) assert.equal(read(data, name), read(cluster.data, name));
   assert.equal(read(data, 'token.key.before-restore'), own);
   succeeds('config', 'check', join(data, 'cluster.conf'));
+});
+
+test('the bundles of a restored cluster have the restored secrets', () => {
+  const data = at('hosts');
+  succeeds('init', '--data', data, '--shards', '2', '--hosts', '127.0.0.1,127.0.0.2,127.0.0.3');
+  assert.match(succeeds('restore', at('whole'), '--data', data), /run `parley bundle`/);
+  succeeds('bundle', '--data', data);
+  for (const name of ['token.key', 'api.keys', 'hook.key', 'push.apns_key_file'])
+    assert.equal(read(data, 'hosts', '127.0.0.1', name), read(cluster.data, name));
 });
 
 test("the cluster's own files are newer than the backup and are kept", () => {
