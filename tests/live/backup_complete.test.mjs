@@ -51,7 +51,8 @@ async function post(type, token, fields) {
 }
 async function start() {
   for (const name of cluster.names()) cluster.start(name);
-  await cluster.wait();
+  await cluster.wait(); // tests only one shard
+  await until('every shard serves', () => command('cluster', 'status', '--data', cluster.data).status === 0);
 }
 
 async function onWebhook(request, response) {
