@@ -98,6 +98,7 @@ test('a missing empty log file stops neither the store nor salvage', async () =>
 // log's size before those messages, and bob's cursor after them.
 async function stopWithUnappliedEntries() {
   const old = join(server.data, 'old');
+  await catchUp(); // without a known device, bob would get a resync in any case
   await server.kill('SIGTERM');
   const size = statSync(newestLog()).size;
   cpSync(store, old, { recursive: true, filter: (file) => !file.endsWith('.raft') });
