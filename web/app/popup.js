@@ -33,15 +33,17 @@ function place(popup, at) {
   const { width, height } = popup.getBoundingClientRect();
   const top = at.bottom + GAP + height <= innerHeight ? at.bottom + GAP : at.top - GAP - height;
   popup.style.top = `${Math.max(GAP, Math.min(top, innerHeight - height - GAP))}px`;
-  const left = direction === 'rtl' ? at.left : at.right - width; // open towards the center of the page
+  // Open from an element towards the center of the page, and from the mouse pointer in the reading direction.
+  const left = (direction === 'rtl') === at.width > 0 ? at.left : at.right - width;
   popup.style.left = `${Math.max(GAP, Math.min(left, innerWidth - width - GAP))}px`;
 }
 
 /**
+ * Shows any content in the popup. `inside` is rendered again whenever the model changes.
  * @param {Options} options
  * @param {import('./types.js').View} inside
  */
-function open({ at, title, byFinger = false }, inside) {
+export function openPopup({ at, point, title, byFinger = false }, inside) {
   const popup = $('popup');
   popup.close();
   content = () => nothing;
@@ -49,9 +51,11 @@ function open({ at, title, byFinger = false }, inside) {
   content = () => html`${title ? html`<h2>${title}</h2>` : nothing}${inside()}`;
   draw();
   popup.setAttribute('aria-label', title ?? t.menu);
+  for (const name of ['role', 'aria-describedby', 'style']) popup.removeAttribute(name);
+  popup.classList.toggle('centered', !at);
   awaitsPress = byFinger;
   popup.showModal();
-  place(popup, at.getBoundingClientRect());
+  if (at) place(popup, point ? new DOMRect(point.x, point.y) : at.getBoundingClientRect());
   model.changed(); // Re-render, to subscribe to the presence of any users that the popup shows.
 }
 
@@ -103,7 +107,7 @@ export function openMenu(options, items, first = []) {
     draw();
   };
   const found = () => (text.trim() ? all.filter(({ label }) => matchesQuery(label, text)) : all);
-  open(
+  openPopup(
     options,
     () =>
       html`${isLong ? searchBox(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
@@ -119,10 +123,27 @@ export function openMenu(options, items, first = []) {
  * @param {unknown[]} lines Strings or templates.
  */
 export function openList(options, lines) {
-  open(
+  openPopup(
     options,
     () => html`<ul class="lines" tabindex="0">${lines.map((line) => html`<li dir="auto">${line}</li>`)}</ul>`,
   );
+}
+
+/**
+ * Asks for confirmation, in the middle of the window. Cancel has the focus if the action is destructive.
+ * @param {import('./types.js').Confirmation} question
+ * @param {Callback} run Called only if the user confirms.
+ */
+export function openConfirm({ title, text, action, isDanger = false }, run) {
+  openPopup(
+    { title },
+    () => html`<div class="confirm">${text ? html`<p id="confirm-text" dir="auto">${text}</p>` : nothing}<div class="actions">
+    <button id="confirm-no" class="plain" type="button" @click=${() => $('popup').close()}>${t.cancel}</button>
+    <button id="confirm-yes" class=${isDanger ? 'danger' : ''} type="button" @click=${closeAnd(run)}>${action}</button></div></div>`,
+  );
+  $('popup').setAttribute('role', 'alertdialog');
+  if (text) $('popup').setAttribute('aria-describedby', 'confirm-text');
+  $(isDanger ? 'confirm-no' : 'confirm-yes').focus();
 }
 
 /**
@@ -136,7 +157,7 @@ export function openPrompt(options, { label, action, max, value = '', isId = fal
     e.preventDefault();
     closeAnd(() => run(promptInput().value))();
   };
-  open(
+  openPopup(
     options,
     () => html`<form class="question" @submit=${submit}>
     ${note()}<input aria-label=${label} placeholder=${label} @input=${limitTo(max)} autocomplete="off" autocapitalize=${isId ? 'none' : nothing} value=${value}>
@@ -169,7 +190,7 @@ export function openPasswordPrompt(options, fields, { action, isDanger = false, 
     isBusy = false;
     draw();
   };
-  open(
+  openPopup(
     options,
     () => html`<form class="question" @submit=${submit}>
     <input name="username" autocomplete="username" value=${model.me} readonly hidden>

@@ -76,9 +76,21 @@ export interface PostingRestriction {
 // ---- popups ----
 
 export interface PopupOptions {
-  at: Element;
+  /** The anchor. Without one, the popup is centered. */
+  at?: Element;
+  /** The position of a right click. It takes precedence over the anchor's position. */
+  point?: { x: number; y: number };
   title?: string;
   byFinger?: boolean;
+}
+export interface Confirmation {
+  /** The question. */
+  title: string;
+  /** The consequences. */
+  text?: string;
+  /** The label of the button that confirms. */
+  action: string;
+  isDanger?: boolean;
 }
 export interface MenuItem {
   label: string;
