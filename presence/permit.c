@@ -13,7 +13,8 @@
 
 struct presence_permits {
     const mesh_hash_key *key;
-    uint64_t entries[]; /* PRESENCE_PERMITS entries; each set is ordered most recently used first */
+    size_t sets;
+    uint64_t entries[]; /* WAYS entries per set; each set is ordered most recently used first */
 };
 
 typedef struct cache_set {
@@ -21,9 +22,11 @@ typedef struct cache_set {
     uint64_t *entries;
 } cache_set;
 
-presence_permits *presence_permit_new(const mesh_hash_key *key)
+presence_permits *presence_permit_new(const mesh_hash_key *key, size_t mib)
 {
-    presence_permits *permits = mesh_alloc(sizeof *permits + PRESENCE_PERMITS * sizeof *permits->entries);
+    size_t bytes = mib * 1024 * 1024;
+    presence_permits *permits = mesh_alloc(sizeof *permits + bytes);
+    permits->sets = bytes / (WAYS * sizeof *permits->entries);
     permits->key = key;
     return permits;
 }
@@ -47,7 +50,7 @@ static cache_set set_of(presence_permits *permits, uint64_t version, const char 
     memcpy(pair + sizeof version, &period, sizeof period);
     memcpy(pair + 2 * sizeof version, watcher, size);
     crypto_shorthash_siphashx24((uint8_t *)hash, pair, 2 * sizeof version + size, permits->key->bytes);
-    return (cache_set){ hash[0] & ~(uint64_t)MAY, permits->entries + hash[1] % (PRESENCE_PERMITS / WAYS) * WAYS };
+    return (cache_set){ hash[0] & ~(uint64_t)MAY, permits->entries + hash[1] % permits->sets * WAYS };
 }
 
 static uint64_t period_of(mesh_ms now)

@@ -14,14 +14,14 @@
 #include "mesh/clock.h"
 #include "mesh/id.h"
 
-#define PRESENCE_PERMITS (8u * 1024 * 1024) /* cache size in 8-byte entries; memory is used on demand */
 #define PRESENCE_DENIAL_TTL_MS 60000
 
 enum { PRESENCE_MAY_ONLINE = 1, PRESENCE_MAY_LAST_SEEN = 2, PRESENCE_MAY_ALL = 3 }; /* as in Permits.may */
 
 typedef struct presence_permits presence_permits;
 
-presence_permits *presence_permit_new(const mesh_hash_key *key); /* key is borrowed */
+/* Creates a cache of `mib` MiB, at least 1. An entry takes 8 bytes, and memory is used on demand. key is borrowed. */
+presence_permits *presence_permit_new(const mesh_hash_key *key, size_t mib);
 void presence_permit_destroy(presence_permits **permits_p);
 void presence_permit_put(presence_permits *permits, uint64_t version, const char *watcher, unsigned may, mesh_ms now);
 /* Looks up a cached result. Returns false on a miss; the caller must then query the store. */

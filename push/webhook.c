@@ -111,7 +111,7 @@ mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
     }
     const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &hooks->allow,
-                                  .connections = PUSH_HOOKS_CONNECTIONS,
+                                  .connections = (unsigned)mesh_conf_int(conf, "push.webhook_concurrency"),
                                   .plain = true };
     hooks->conf = conf;
     hooks->out = out;

@@ -18,10 +18,12 @@ struct router_hints {
     struct edge {
         uint64_t number; /* number of the last frame */
         uint64_t first;  /* number of the first frame that was sent after the edge's link came up */
+        uint64_t epoch;  /* ring epoch of the last frame */
         mesh_ms sent_at;
         frame *frame;    /* the frame being built; NULL if there are no updates to send yet */
         unsigned frames; /* number of full frames already sent in this publishing interval */
     } * edges;           /* indexed by peer */
+    uint64_t owned_since[MESH_SLOTS]; /* epoch in which this router last gained the slot; 0 if it is not the owner */
     mesh_ms tick_ms, next_tick;
     mesh_ms planned; /* when router_hints_turn is expected to run next */
     bool late;       /* the event loop ran late since updates were last published, a sign of overload */
@@ -52,6 +54,19 @@ void router_hints_edge_up(router_core *core, mesh_peer edge)
 void router_hints_skip(router_core *core, mesh_peer edge)
 {
     core->hints->edges[edge].number++;
+}
+
+void router_hints_ring(router_core *core)
+{
+    bool member = mesh_ring_boot(core->ring, core->self) == core->boot;
+    for (mesh_slot i = 0; i < MESH_SLOTS; i++) {
+        uint64_t *since = &core->hints->owned_since[i];
+        if (!member || mesh_ring_router(core->ring, i) != core->self) {
+            *since = 0;
+        } else if (*since == 0) {
+            *since = mesh_ring_epoch(core->ring);
+        }
+    }
 }
 
 /* ---- typing indicators ---- */
@@ -125,6 +140,18 @@ static frame *frame_of(const mesh_turn *turn, router_core *core, mesh_peer edge)
     return e->frame;
 }
 
+/* Returns the bitmap of the slots that this router has gained after `epoch`. */
+static ProtobufCBinaryData slots_gained(const mesh_turn *turn, const router_hints *hints, uint64_t epoch)
+{
+    uint8_t *bits = mesh_arena_alloc(turn->arena, MESH_SLOTS / 8);
+    for (size_t i = 0; i < MESH_SLOTS; i++) {
+        if (hints->owned_since[i] > epoch) {
+            bits[i / 8] |= (uint8_t)(1u << i % 8);
+        }
+    }
+    return (ProtobufCBinaryData){ MESH_SLOTS / 8, bits };
+}
+
 static void send_frame(const mesh_turn *turn, router_core *core, mesh_peer edge)
 {
     struct edge *e = &core->hints->edges[edge];
@@ -134,6 +161,10 @@ static void send_frame(const mesh_turn *turn, router_core *core, mesh_peer edge)
     to_edge->number = ++e->number;
     to_edge->first = e->first;
     to_edge->epoch = mesh_ring_epoch(core->ring);
+    if (to_edge->epoch != e->epoch && e->number > 1) {
+        to_edge->gained_slots = slots_gained(turn, core->hints, e->epoch);
+    }
+    e->epoch = to_edge->epoch;
     MESH_MSG(msg, HINTS, hints, to_edge);
     mesh_out_put(turn->out, edge, &msg);
     mesh_stats_add(core->stats, ROUTER_STAT_HINTS, 1);

@@ -7,6 +7,7 @@
 #include "router/lease.h"
 
 #include "router/focus.h"
+#include "router/hints.h"
 #include "router/presence.h"
 #include "router/retry.h"
 #include "router/session.h"
@@ -71,6 +72,7 @@ void router_lease_follow_ring(const mesh_turn *turn, router_core *core)
     close_moved(turn, core);
     router_focus_ring(core);
     router_presence_ring(core);
+    router_hints_ring(core);
     router_retry_ring(turn, core);
     router_state_feed_mark_loss_all(core, turn->now);
 }

@@ -20,7 +20,7 @@ void router_presence_new(router_core *core, mesh_time now)
     struct router_presence *presence = mesh_alloc(sizeof *presence);
     const mesh_hash_key *key = mesh_conf_hash_key(core->conf);
     presence->core = presence_core_new(key, mesh_conf_int(core->conf, "router.away_s") * 1000, now.mono);
-    presence->permits = presence_permit_new(key);
+    presence->permits = presence_permit_new(key, (size_t)mesh_conf_int(core->conf, "router.presence_cache_mib"));
     presence->last_version = core->boot;
     presence->of_edge = mesh_alloc(mesh_conf_capacity(core->conf) * sizeof *presence->of_edge);
     presence->templates = mesh_alloc(mesh_conf_capacity(core->conf) * sizeof *presence->templates);

@@ -25,7 +25,7 @@
 /* Number of hash chains that the cleanup scan visits per event loop iteration. The scan runs after an edge goes down
  * or the ring changes. */
 #define ROUTER_PRESENCE_SWEEP 4000
-#define ROUTER_LAST_SEEN_PER_S 1000 /* last-seen writes per second across all routers; the rest wait */
+#define ROUTER_LAST_SEEN_PER_S 1000 /* last-seen writes per second and shard, across all routers; the rest wait */
 
 typedef struct router_subscription { /* one edge's subscription to a user; packed to save memory */
     uint16_t edge : 10;

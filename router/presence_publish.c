@@ -242,11 +242,12 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
 }
 
 /* Writes the last-seen times of users who went offline. Runs every WRITE_MS, and writes at most this router's share of
- * the cluster-wide limit ROUTER_LAST_SEEN_PER_S. */
+ * ROUTER_LAST_SEEN_PER_S for each shard. Users are hashed to shards, so the writes spread evenly. */
 static void write_last_seen_batch(const mesh_turn *turn, router_core *core)
 {
     presence_core *people = core->presence->core;
-    size_t share = mesh_max(ROUTER_LAST_SEEN_PER_S * WRITE_MS / 1000 / routers_of(core), 1);
+    size_t per_s = ROUTER_LAST_SEEN_PER_S * mesh_conf_shards(core->conf);
+    size_t share = mesh_max(per_s * WRITE_MS / 1000 / routers_of(core), 1);
     presence_user *user;
     for (size_t n = 0; n < share && (user = presence_core_take_left(people)) != NULL; n++) {
         if (user->state == PRESENCE_OFFLINE && user->disconnected_at != PRESENCE_LONG_AGO &&

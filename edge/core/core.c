@@ -72,6 +72,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->callers = mesh_table_new(NULL);
     core->user_rates = mesh_table_new(mesh_conf_hash_key(conf->conf));
     core->load_shed = edge_load_shed_new(mesh_conf_shard_capacity(conf->conf));
+    edge_load_shed_count_edges(core->load_shed, conf->conf);
     core->hint_sources = edge_hint_source_new(conf->conf);
     core->last_corr = mesh_rand_next(&core->rand);
     core->on_close = edge_session_cleanup_closed;

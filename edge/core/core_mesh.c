@@ -55,6 +55,7 @@ void edge_core_nodes_added(edge_core *core, mesh_time now, mesh_out *out)
     const mesh_turn turn = { now, out, core->arena };
     mesh_arena_reset(core->arena);
     edge_discovery_nodes_added(core);
+    edge_load_shed_count_edges(core->load_shed, core->conf);
     if (mesh_ring_nodes_added(core->ring)) {
         follow_ring(&turn, core);
     }

@@ -22,6 +22,7 @@ typedef struct shard {
 
 struct edge_load_shed {
     size_t n;
+    size_t minimum; /* lower bound of each shard's limit */
     shard shards[];
 };
 
@@ -30,6 +31,7 @@ edge_load_shed *edge_load_shed_new(size_t shards)
     size_t n = mesh_max(shards, 1);
     edge_load_shed *shed = mesh_alloc(sizeof *shed + n * sizeof *shed->shards);
     shed->n = n;
+    shed->minimum = EDGE_LOAD_SHED_MIN;
     return shed;
 }
 
@@ -37,6 +39,16 @@ void edge_load_shed_destroy(edge_load_shed **shed_p)
 {
     free(*shed_p);
     *shed_p = NULL;
+}
+
+void edge_load_shed_count_edges(edge_load_shed *shed, const mesh_conf *conf)
+{
+    size_t edges = 0;
+    for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
+        edges += mesh_conf_node(conf, (mesh_peer)i)->role == MESH_EDGE;
+    }
+    size_t share = EDGE_LOAD_SHED_MIN_TOTAL / mesh_max(edges, 1);
+    shed->minimum = mesh_max(mesh_min(share, EDGE_LOAD_SHED_MIN), 1);
 }
 
 /* Returns the state of a shard. A shard number beyond the configured range maps to the last shard. */
@@ -62,7 +74,7 @@ bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, mesh_ms now)
     shard *s = get(shed, number, now);
     s->heard_at = s->open == 0 ? now : s->heard_at;
     bool slow = s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW;
-    if (slow && s->open >= mesh_max(mesh_max(s->served, s->served_before), EDGE_LOAD_SHED_MIN)) {
+    if (slow && s->open >= mesh_max(mesh_max(s->served, s->served_before), shed->minimum)) {
         return false;
     }
     s->open++;

@@ -15,16 +15,22 @@
 #include <stdint.h>
 
 #include "mesh/clock.h"
+#include "mesh/conf/conf.h"
 
 #define EDGE_LOAD_SHED_MS 300   /* target for the maximum queueing delay */
 #define EDGE_LOAD_SHED_SLOW 250 /* a response slower than this many ms indicates queueing */
-#define EDGE_LOAD_SHED_MIN 128  /* the limit on requests in flight per shard is never lower than this */
-#define EDGE_BUSY_MS 500        /* mean retry delay for FAULT_BUSY, with 50% jitter */
+#define EDGE_LOAD_SHED_MIN 128  /* lower bound of an edge's limit on requests in flight per shard */
+/* Maximum sum of the lower bounds of all edges. With many edges, each gets an equal share instead of
+ * EDGE_LOAD_SHED_MIN. Otherwise the lower bounds alone would queue seconds of work at a shard. */
+#define EDGE_LOAD_SHED_MIN_TOTAL 1024
+#define EDGE_BUSY_MS 500 /* mean retry delay for FAULT_BUSY, with 50% jitter */
 
 typedef struct edge_load_shed edge_load_shed;
 
 edge_load_shed *edge_load_shed_new(size_t shards);
 void edge_load_shed_destroy(edge_load_shed **shed_p);
+/* Sets this edge's share of EDGE_LOAD_SHED_MIN_TOTAL. Call it at startup and whenever the node list changes. */
+void edge_load_shed_count_edges(edge_load_shed *shed, const mesh_conf *conf);
 /* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. */
 bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Returns true if requests to the shard are queueing. This happens before edge_load_shed_open rejects any. */

@@ -171,7 +171,7 @@ void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, con
         edge_watch_missed(core, from);
         schedule_resubscribe(turn, source);
     } else if (!first && hints->epoch != source->epoch) {
-        edge_watch_missed(core, from);
+        edge_watch_gained(core, from, (mesh_slice){ hints->gained_slots.data, hints->gained_slots.len });
         schedule_resubscribe(turn, source);
     }
     source->number = hints->number;

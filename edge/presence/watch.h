@@ -4,8 +4,8 @@
  *
  * For each subscription, the router reports the permissions: which parts of the presence the subscriber may see.
  * When a list has new users, the edge sends one batch of subscriptions per router. If a router may have lost
- * subscriptions, or the edge may have missed updates, the edge subscribes to all users again. That work is spread
- * over one second, and clients keep showing the last values in the meantime.
+ * subscriptions, or the edge may have missed updates, the edge subscribes to the affected users again. That work is
+ * spread over one second, and clients keep showing the last values in the meantime.
  *
  * A downgrade tells the router to send less of a user's presence, or none. The edge sends one when the user has no
  * subscribers left on this edge, or when the remaining subscribers may see less than before. */
@@ -108,6 +108,7 @@ typedef struct edge_watches { /* all presence subscriptions; one per edge core, 
     edge_watch_place *lists; /* all watch lists, indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
+    bool invalidated; /* a slot with watched users has begun a new round since the last edge_watch_resubscribe */
     struct edge_watch_list subscribe_queue; /* lists to send to routers */
     struct edge_watch_list notify_queue;    /* lists with updates for their client */
     size_t n_subscribe, n_notify, per_tick;
@@ -158,6 +159,9 @@ void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to
 void edge_watch_update_routers(edge_core *core);
 /* Invalidates the permissions that this router has reported. Called when one of its frames was lost. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
+/* Invalidates the permissions in the slots that this router has gained, given as Hints.gained_slots. Without a valid
+ * bitmap, it invalidates all of the router's slots. */
+void edge_watch_gained(edge_core *core, mesh_peer router, mesh_slice gained);
 /* renews all subscriptions whose permissions were invalidated */
 void edge_watch_resubscribe(edge_core *core);
 bool edge_watch_uses(const edge_core *core, mesh_peer router); /* whether this router owns a watched user */

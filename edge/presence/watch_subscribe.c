@@ -239,8 +239,9 @@ bool edge_watch_is_used(const edge_core *core)
     return core->watches->users != NULL && presence_index_size(core->watches->users) > 0;
 }
 
-static void next_round(edge_watch_slot *slot)
+static void next_round(edge_watches *all, edge_watch_slot *slot)
 {
+    all->invalidated = all->invalidated || slot->n_users > 0;
     slot->round = slot->round == UINT16_MAX ? 1 : (uint16_t)(slot->round + 1);
 }
 
@@ -248,7 +249,20 @@ void edge_watch_missed(edge_core *core, mesh_peer router)
 {
     for (size_t i = 0; core->watches->slots != NULL && i < MESH_SLOTS; i++) {
         if (core->watches->slots[i].router == router) {
-            next_round(&core->watches->slots[i]);
+            next_round(core->watches, &core->watches->slots[i]);
+        }
+    }
+}
+
+void edge_watch_gained(edge_core *core, mesh_peer router, mesh_slice gained)
+{
+    if (gained.size != MESH_SLOTS / 8) {
+        edge_watch_missed(core, router);
+        return;
+    }
+    for (size_t i = 0; core->watches->slots != NULL && i < MESH_SLOTS; i++) {
+        if (core->watches->slots[i].router == router && (gained.data[i / 8] & 1u << i % 8) != 0) {
+            next_round(core->watches, &core->watches->slots[i]);
         }
     }
 }
@@ -256,9 +270,10 @@ void edge_watch_missed(edge_core *core, mesh_peer router)
 void edge_watch_resubscribe(edge_core *core)
 {
     edge_watches *all = core->watches;
-    if (!edge_watch_is_used(core)) {
+    if (!all->invalidated) {
         return;
     }
+    all->invalidated = false;
     for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
         if (s->watch != NULL) {
             s->watch->resend_all = true;
@@ -278,7 +293,7 @@ void edge_watch_update_routers(edge_core *core)
         owner = owner != MESH_NO_PEER && core->up[owner] ? owner : MESH_NO_PEER;
         if (owner != slot->router) {
             slot->router = owner;
-            next_round(slot);
+            next_round(core->watches, slot);
             changed = true;
         }
     }

@@ -170,6 +170,8 @@ static const mesh_setting settings[] = {
     INT("router.ttl_ms", "5000", 100, 60000,
         "Request timeout at the router, in milliseconds. A request that times out fails with `unavailable`."),
     INT("router.away_s", "600", 10, 3600, "Idle time on all devices after which a user is shown as away, in seconds."),
+    INT("router.presence_cache_mib", "64", 1, 16384,
+        "Size of a router's cache of who may see whose presence, in MiB. Each pair of users takes 8 bytes."),
     INT("router.hints_offset", "1000", 0, 60000,
         "Offset added to a router's endpoint port to get the port on which it publishes hints. 0 disables hints, "
         "including typing indicators."),
@@ -179,6 +181,10 @@ static const mesh_setting settings[] = {
     INT("store.write_buffer_mib", "64", 1, 4096, "Size of the LevelDB write buffer, in MiB."),
     INT("store.block_cache_mib", "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
     INT("store.max_open_files", "4000", 64, 100000, "Maximum number of table files that LevelDB keeps open."),
+    INT("store.cache_chats", "20000", 100, 50000000,
+        "Maximum number of chats that a store keeps in memory. They may have 25 members each on average."),
+    INT("store.cache_users", "100000", 100, 50000000,
+        "Maximum number of users that a store keeps in memory. It also keeps twice as many inbox positions."),
     INT("store.channel_posts", "20", 0, 100000,
         "Maximum posts per second by all subscribers of one channel together. Owners and admins are exempt. 0 means "
         "unlimited."),
@@ -245,6 +251,9 @@ static const mesh_setting settings[] = {
     PATH("push.ca_file", "",
          "PEM file with the CA certificates to trust when connecting to push services. Empty uses the system's "
          "certificates."),
+    INT("push.webhook_concurrency", "16", 1, 1000,
+        "Maximum requests in flight per webhook and shard. Also the maximum connections from a push node to one "
+        "webhook host."),
     INT("push.connections", "4", 1, 100, "Maximum number of concurrent connections to one push service."),
     INT("push.previews", "0", 0, 1,
         "1 includes names and message text in push notifications for users who enable previews; 0 never includes "

@@ -117,9 +117,10 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->shard = shard;
     fsm->durable = "disk";
     fsm->apply_notice = store_notice_dispatch;
-    fsm->rows = store_rows_new(kv, fsm->hash_key, STORE_ROWS_HOT);
-    fsm->chats = store_chats_new(kv, fsm->hash_key);
-    fsm->users = store_users_new(kv, fsm->hash_key);
+    size_t cache_users = (size_t)mesh_conf_int(conf, "store.cache_users");
+    fsm->rows = store_rows_new(kv, fsm->hash_key, STORE_ROWS_HOT_PER_USER * cache_users);
+    fsm->chats = store_chats_new(kv, fsm->hash_key, (size_t)mesh_conf_int(conf, "store.cache_chats"));
+    fsm->users = store_users_new(kv, fsm->hash_key, cache_users);
     store_rows_watch(fsm->rows, store_totals_before_write, fsm);
     fsm->ring = mesh_ring_new(conf);
     fsm->slots = mesh_alloc(MESH_SLOTS * sizeof *fsm->slots);

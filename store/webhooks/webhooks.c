@@ -145,6 +145,7 @@ store_webhooks *store_webhooks_new(store_fsm *fsm, uint64_t seed)
 {
     store_webhooks *h = mesh_alloc(sizeof *h);
     h->fsm = fsm;
+    h->concurrency = (size_t)mesh_conf_int(fsm->conf, "push.webhook_concurrency");
     h->corr = seed;
     h->rand.state = seed;
     return h;
@@ -408,7 +409,7 @@ static mesh_ms next_due(const hook_queue *q)
 static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, mesh_time now, mesh_arena *arena,
                           mesh_out *out)
 {
-    size_t limit = q->failures >= STORE_WEBHOOKS_FAILURES ? 1 : STORE_WEBHOOKS_OUT;
+    size_t limit = q->failures >= STORE_WEBHOOKS_FAILURES ? 1 : h->concurrency;
     take_due(h, q, now);
     mesh_ms next = store_webhooks_scan_turn(h, q, now);
     size_t n = 0;

@@ -31,7 +31,6 @@
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_WEBHOOKS_CHATS 10000   /* chats in memory per webhook */
-#define STORE_WEBHOOKS_OUT 16        /* jobs in flight per webhook */
 #define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per webhook in one event loop iteration */
 /* jobs built per webhook in one event loop iteration; kept low so that messages are not delayed */
 #define STORE_WEBHOOKS_TURN 4

@@ -45,6 +45,7 @@ typedef struct hook_queue {                     /* the state of one webhook */
 
 struct store_webhooks {
     store_fsm *fsm;
+    size_t concurrency; /* maximum jobs in flight per webhook */
     uint64_t corr;
     mesh_rand rand;
     size_t turn; /* round-robin position among the push nodes */

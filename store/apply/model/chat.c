@@ -15,12 +15,14 @@ struct store_chats {
     mesh_table *table; /* least recently used first */
     mesh_arena *arena; /* scratch space for loading one chat */
     mesh_buf value;
+    size_t capacity;
     size_t members; /* sum of cache_weight over all cached chats */
 };
 
-store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key)
+store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity)
 {
     store_chats *chats = mesh_alloc(sizeof *chats);
+    chats->capacity = capacity;
     chats->kv = kv;
     chats->hash_key = hash_key;
     chats->table = mesh_table_new(hash_key);
@@ -80,8 +82,8 @@ static void count_members(store_chats *chats, store_chat *chat)
 
 void store_chats_evict(store_chats *chats)
 {
-    while (mesh_table_size(chats->table) > STORE_CHATS_MAX ||
-           (chats->members > STORE_CHATS_MEMBERS_MAX && mesh_table_size(chats->table) > 1)) {
+    while (mesh_table_size(chats->table) > chats->capacity ||
+           (chats->members > chats->capacity * STORE_CHATS_MEMBERS_EACH && mesh_table_size(chats->table) > 1)) {
         evict_oldest(chats);
     }
 }

@@ -21,8 +21,8 @@
 #define STORE_SPANS_MAX 64          /* times a user may be added to one chat; more fail with FAULT_INVALID */
 #define STORE_MEMBER_ROWS_MAX 20000 /* maximum current plus former members per chat (FAULT_TOO_MANY_MEMBERS) */
 
-#define STORE_CHATS_MAX 20000          /* maximum chats in the cache */
-#define STORE_CHATS_MEMBERS_MAX 500000 /* maximum members of all cached chats, plus two per chat as overhead */
+/* The cache holds this many members for each chat of its capacity. Each cached chat counts as two more members. */
+#define STORE_CHATS_MEMBERS_EACH 25
 
 /* Maximum pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries
  * are applied. To change it, follow rule 6 in proto/README.md. */
@@ -113,7 +113,7 @@ typedef struct store_chat {
     const store_member *last_by;
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
-    size_t cache_weight;    /* the amount that this chat counts toward STORE_CHATS_MEMBERS_MAX */
+    size_t cache_weight;    /* the amount that this chat counts toward the cache's member limit */
     /* True if `delivered` and `read` below, which cache the members' lowest receipt positions, are up to date. See
      * store/apply/chat/receipts_chat.c. */
     bool lowest_known;
@@ -126,7 +126,8 @@ typedef struct store_chat {
 
 typedef struct store_chats store_chats;
 
-store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key); /* borrows both arguments */
+/* Creates a cache of at most `capacity` chats. Borrows kv and hash_key. */
+store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity);
 void store_chats_destroy(store_chats **chats_p);
 /* Looks up a chat, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */

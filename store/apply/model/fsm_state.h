@@ -55,7 +55,8 @@
  * maximum number of current and former chat members that it processes in total. The outbox delivers to the remaining
  * inboxes. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_ENTRY_APPENDS_MAX 4096
-#define STORE_ROWS_HOT 200000 /* maximum rows in the hot cache, which holds inbox positions per user and chat */
+/* Capacity of the hot cache for each user of store.cache_users. It holds inbox positions per user and chat. */
+#define STORE_ROWS_HOT_PER_USER 2
 
 /* A chat entry created by the current log entry, which the outbox must deliver to the chat's members. */
 typedef struct store_pending_entry {

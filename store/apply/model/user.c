@@ -17,14 +17,16 @@ struct store_users {
     store_kv *kv;
     const mesh_hash_key *hash_key;
     mesh_table *table; /* least recently used first */
+    size_t capacity;
     store_recents *recents;
     mesh_arena *arena;
     mesh_buf value;
 };
 
-store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key)
+store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity)
 {
     store_users *users = mesh_alloc(sizeof *users);
+    users->capacity = capacity;
     users->kv = kv;
     users->hash_key = hash_key;
     users->table = mesh_table_new(hash_key);
@@ -84,7 +86,7 @@ store_recents *store_users_recents(store_users *users)
 
 void store_users_evict(store_users *users)
 {
-    while (mesh_table_size(users->table) > STORE_USERS_MAX) {
+    while (mesh_table_size(users->table) > users->capacity) {
         evict_oldest(users);
     }
 }

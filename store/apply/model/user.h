@@ -28,12 +28,14 @@
 #define STORE_USER_CONTACTS_MAX 10000
 #define STORE_USER_CONTACTS_EVER 20000
 #define STORE_INBOX_KEEP_MS (30LL * 24 * 3600 * 1000) /* older inbox rows are deleted */
+/* An inbox keeps no rows for a device that has been unused for STORE_INBOX_ABSENT_MS and is more than
+ * STORE_INBOX_ABSENT_ROWS behind. Danger: these values affect how log entries are applied. */
+#define STORE_INBOX_ABSENT_MS (7LL * 24 * 3600 * 1000)
+#define STORE_INBOX_ABSENT_ROWS 500
 /* Maximum size in bytes of a message body in a legacy inbox row. A longer body is read from the chat's row. */
 #define STORE_INBOX_INLINE 512
 /* Legacy rows: a long entry from another shard that goes to at least this many inboxes is stored only once. */
 #define STORE_COPY_USERS 8
-
-#define STORE_USERS_MAX 100000 /* maximum users in the cache */
 
 /* A device's push notification registration; see store/apply/user/push.h. */
 typedef struct store_push {
@@ -137,7 +139,8 @@ typedef struct store_user {
 
 typedef struct store_users store_users;
 
-store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key); /* borrows both arguments */
+/* Creates a cache of at most `capacity` users. Borrows kv and hash_key. */
+store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity);
 void store_users_destroy(store_users **users_p);
 /* Looks up a user, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_users_get(store_users *users, const char *id, store_user **user_p);

@@ -8,6 +8,7 @@
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/retention_clock.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
@@ -51,12 +52,22 @@ static uint64_t acked_by_one(const store_user *user)
     return acked;
 }
 
-/* Returns the lowest cursor among the user's devices. */
-static uint64_t acked_by_all(const store_user *user)
+/* Returns true if the inbox no longer keeps rows for the device. Typically it is a closed browser tab. If it returns
+ * after the rows were trimmed, it gets a resync. */
+static bool is_absent(const store_fsm *fsm, const store_user *user, const store_device *device)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && device->cursor + STORE_INBOX_ABSENT_ROWS < user->head &&
+           device->used_ms + (uint64_t)STORE_INBOX_ABSENT_MS < store_retention_clock_now(fsm);
+}
+
+/* Returns the lowest cursor among the user's devices, except for the absent ones. */
+static uint64_t acked_by_all(const store_fsm *fsm, const store_user *user)
 {
     uint64_t acked = UINT64_MAX;
     for (size_t i = 0; i < user->n_devices; i++) {
-        acked = user->devices[i].cursor < acked ? user->devices[i].cursor : acked;
+        if (!is_absent(fsm, user, &user->devices[i])) {
+            acked = mesh_min(acked, user->devices[i].cursor);
+        }
     }
     return acked;
 }
@@ -341,7 +352,7 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         }
         store_user_save_device(user, device, fsm->rows);
         mesh_stats_add(fsm->stats, STORE_M_ACKS, 1);
-        store_inbox_acked(fsm, user, before, ack->inbox_seq, mesh_min(acked_by_all(user), store_push_needs(user)));
+        store_inbox_acked(fsm, user, before, ack->inbox_seq, mesh_min(acked_by_all(fsm, user), store_push_needs(user)));
     } else if (looks) {
         store_user_save_device(user, device, fsm->rows);
     }

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "tests/fixtures/test.h"
 
@@ -89,4 +90,30 @@ TEST(shard_counts_as_slow_before_requests_are_rejected)
     serve(w, 0, 2, now, later);
     assert_false(edge_load_shed_is_slow(w, 0, later)); /* an idle shard has no queue */
     edge_load_shed_destroy(&w);
+}
+
+/* Returns the number of requests that one of `edges` edges keeps in flight to a shard that does not respond. */
+static unsigned minimum_with(unsigned edges)
+{
+    mesh_conf *conf = mesh_conf_new();
+    for (unsigned i = 0; i < edges; i++) {
+        mesh_node_conf node = { .role = MESH_EDGE };
+        (void)snprintf(node.name, sizeof node.name, "edge%u", i);
+        assert_int_equal(mesh_conf_add_node(conf, &node), MESH_OK);
+    }
+    edge_load_shed *w = edge_load_shed_new(1);
+    edge_load_shed_count_edges(w, conf);
+    assert_true(edge_load_shed_open(w, 0, 100000));
+    unsigned n = 1 + fill(w, 0, 100000 + EDGE_LOAD_SHED_SLOW + 1);
+    edge_load_shed_destroy(&w);
+    mesh_conf_destroy(&conf);
+    return n;
+}
+
+TEST(many_edges_share_the_minimum)
+{
+    assert_int_equal(minimum_with(1), EDGE_LOAD_SHED_MIN);
+    assert_int_equal(minimum_with(8), EDGE_LOAD_SHED_MIN);
+    assert_int_equal(128 * minimum_with(128), EDGE_LOAD_SHED_MIN_TOTAL);
+    assert_in_range(250 * minimum_with(250), 250, EDGE_LOAD_SHED_MIN_TOTAL);
 }

@@ -427,6 +427,39 @@ EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
     assert_int_equal(asked, CLIENTS);
 }
 
+/* Sends a frame of router1 with a new epoch. Returns the number of subscriptions that the edge then renews. */
+static size_t renewed_by_epoch(world *w, uint64_t number, uint8_t *gained, size_t size)
+{
+    Mesh__Hints hints = MESH__HINTS__INIT;
+    hints.boot = BOOT;
+    hints.number = number;
+    hints.epoch = w->epoch + number;
+    hints.gained_slots = (ProtobufCBinaryData){ size, gained };
+    MESH_MSG(msg, HINTS, hints, &hints);
+    advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS);
+    edge_collect(w);
+    feed_mesh(w, ROUTER1, &msg);
+    edge_turn(w);
+    return edge_collect(w) == 0 ? 0 : w->sent[0].msg->watch->n_users + 1;
+}
+
+EDGE_TEST(new_epoch_renews_only_the_slots_that_the_router_gained)
+{
+    world *w = *state;
+    uint8_t gained[MESH_SLOTS / 8] = { 0 };
+    edge_session_id id = login(w);
+    set_watch_list(w, id, "\"bob\",\"cyd\",\"dan\"");
+    hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL ALL ALL, NULL });
+    assert_int_equal(renewed_by_epoch(w, 2, gained, sizeof gained), 0);
+    mesh_slot slot = mesh_id_slot(mesh_conf_hash_key(w->conf), "default/cyd");
+    gained[slot / 8] = (uint8_t)(1u << slot % 8);
+    assert_int_equal(renewed_by_epoch(w, 3, gained, sizeof gained), 1);
+    assert_string_equal(w->sent[0].msg->watch->user, "default/cyd");
+    assert_true(w->sent[0].msg->watch->again);
+    assert_int_equal(renewed_by_epoch(w, 4, NULL, 0), 3); /* a router of an earlier release */
+    assert_int_equal(renewed_by_epoch(w, 5, gained, 1), 3);
+}
+
 EDGE_TEST(watch_is_rejected_if_presence_is_off)
 {
     world *w = *state;

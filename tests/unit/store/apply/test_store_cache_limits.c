@@ -10,25 +10,38 @@
 #define CHANGED "changed in memory"
 #define SAVED "as saved"
 
+#define CACHE_CHATS 400
+#define CACHE_USERS 1500
+#define CACHE_ROWS (STORE_ROWS_HOT_PER_USER * CACHE_USERS)
+
 typedef struct cache {
     harness *r;
     store_rows *rows;
     store_chats *chats;
     store_users *users;
+    store_fsm *fsm;
+    mesh_stats *stats;
 } cache;
 
+/* Uses the caches of a state machine, because it takes their limits from the settings. */
 static cache cache_new(void)
 {
-    harness *r = fixture_ready();
-    const mesh_hash_key *key = mesh_conf_hash_key(r->conf);
-    return (cache){ r, store_rows_new(r->kv, key, 0), store_chats_new(r->kv, key), store_users_new(r->kv, key) };
+    cache c = { .r = fixture_ready(), .stats = store_metrics_new() };
+    char why[256] = "";
+    assert_int_equal(mesh_conf_set(c.r->conf, "store.cache_chats", "400"), MESH_OK);
+    assert_int_equal(mesh_conf_set(c.r->conf, "store.cache_users", "1500"), MESH_OK);
+    assert_int_equal(store_fsm_new(c.r->conf, 0, c.r->kv, c.stats, &c.fsm, why, sizeof why), MESH_OK);
+    c.rows = store_rows_new(c.r->kv, mesh_conf_hash_key(c.r->conf), 0);
+    c.chats = c.fsm->chats;
+    c.users = c.fsm->users;
+    return c;
 }
 
 static void cache_destroy(cache *c)
 {
-    store_users_destroy(&c->users);
-    store_chats_destroy(&c->chats);
     store_rows_destroy(&c->rows);
+    store_fsm_destroy(&c->fsm);
+    mesh_stats_destroy(&c->stats);
     fixture_destroy(c->r);
 }
 
@@ -107,28 +120,28 @@ static void assert_read_back(cache *c, unsigned n, unsigned members)
 TEST(chat_cache_evicts_beyond_its_chat_limit)
 {
     cache c = cache_new();
-    for (unsigned i = 0; i < STORE_CHATS_MAX; i++) {
+    for (unsigned i = 0; i < CACHE_CHATS; i++) {
         add_chat(&c, i, i < 2 ? 3 : 0);
     }
     save_chat(&c, 0);
     save_chat(&c, 1);
     store_chats_evict(c.chats);
-    for (unsigned i = 0; i < STORE_CHATS_MAX; i++) {
+    for (unsigned i = 0; i < CACHE_CHATS; i++) {
         assert_true(has_chat(&c, i));
     }
     assert_string_equal(chat_name(&c, 1), CHANGED);
     assert_string_equal(chat_name(&c, 0), CHANGED); /* chat 0 was just used, so chats 2 and 3 are now the oldest */
-    add_chat(&c, STORE_CHATS_MAX, 0);
-    add_chat(&c, STORE_CHATS_MAX + 1, 0);
+    add_chat(&c, CACHE_CHATS, 0);
+    add_chat(&c, CACHE_CHATS + 1, 0);
     assert_true(has_chat(&c, 2)); /* chat 2 is still cached; this lookup makes 3 and 4 the oldest */
     store_chats_evict(c.chats);
     assert_true(has_chat(&c, 2));
     assert_false(has_chat(&c, 3));
     assert_false(has_chat(&c, 4));
-    for (unsigned i = 5; i < STORE_CHATS_MAX + 2; i++) {
+    for (unsigned i = 5; i < CACHE_CHATS + 2; i++) {
         assert_true(has_chat(&c, i));
     }
-    for (unsigned i = STORE_CHATS_MAX + 2; i < STORE_CHATS_MAX + 5; i++) { /* 1, 0 and 2 are the oldest by now */
+    for (unsigned i = CACHE_CHATS + 2; i < CACHE_CHATS + 5; i++) { /* 1, 0 and 2 are the oldest by now */
         add_chat(&c, i, 0);
     }
     store_chats_evict(c.chats);
@@ -140,7 +153,7 @@ TEST(chat_cache_evicts_beyond_its_chat_limit)
 
 TEST(chat_cache_evicts_beyond_its_member_limit)
 {
-    enum { EACH = 1000, CHATS = STORE_CHATS_MEMBERS_MAX / EACH };
+    enum { EACH = 1000, CHATS = CACHE_CHATS * STORE_CHATS_MEMBERS_EACH / EACH };
     cache c = cache_new();
     /* A chat's size in the cache is its number of members plus 2. These chats fill the cache exactly. */
     for (unsigned i = 0; i < CHATS; i++) {
@@ -208,17 +221,17 @@ TEST(user_cache_evicts_beyond_its_limit)
 {
     cache c = cache_new();
     save_user(&c, 0);
-    for (unsigned i = 1; i < STORE_USERS_MAX; i++) {
+    for (unsigned i = 1; i < CACHE_USERS; i++) {
         store_user_rename(get_user(&c, i), CHANGED);
     }
     store_users_evict(c.users);
-    for (unsigned i = 0; i < STORE_USERS_MAX; i++) {
+    for (unsigned i = 0; i < CACHE_USERS; i++) {
         assert_string_equal(get_user(&c, i)->name, CHANGED);
     }
-    (void)get_user(&c, STORE_USERS_MAX);
-    (void)get_user(&c, STORE_USERS_MAX + 1);
+    (void)get_user(&c, CACHE_USERS);
+    (void)get_user(&c, CACHE_USERS + 1);
     store_users_evict(c.users); /* evicts 0 and 1 */
-    for (unsigned i = 2; i < STORE_USERS_MAX; i++) {
+    for (unsigned i = 2; i < CACHE_USERS; i++) {
         assert_string_equal(get_user(&c, i)->name, CHANGED);
     }
     assert_string_equal(get_user(&c, 1)->name, ""); /* never saved, so it is empty like a new user */
@@ -273,15 +286,12 @@ static bool is_hot(store_rows *rows, unsigned n, bool keep)
     return value.size == 6;
 }
 
-/* Uses the state machine's own row cache, because the state machine sets the limit. */
 TEST(row_cache_evicts_beyond_its_limit)
 {
-    harness *r = fixture_ready();
-    char why[256] = "";
-    store_fsm *fsm;
-    mesh_stats *stats = store_metrics_new();
-    assert_int_equal(store_fsm_new(r->conf, 0, r->kv, stats, &fsm, why, sizeof why), MESH_OK);
-    for (unsigned i = 0; i < STORE_ROWS_HOT; i++) {
+    cache c = cache_new();
+    harness *r = c.r;
+    store_fsm *fsm = c.fsm;
+    for (unsigned i = 0; i < CACHE_ROWS; i++) {
         put_hot(fsm->rows, i);
         if (i % 1000 == 999) {
             assert_true(store_rows_commit(fsm->rows) > 0);
@@ -292,10 +302,10 @@ TEST(row_cache_evicts_beyond_its_limit)
     for (unsigned i = 0; i < 4; i++) {
         change_disk(r, i);
     }
-    change_disk(r, STORE_ROWS_HOT - 1);
-    assert_true(is_hot(fsm->rows, STORE_ROWS_HOT - 1, false));
+    change_disk(r, CACHE_ROWS - 1);
+    assert_true(is_hot(fsm->rows, CACHE_ROWS - 1, false));
     assert_true(is_hot(fsm->rows, 0, false)); /* row 0 was just used, so row 1 is now the oldest */
-    put_hot(fsm->rows, STORE_ROWS_HOT);
+    put_hot(fsm->rows, CACHE_ROWS);
     /* Row 1 is still cached, because rows are evicted only when the log entry ends. Reading it makes row 2 the
      * oldest. */
     assert_true(is_hot(fsm->rows, 1, false));
@@ -309,8 +319,6 @@ TEST(row_cache_evicts_beyond_its_limit)
     for (unsigned i = 0; i < 4; i++) {
         assert_int_equal(is_hot(fsm->rows, i, false), i != 2); /* 2 is cached with the value from disk */
     }
-    assert_true(is_hot(fsm->rows, STORE_ROWS_HOT, false));
-    store_fsm_destroy(&fsm);
-    mesh_stats_destroy(&stats);
-    fixture_destroy(r);
+    assert_true(is_hot(fsm->rows, CACHE_ROWS, false));
+    cache_destroy(&c);
 }

@@ -1,5 +1,7 @@
 /* Tests boundary cases: page sizes, the per-user chat limit, what former members see, and cursors from another era. */
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
+#include "store/core_state.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/edits.h"
 
@@ -328,6 +330,57 @@ TEST(old_inbox_entries_are_trimmed_without_acks)
     fixture_run(r);
     assert_true(fixture_inbox(r, "bob", 599, 5)->trimmed);
     assert_int_equal(fixture_inbox(r, "bob", 600, 5)->head, seq);
+    fixture_destroy(r);
+}
+
+/* Appends entries to bob's inbox until it has `head`. His phone acks them in groups. */
+static void receive_on_phone(harness *r, uint64_t head)
+{
+    for (uint64_t seq = fixture_inbox(r, "bob", 0, 1)->head + 1; seq <= head; seq++) {
+        append(r, "g1", seq, "bob");
+        if (seq % 64 == 0) {
+            ASSERT_KIND(fixture_ack(r, "bob", "phone", seq), DONE);
+        }
+    }
+}
+
+/* Connects bob's phone, and a browser tab that never acks. */
+static harness *with_closed_tab(uint64_t *era_p)
+{
+    harness *r = fixture_ready();
+    *era_p = fixture_hello(r, "bob", "tab", 0, UINT64_MAX)->attached->era;
+    fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
+    return r;
+}
+
+TEST(inbox_keeps_no_rows_for_an_absent_device)
+{
+    uint64_t era;
+    harness *r = with_closed_tab(&era);
+    r->now.wall += STORE_INBOX_ABSENT_MS + 1000;
+    receive_on_phone(r, STORE_INBOX_ABSENT_ROWS);
+    assert_int_equal(fixture_rows(r, "i"), STORE_INBOX_ABSENT_ROWS); /* the tab is not far enough behind */
+    receive_on_phone(r, 640);
+    assert_int_equal(fixture_rows(r, "i"), 1);
+    const Mesh__Attached *back = fixture_hello(r, "bob", "tab", era, 0)->attached;
+    assert_true(back->resync);
+    assert_int_equal(back->after, 640);
+    receive_on_phone(r, 1280); /* the tab has returned, so the inbox keeps its rows again */
+    assert_false(fixture_hello(r, "bob", "tab", era, 640)->attached->resync);
+    fixture_destroy(r);
+}
+
+TEST(inbox_keeps_rows_for_a_recent_device_and_below_level_8)
+{
+    uint64_t era;
+    harness *r = with_closed_tab(&era);
+    r->now.wall += STORE_INBOX_ABSENT_MS - 60000;
+    receive_on_phone(r, 640);
+    assert_int_equal(fixture_rows(r, "i"), 640);
+    r->now.wall += 120000;
+    r->core->fsm->level = STORE_GROUP_LEVEL_CHANNELS;
+    receive_on_phone(r, 768);
+    assert_false(fixture_hello(r, "bob", "tab", era, 0)->attached->resync);
     fixture_destroy(r);
 }
 

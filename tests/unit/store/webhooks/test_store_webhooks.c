@@ -344,23 +344,28 @@ TEST(removed_webhook_has_its_queue_purged)
 /* Several jobs fail together while the backend restarts. They count as one outage. */
 TEST(short_outage_causes_a_short_backoff)
 {
+    enum { CONCURRENCY = 40 };
     harness *r = fixture_with_webhook("message");
-    const Mesh__Msg *jobs[STORE_WEBHOOKS_OUT];
+    assert_int_equal(mesh_conf_set(r->conf, "push.webhook_concurrency", "40"), MESH_OK);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_push_up(fixture_with_router(r), FIXTURE_P1, 21);
+    const Mesh__Msg *jobs[CONCURRENCY];
     size_t n = 0;
-    for (size_t i = 0; i < STORE_WEBHOOKS_OUT + 3; i++) { /* more chats than the in-flight limit */
+    for (size_t i = 0; i < CONCURRENCY + 3; i++) { /* more chats than the in-flight limit */
         char name[16];
         (void)snprintf(name, sizeof name, "user%zu", i);
         fixture_send_direct(r, "ann", name, "hi");
         fixture_run(r);
     }
     fixture_sleep(r, 500);
-    for (size_t i = 0; i < r->n_seen && n < STORE_WEBHOOKS_OUT; i++) {
+    for (size_t i = 0; i < r->n_seen && n < CONCURRENCY; i++) {
         if (r->seen[i].msg->body_case == MESH__MSG__BODY_HOOK_JOB) {
             jobs[n++] = r->seen[i].msg;
         }
     }
-    assert_int_equal(n, STORE_WEBHOOKS_OUT);
-    assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), STORE_WEBHOOKS_OUT);
+    assert_int_equal(n, CONCURRENCY);
+    assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), CONCURRENCY);
     fixture_clear_seen(r);
     for (size_t i = 0; i < n; i++) {
         fixture_respond_webhook(r, jobs[i], false, "answered 503");

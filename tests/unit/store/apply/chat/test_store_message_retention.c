@@ -328,7 +328,7 @@ TEST(retention_rules_in_old_rows_still_apply)
     harness *r = fixture_ready();
     const mesh_hash_key *hash = mesh_conf_hash_key(r->conf);
     store_rows *rows = store_rows_new(r->kv, hash, 0);
-    store_users *users = store_users_new(r->kv, hash);
+    store_users *users = store_users_new(r->kv, hash, 100);
     Store__UserRow row = STORE__USER_ROW__INIT;
     uint32_t days = 3;
     uint64_t until = UINT64_MAX / 2;
