@@ -1,7 +1,7 @@
 // Profile photos. Each visible user's avatar is fetched once from the user directory. An avatar is stored in the
 // directory as a data URL, not as an uploaded file, because uploaded files belong to a chat and avatars are public.
 import { model } from './model.js';
-import { pickImage, avatarDataUrl } from './pictures.js';
+import { pickImage, avatarDataUrl } from './media/pictures.js';
 
 // Only data URLs and same-origin URLs are shown. Loading any other URL would let a third party track the viewer.
 const SHOWN = /^data:image\/(webp|jpeg|png|gif);base64,/;

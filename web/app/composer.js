@@ -2,7 +2,7 @@
 // cannot post, a bar with the reason replaces it (see people.js).
 import { newId } from '../client/id.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
-import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './files.js';
+import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './media/files.js';
 import { icon } from './icons.js';
 import { html, live, nothing } from './lit.js';
 import {

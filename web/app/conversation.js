@@ -1,5 +1,5 @@
 // The open chat: header, message list, infinite scrolling and sending read receipts.
-import { openSearch } from './search.js';
+import { openSearch } from './threads/search.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { composerBar, composer } from './composer.js';

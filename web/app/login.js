@@ -3,7 +3,7 @@
 import { newId } from '../client/id.js';
 import { Client } from '../client/index.js';
 import { request } from './accounts.js';
-import { countSends } from './files.js';
+import { countSends } from './media/files.js';
 import { model } from './model.js';
 import { hasStorage, browserStorage, tabStorage } from './storage.js';
 import { t } from './texts.js';

@@ -1,6 +1,6 @@
 // Entry point of the web app: logs the user in and re-renders on every change. UI state is in model.js; chat data is in
 // the client (web/client/).
-import { observeImages } from './attachments.js';
+import { observeImages } from './media/attachments.js';
 import { startLinks } from './channels/links.js';
 import { startModeration } from './channels/moderation.js';
 import { startSubscribers } from './channels/subscribers.js';
@@ -8,7 +8,7 @@ import { startUnread } from './channels/unread.js';
 import { resizeTextarea, startDrafts } from './composer.js';
 import { offlineNote, startConnection } from './connection.js';
 import { conversation, renderKeepingScroll } from './conversation.js';
-import { startFiles } from './files.js';
+import { startFiles } from './media/files.js';
 import { hideForm, showForm } from './form.js';
 import { html, render } from './lit.js';
 import { chatList } from './list.js';

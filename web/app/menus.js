@@ -1,6 +1,6 @@
 // Context menus for messages and chats. They open from a button or, on touch screens, by a long press.
 import { edit, reply } from './composer.js';
-import { openSearch } from './search.js';
+import { openSearch } from './threads/search.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
 import { model } from './model.js';
 import { openChat } from './open.js';

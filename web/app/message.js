@@ -1,9 +1,9 @@
 // Renders the rows of the message list: message bubbles, pending messages, system events and separators.
 import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
-import { attachments, attachmentDeps } from './attachments.js';
+import { attachments, attachmentDeps } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
-import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from './files.js';
+import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from './media/files.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { linesOf } from './lines.js';
@@ -80,7 +80,7 @@ function body(id, text, { author = '', time = '' } = {}) {
   }</div>`;
 }
 
-/** @param {import('./files.js').Upload} upload */
+/** @param {import('./media/files.js').Upload} upload */
 function progress(upload) {
   const { sent, size } = upload;
   const words = sent > 0 ? t.sentOf(formatSize(sent), formatSize(size)) : formatSize(size);

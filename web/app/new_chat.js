@@ -2,7 +2,7 @@
 // unknown IDs are in unknown_user.js.
 import { truncate } from '../client/text.js';
 import { askNewChannel } from './channels/settings.js';
-import { openSearch } from './search.js';
+import { openSearch } from './threads/search.js';
 import { USER_ID } from './form.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';

@@ -1,5 +1,5 @@
 // The side panel, which shows group info (group.js) or search (search.js). On a phone it replaces the chat.
-import { searchPanel } from './search.js';
+import { searchPanel } from './threads/search.js';
 import { groupInfo } from './group.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';

@@ -2,7 +2,7 @@
 import { askNewChannel } from '../channels/settings.js';
 import { connectionState } from '../connection.js';
 import { chooseOwnAvatar, removeOwnAvatar } from '../avatars.js';
-import { countUnsent } from '../files.js';
+import { countUnsent } from '../media/files.js';
 import { PASSWORD_MIN } from '../form.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';

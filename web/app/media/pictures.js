@@ -1,6 +1,6 @@
 // Client-side image resizing: thumbnails for sent images, so that recipients need not download the original, and square
 // avatars.
-import { t } from './texts.js';
+import { t } from '../texts.js';
 
 /**
  * An image to send. `small` is its thumbnail, absent if the image is already small. `address` is the data URL of the

@@ -1,15 +1,15 @@
 // The search panel: finds chats by name and messages by text, in all chats or in the open one. It searches the recent
 // messages on the device. Within one chat, the user can also search older messages on the server.
-import { marks } from '../client/index.js';
-import { truncate } from '../client/text.js';
-import { guard, html, live, nothing, repeat } from './lit.js';
-import { model } from './model.js';
-import { openChat, openPanel } from './open.js';
-import { avatarOf, matchesQuery, withSender } from './text.js';
-import { t } from './texts.js';
-import { senderLabel, formatDay, errorMessage, formatTimestamp } from './format.js';
+import { marks } from '../../client/index.js';
+import { truncate } from '../../client/text.js';
+import { guard, html, live, nothing, repeat } from '../lit.js';
+import { model } from '../model.js';
+import { openChat, openPanel } from '../open.js';
+import { avatarOf, matchesQuery, withSender } from '../text.js';
+import { t } from '../texts.js';
+import { senderLabel, formatDay, errorMessage, formatTimestamp } from '../format.js';
 
-/** @typedef {import('../client/index.js').Message} Message */
+/** @typedef {import('../../client/index.js').Message} Message */
 
 const PAGE = 50; // results per page
 const CHATS = 5;
@@ -22,7 +22,7 @@ let isHere = false; // search only the open chat
 let limit = PAGE;
 /** @type {Message[]} */
 let found = [];
-/** @type {import('../client/index.js').Chat[]} Chats whose title matches. */
+/** @type {import('../../client/index.js').Chat[]} Chats whose title matches. */
 let foundChats = [];
 let foundFor = ''; // key of the query that the results belong to
 let problem = '';
@@ -129,7 +129,7 @@ function result({ chat: id, seq, sender, tsMs = 0, body = '' }) {
     class="text" dir="auto">${isPlain ? marked(body) : withSender(who, marked(body))}</span></button></li>`;
 }
 
-/** @param {import('../client/index.js').Chat} chat */
+/** @param {import('../../client/index.js').Chat} chat */
 const chatFound = (
   chat,
 ) => html`<li><button type="button" class="found chat" @click=${() => openChat(chat.id)}>${avatarOf(chat)}<b

@@ -1,17 +1,17 @@
 // Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
 // created in pictures.js, and received files are rendered by attachments.js.
-import { icon } from './icons.js';
-import { html, nothing } from './lit.js';
-import { model } from './model.js';
-import { sanitizeName } from './names.js';
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { sanitizeName } from '../names.js';
 import { prepareImage } from './pictures.js';
-import { hasStorage } from './storage.js';
-import { $, showToast } from './text.js';
-import { t } from './texts.js';
-import { errorMessage, formatSize } from './format.js';
+import { hasStorage } from '../storage.js';
+import { $, showToast } from '../text.js';
+import { t } from '../texts.js';
+import { errorMessage, formatSize } from '../format.js';
 
-/** @typedef {import('../client/index.js').Attachment} Attachment */
-/** @typedef {import('../client/index.js').Pending} Pending */
+/** @typedef {import('../../client/index.js').Attachment} Attachment */
+/** @typedef {import('../../client/index.js').Pending} Pending */
 /**
  * A selected file. `address` is the data URL of its preview. `stored` is set if the file is already uploaded, and holds
  * its attachment followed by that of its thumbnail, if any.
@@ -219,7 +219,7 @@ export const uploadOf = ({ id }) => uploads.find(({ item }) => item.id === id);
 /**
  * Uploads the files selected for the chat, and then sends the message with them.
  * @param {string} id
- * @param {import('../client/index.js').NewMessage & {chat: string}} fields
+ * @param {import('../../client/index.js').NewMessage & {chat: string}} fields
  */
 export function sendFiles(id, fields) {
   const files = filesFor(fields.chat);
@@ -275,7 +275,7 @@ async function run(upload) {
     }
   } catch (error) {
     if (signal.aborted) return;
-    const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
+    const { name, message, code } = /** @type {import('../../client/index.js').ErrorData} */ (error);
     upload.item = { ...item, error: { name, message: errorMessage({ name, message }), code } };
     return model.changed();
   }

@@ -1,15 +1,15 @@
 // Renders message attachments: images with their space reserved before they load, and other files as a row. A click
 // opens images, audio and video in the viewer and downloads any other file. File content is never executed.
-import { icon } from './icons.js';
-import { html, nothing, render } from './lit.js';
-import { model } from './model.js';
+import { icon } from '../icons.js';
+import { html, nothing, render } from '../lit.js';
+import { model } from '../model.js';
 import { localPreviews } from './files.js';
-import { sanitizeName } from './names.js';
-import { $, showError } from './text.js';
-import { t } from './texts.js';
-import { formatSize } from './format.js';
+import { sanitizeName } from '../names.js';
+import { $, showError } from '../text.js';
+import { t } from '../texts.js';
+import { formatSize } from '../format.js';
 
-/** @typedef {import('../client/index.js').Attachment} Attachment */
+/** @typedef {import('../../client/index.js').Attachment} Attachment */
 
 const SIDE = 320; // longest side of an inline image, in px
 const SIDE_MIN = 60;
