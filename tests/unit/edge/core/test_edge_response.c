@@ -1,4 +1,5 @@
 /* Tests requests in flight at the edge core: timeouts, unexpected responses and tracing in the log. */
+#include "edge/limit/load_shed.h"
 #include "tests/fixtures/capture.h"
 #include "tests/fixtures/edge/edge.h"
 
@@ -18,6 +19,32 @@ EDGE_TEST(requests_in_flight_are_limited)
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
     send_json(w, id, "{\"type\":\"chats\",\"id\":3}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
+}
+
+EDGE_TEST(added_edges_lower_the_load_shedding_minimum)
+{
+    enum { EDGES = 128, MINIMUM = EDGE_LOAD_SHED_MIN_TOTAL / EDGES };
+    world *w = *state;
+    edge_core_destroy(&w->core);
+    mesh_conf_allow_growth(w->conf);
+    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
+    edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
+    set_ring(w, true, false);
+    edge_session_id id = login(w);
+    for (unsigned i = 2; i <= EDGES; i++) {
+        mesh_node_conf node = { .role = MESH_EDGE };
+        (void)snprintf(node.name, sizeof node.name, "edge%u", i);
+        assert_int_equal(mesh_conf_add_node(w->conf, &node), MESH_OK);
+    }
+    edge_core_nodes_added(w->core, w->now, w->out);
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
+    w->now.mono += EDGE_LOAD_SHED_SLOW + 1;
+    for (int i = 1; i < MINIMUM; i++) {
+        send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
+    }
+    assert_int_equal(edge_collect(w), MINIMUM);
+    send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
+    assert_error(w, id, 2, FAULT_BUSY);
 }
 
 EDGE_TEST(response_latency_is_recorded)
