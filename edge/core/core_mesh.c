@@ -13,6 +13,7 @@
 #include "edge/inbox/attach.h"
 #include "edge/inbox/delivery.h"
 #include "edge/inbox/state_feed.h"
+#include "edge/limit/load_shed.h"
 #include "edge/presence/activity.h"
 #include "edge/presence/focus.h"
 #include "edge/presence/hints.h"
