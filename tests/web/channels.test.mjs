@@ -27,12 +27,11 @@ test('a subscriber joins by link, reads live in two tabs, posts in slow mode and
   await bob.locator('#chat-detail', { hasText: '2 subscribers' }).waitFor();
   await bubble(bob, 'first post').hover();
   await bubble(bob, 'first post').locator('.more').click();
-  assert.deepEqual(await bob.locator('#popup [role=menuitem]').allTextContents(), ['Copy text', 'Forward…', 'Report…']);
+  assert.deepEqual(await bob.locator('#popup [role=menuitem]').allTextContents(), ['Copy text', 'Copy link', 'Forward…', 'Report…']);
   await bob.keyboard.press('Escape');
 
   const tab = await people[1].context.newPage();
-  await tab.goto(bob.url());
-  await tab.click('.chats button');
+  await tab.goto(bob.url()); // opens the channel
   await say(ann, 'second post');
   for (const page of [bob, tab]) await bubble(page, 'second post').waitFor();
   await tab.close();

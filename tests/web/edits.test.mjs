@@ -1,7 +1,7 @@
 // Replies, edits, reactions, pins, forwarding and deletion, as both users see them live and after a reload.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bubble, choose, login, numbered, openChat, say, startChat, until } from './lib.mjs';
+import { bubble, choose, confirm, login, numbered, openChat, say, startChat, until } from './lib.mjs';
 
 const stored = (page, text) => bubble(page, text).locator('.mark:not(.sending)').waitFor();
 
@@ -104,6 +104,7 @@ test('a message can be pinned, forwarded with its author, and reported', async (
   await startChat(two, 'gina');
   await openChat(two, 'Edda');
   await choose(two, 'at eight?', 'Forward…', 'gina');
+  await confirm(two);
   await two.locator('.forwarded', { hasText: 'Forwarded from Edda' }).waitFor();
   assert.equal(await two.textContent('#chat-title'), 'gina');
   await openChat(two, 'Edda');
@@ -154,6 +155,7 @@ test('the forward menu can be searched when there are many chats', async () => {
   await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Shift+Tab');
   await page.keyboard.press('Enter');
+  await page.keyboard.press('Enter'); // confirms
   await page.locator('#chat-title', { hasText: /^Team 7$/ }).waitFor();
   await page.locator('.forwarded').waitFor();
   assert.deepEqual(page.problems, []);

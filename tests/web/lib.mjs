@@ -125,6 +125,8 @@ export async function chooseForChat(page, item) {
   await page.click('#chat-menu');
   await pick(page, item);
 }
+/** Accepts the open confirmation dialog. */
+export const confirm = (page) => page.click('#confirm-yes');
 // Clicks the items in order, in the open menu and its submenus.
 export async function pick(page, ...items) {
   const item = (role, name) => page.locator('#popup').getByRole(role, { name, exact: true });

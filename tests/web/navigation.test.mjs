@@ -1,21 +1,7 @@
 // Navigation: logging in, browser history, jumping to unread messages, links and keyboard use.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  base,
-  browser,
-  bubble,
-  choose,
-  chooseForChat,
-  login,
-  numbered,
-  openChat,
-  say,
-  sayAll,
-  startChat,
-  token,
-  until,
-} from './lib.mjs';
+import { base, browser, bubble, choose, chooseForChat, confirm, login, numbered, openChat, say, sayAll, startChat, token, until } from './lib.mjs';
 
 const title = (page) => page.locator('#chat-title').textContent();
 const isInView = (locator) =>
@@ -140,6 +126,7 @@ test('a chat whose creation was delayed does not interrupt typing in another cha
   await startChat(page, 'mia'); // this chat already exists
   await until('the existing chat opens offline', async () => (await title(page)) === 'mia');
   await choose(page, 'hello, mia', 'Forward…', 'ned');
+  await confirm(page);
   await until('the forward target opens offline', async () => (await title(page)) === 'ned');
   await page.fill('#new-who', 'oto');
   await page.press('#new-who', 'Enter');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { bodies, bubble, choose, login, numbered, openChat, pick, say, sayAll, startChat, until } from './lib.mjs';
+import { bodies, bubble, choose, confirm, login, numbered, openChat, pick, say, sayAll, startChat, until } from './lib.mjs';
 
 const close = async (...people) => {
   assert.deepEqual(
@@ -119,6 +119,7 @@ test('a group with the same name as a user is labelled as a group', async () => 
   const items = page.locator('#popup [role=menuitem]');
   assert.deepEqual((await items.allTextContents()).map((text) => text.trim()).sort(), ['bea', 'bea (group)']);
   await pick(page, 'bea (group)');
+  await confirm(page);
   await until('the group is open', () => page.locator('#about-group').isVisible());
   await bubble(page, 'the secret').locator('.mark.sent').waitFor();
   await page.click('#find-all');
@@ -162,7 +163,8 @@ test('a re-added member sees the missed messages without reopening the chat', as
   await bubble(jon.page, 'before').waitFor();
   await ivy.page.click('#about-group');
   await ivy.page.locator('#members [data-user=jon]').click();
-  await pick(ivy.page, 'Remove from group');
+  await pick(ivy.page, 'Remove from group…');
+  await confirm(ivy.page);
   await jon.page.locator('#answer', { hasText: 'You’re no longer a member of this group.' }).waitFor();
   await say(ivy.page, 'meanwhile');
   await ivy.page.click('#add-people');

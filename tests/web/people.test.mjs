@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { longId } from '../lib/long_id.mjs';
-import { bubble, choose, chooseForChat, login, openChat, pick, say, startChat, until } from './lib.mjs';
+import { bubble, choose, chooseForChat, confirm, login, openChat, pick, say, startChat, until } from './lib.mjs';
 
 const row = (page, title) => page.locator('.chats button', { hasText: title });
 const press = (page, name) => page.locator('#answer').getByRole('button', { name, exact: true }).click();
@@ -39,6 +39,7 @@ test('message requests can be accepted, declined or blocked', async () => {
   await row(uma.page, 'Wim').waitFor({ state: 'detached' });
   await openChat(uma.page, 'Xan');
   await press(uma.page, 'Block');
+  await confirm(uma.page);
   await row(uma.page, 'Xan').waitFor({ state: 'detached' });
   await say(xan, 'are you there?');
   await say(wim, 'are you there?');
@@ -60,7 +61,8 @@ test('messages sent while blocked are not delivered, even after unblocking', asy
   await say(yan.page, 'one');
   await openChat(zoe.page, 'Yan');
   await bubble(zoe.page, 'one').waitFor();
-  await chooseForChat(zoe.page, 'Block Yan');
+  await chooseForChat(zoe.page, 'Block Yan…');
+  await confirm(zoe.page);
   await zoe.page.locator('#answer', { hasText: 'You blocked Yan.' }).waitFor();
   await say(yan.page, 'two');
   await bubble(yan.page, 'two').getByRole('img', { name: 'sent', exact: true }).waitFor();
@@ -123,12 +125,13 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
   assert.equal(await ben.locator('.for-me').count(), 0);
 
   await ben.locator('#members [data-user=cid]').click();
-  await pick(ben, 'Remove from group');
+  await pick(ben, 'Remove from group…');
+  await confirm(ben);
   await cid.locator('#answer', { hasText: 'You’re no longer a member of this group.' }).waitFor();
 
   await ben.reload(); // the reload restores the panel
   await button(ava, 'Leave group').click();
-  await pick(ava, 'Leave');
+  await confirm(ava);
   await ben.locator('.event', { hasText: 'Ava left' }).waitFor();
   await ben.locator('#members li', { hasText: 'You' }).getByText('owner').waitFor();
   await done(...people);

@@ -1,7 +1,7 @@
 // Presence (online status) in the chat list, the chat header and the member list.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { chooseForChat, login, openChat, pick, say, startChat, until } from './lib.mjs';
+import { chooseForChat, confirm, login, openChat, pick, say, startChat, until } from './lib.mjs';
 
 process.env.PARLEY_ROUTER_AWAY_S = '10'; // shortens the default of 10 minutes for the server that lib.mjs starts
 // Interval at which the router publishes presence changes. The edge takes up to 2 s more to report an activity change.
@@ -51,7 +51,8 @@ describe('presence', { concurrency: 2 }, () => {
     await reads(ann.page, /^away$/, 0);
     await hide(bob.page, false);
     await isNow(ann.page, 'Bob', 'online', 2000 + TICK_MS);
-    await chooseForChat(bob.page, 'Block Ann');
+    await chooseForChat(bob.page, 'Block Ann…');
+  await confirm(bob.page);
     await reads(ann.page, /^bob$/, 2 * TICK_MS); // no presence is shown
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
     await reads(bob.page, /^ann$/, 2 * TICK_MS);

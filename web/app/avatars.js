@@ -6,39 +6,61 @@ import { pickImage, avatarDataUrl } from './media/pictures.js';
 // Only data URLs and same-origin URLs are shown. Loading any other URL would let a third party track the viewer.
 const SHOWN = /^data:image\/(webp|jpeg|png|gif);base64,/;
 
-/** @type {Set<string>} */
-const asked = new Set();
-/** @type {string[]} */
-const queue = [];
-let isAsking = false;
+const SCAN_MS = 200; // delay between a change of the page and the search for avatars in it
+const PAUSE_MS = 60000; // delay after a failed request, for example at the rate limit
 
-/**
- * Fetches the avatars that have not been requested yet.
- * @param {string[]} users The visible users.
- */
-export function fetchAvatars(users) {
-  for (const user of users) {
-    if (asked.has(user)) continue;
-    asked.add(user);
-    queue.push(user);
+/** @type {Set<string>} The users whose avatar has been fetched. */
+const fetched = new Set();
+let isScanDue = false;
+
+/** Returns the users whose avatar is on screen and has not been fetched. Each lookup counts against a daily quota. */
+function missingUsers() {
+  const users = new Set([model.me]);
+  for (const node of document.querySelectorAll('[data-face]')) {
+    const user = node.getAttribute('data-face') ?? '';
+    if (!user || fetched.has(user)) continue;
+    // Measure the row of a list, because the browser skips the layout inside rows that are off screen.
+    const { top, bottom } = (node.closest('li') ?? node).getBoundingClientRect();
+    if (bottom > 0 && top < innerHeight) users.add(user);
   }
-  if (!isAsking && model.client.connection.live) drainQueue();
+  return [...users].filter((user) => !fetched.has(user));
 }
 
-async function drainQueue() {
-  isAsking = true;
-  for (let user = queue[0]; user; user = queue[0]) {
+/** @returns {Promise<boolean>} False if the server could not answer now. */
+async function fetchMissing() {
+  for (const user of missingUsers()) {
     try {
       const { avatar = '' } = await model.client.request('card', { user });
       applyAvatar(user, avatar);
     } catch (error) {
       const { name } = /** @type {Error} */ (error);
-      if (name === 'offline') break; // the next fetchAvatars() call retries this user
-      if (name === 'rate_limited') queue.length = 0; // the remaining users are shown with their initials
+      if (name === 'offline') return true; // reconnecting starts the next scan
+      if (['rate_limited', 'busy', 'unavailable'].includes(name)) return false;
+      fetched.add(user); // for example, there is no such user
     }
-    queue.shift();
   }
-  isAsking = false;
+  return true;
+}
+
+async function scan() {
+  const before = fetched.size;
+  if (model.client.connection.live && !document.hidden && !(await fetchMissing()))
+    return void setTimeout(scan, PAUSE_MS);
+  isScanDue = false;
+  if (fetched.size > before) scheduleScan(); // the page may have changed during the requests
+}
+
+function scheduleScan() {
+  if (isScanDue) return;
+  isScanDue = true;
+  setTimeout(scan, SCAN_MS);
+}
+
+/** Loads the photo of every user avatar that becomes visible, whichever view has rendered it. */
+export function startAvatars() {
+  model.onChange(scheduleScan);
+  new MutationObserver(scheduleScan).observe(document.body, { subtree: true, childList: true });
+  for (const type of ['scroll', 'resize']) addEventListener(type, scheduleScan, true);
 }
 
 /**
@@ -46,6 +68,7 @@ async function drainQueue() {
  * @param {string} avatar
  */
 function applyAvatar(user, avatar) {
+  fetched.add(user);
   model.names.setAvatar(user, SHOWN.test(avatar) || avatar.startsWith(`${location.origin}/`) ? avatar : '');
   model.changed();
 }

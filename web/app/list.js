@@ -2,6 +2,7 @@
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { model } from './model.js';
+import { isDeletedFromList } from './navigation/deleted_chats.js';
 import { openChat } from './open.js';
 import { avatarOf, withSender } from './text.js';
 import { t } from './texts.js';
@@ -32,7 +33,7 @@ function preview(chat) {
 }
 
 /** @param {Chat} chat */
-function badge(chat) {
+export function badge(chat) {
   const { unread } = chat;
   if (unread === 0 && !chat.markedUnread) return nothing;
   const text = unread > 99 ? '99+' : String(unread || '');
@@ -87,9 +88,7 @@ function rowDeps(chat) {
 const hasLeft = ({ kind, role }) => kind === 'direct' && role === 'none';
 /** @param {Chat} chat */
 const isListed = (chat) =>
-  (chat.last && !hasLeft(chat)) ||
-  chat.channel ||
-  chat.unavailable ||
+  (((chat.last && !hasLeft(chat)) || chat.channel || chat.unavailable) && !isDeletedFromList(chat)) ||
   chat.id === model.openId ||
   model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
@@ -108,6 +107,9 @@ function inOrder(chats) {
     isNewest(chat) ? Number.MAX_VALUE : chat.importedMs || (chat.last?.tsMs ?? 0);
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
 }
+
+/** Returns the chats of the list and the archive, in order. */
+export const listedChats = () => inOrder(model.client.chats.filter(isListed));
 
 const idOf = (/** @type {Chat} */ { id }) => id;
 const look = (/** @type {Chat} */ chat) =>
@@ -137,10 +139,10 @@ const toggle = () => {
 const NONE = html`<p class="no-chats"><b>${t.noChats}</b><br>${t.noChatsHow}</p>`;
 
 export function chatList() {
-  const chats = inOrder(model.client.chats.filter(isListed));
+  const chats = listedChats();
   const archived = chats.filter((chat) => chat.archived);
   if (archived.length === 0) showsArchived = false;
-  const unread = chats.reduce((n, chat) => n + (isMuted(chat) ? 0 : chat.unread), 0);
+  const unread = chats.reduce((n, chat) => n + (isMuted(chat) || chat.archived ? 0 : chat.unread), 0);
   document.title = unread ? `(${unread}) parley` : 'parley';
   const shown = chats.filter((chat) => chat.archived === showsArchived);
   const ids = shown.map(idOf);

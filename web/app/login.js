@@ -235,7 +235,7 @@ export const accountRequest = (type, fields) => request(type, fields, { token: l
 
 async function eraseLocalData(problem = '') {
   isLeaving = true;
-  history.replaceState(null, '');
+  history.replaceState(null, '', location.pathname);
   removeLogin(model.me);
   model.clearStorage();
   await model.client.erase();

@@ -1,6 +1,7 @@
 // Entry point of the web app: logs the user in and re-renders on every change. UI state is in model.js; chat data is in
 // the client (web/client/).
 import { observeImages } from './media/attachments.js';
+import { startAvatars } from './avatars.js';
 import { startLinks } from './channels/links.js';
 import { startModeration } from './channels/moderation.js';
 import { startSubscribers } from './channels/subscribers.js';
@@ -15,6 +16,8 @@ import { chatList } from './list.js';
 import { reloadAs, findLogin, logIn } from './login.js';
 import { startMenus } from './menus.js';
 import { model } from './model.js';
+import { startKeys } from './navigation/keys.js';
+import { startRouter } from './navigation/router.js';
 import { profileHeader } from './settings/profile_menu.js';
 import { startNotifications } from './notify.js';
 import { startNavigation } from './open.js';
@@ -37,7 +40,6 @@ const page =
 function draw() {
   const text = $('text')?.value;
   renderKeepingScroll(() => render(page(), $('root')));
-  observeImages();
   if ($('text') && $('text').value !== text) resizeTextarea();
 }
 
@@ -100,7 +102,11 @@ async function start(login) {
   model.onChange(() => isOver || draw());
   startConnection();
   startNavigation();
+  startRouter();
+  startKeys();
   startPopup();
+  model.onChange(observeImages); // after the page and the popup have rendered
+  startAvatars();
   startMenus();
   startPresence();
   startNotifications();

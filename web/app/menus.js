@@ -1,22 +1,26 @@
-// Context menus for messages and chats. They open from a button or, on touch screens, by a long press.
+// Context menus for messages and chats. They open from a button, by a right click or, on touch screens, by a long press.
+import { truncate } from '../client/text.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/search.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
 import { model } from './model.js';
+import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
-import { peopleItems } from './people.js';
-import { openList, openMenu, openPrompt } from './popup.js';
+import { peopleItems, postingRestriction } from './people.js';
+import { openConfirm, openList, openMenu, openPrompt } from './popup.js';
 import { isAdminOrOwner, isPermitted } from './roles.js';
 import { $, showError, showToast, withSender } from './text.js';
 import { t } from './texts.js';
-import { senderLabel, describe, errorMessage } from './format.js';
+import { senderLabel, describe, errorMessage, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
+/** @typedef {Pick<import('./types.js').PopupOptions, 'byFinger' | 'point'>} Gesture */
 
 const HOUR_MS = 3600000;
 const FOR_EVER_MS = 8.64e15; // the largest valid Date
 const REASON_MAX = 500;
+const PREVIEW_MAX = 140; // characters of a message in the question before it is forwarded
 const PRESS_MS = 500;
 const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 
@@ -65,23 +69,33 @@ function copySelected(text) {
   return isDone;
 }
 
+/** @param {string} chat */
+async function copyLink(chat, seq = 0) {
+  showToast(t.linkCopied); // copy() replaces this toast if it fails
+  await copy(urlOf(chat, seq));
+}
+
 /**
  * @param {Message} message
  * @param {Element} at
  */
-function forward({ chat, seq }, at) {
+function forward(message, at) {
   const { client } = model;
+  const { chat, seq } = message;
   const send = (/** @type {Chat} */ { id }) => {
     // Open the target chat immediately. Waiting for the server's response could switch chats while the user is
     // already typing somewhere else.
     openChat(id);
     client.send({ chat: id, forward: { chat, seq } }).catch(showError);
   };
+  const text = truncate(textOf(message), PREVIEW_MAX);
+  const ask = (/** @type {Chat} */ to) =>
+    openConfirm({ title: t.forwardAsk(model.fullTitleOf(to)), text, action: t.forwardNow }, () => send(to));
   openMenu(
     { at, title: t.forwardTo },
     client.chats
-      .filter((to) => to.last && (!to.channel || isPermitted(to, 'post')))
-      .map((to) => ({ label: model.fullTitleOf(to), run: () => send(to) })),
+      .filter((to) => to.last && (to.kind === 'direct' || to.role !== 'none') && (!to.channel || isPermitted(to, 'post')))
+      .map((to) => ({ label: model.fullTitleOf(to), run: () => ask(to) })),
   );
 }
 
@@ -145,27 +159,45 @@ async function showThread({ chat, seq, thread }, at) {
 }
 
 /**
+ * Returns the row of quick reactions.
+ * @param {Message} message
+ */
+const reactionItems = (message) => Object.entries(t.reactionNames).map(([label, words]) => ({
+    label,
+    words,
+    isOn: hasReacted(message, label),
+    run: () => react(message, label),
+  }));
+
+/**
+ * @param {Element} at
+ * @param {Message} message
+ */
+export const openReactionMenu = (at, message) => openMenu({ at }, [], reactionItems(message));
+
+/** @param {Chat} chat */
+export const canReact = (chat) => chat.kind === 'direct' || chat.role !== 'none';
+/** @param {Chat} chat */
+export const canReply = (chat) => !postingRestriction(chat);
+
+/**
  * @param {Element} at
  * @param {number} seq
+ * @param {Gesture} [how]
  */
-export function openMessageMenu(at, seq, byFinger = false) {
+export function openMessageMenu(at, seq, how = {}) {
   const { chat, client, me } = model;
   const message = model.timeline.find(seq);
   if (!chat || message?.kind !== 'text' || message.deleted) return;
   const isMine = message.sender === me;
   const canDelete = !chat.channel || isMine || isAdminOrOwner(chat); // a channel has no "delete for me"
   const isPinned = chat.pinnedMessages.includes(seq);
-  const reactions = Object.entries(t.reactionNames).map(([label, words]) => ({
-    label,
-    words,
-    isOn: hasReacted(message, label),
-    run: () => react(message, label),
-  }));
   openMenu(
-    { at, byFinger },
+    { at, ...how },
     [
-      (!chat.channel || isPermitted(chat, 'post')) && { label: t.reply, run: () => reply(chat, message) },
+      canReply(chat) && { label: t.reply, run: () => reply(chat, message) },
       { label: t.copyText, run: () => copy(message.body) },
+      { label: t.copyAddress, run: () => copyLink(chat.id, seq) },
       isMine && !message.forwarded && isPermitted(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
       isPermitted(chat, 'pin') && {
         label: isPinned ? t.unpin : t.pin,
@@ -177,7 +209,7 @@ export function openMessageMenu(at, seq, byFinger = false) {
       !isMine && { label: t.report, run: () => report(message, at) },
       canDelete && { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
     ],
-    chat.channel && chat.role === 'none' ? [] : reactions,
+    canReact(chat) ? reactionItems(message) : [],
   );
 }
 
@@ -204,17 +236,19 @@ export function muteItems({ id, mutedUntilMs }) {
 /**
  * @param {Chat} chat
  * @param {Element} at
+ * @param {Gesture} [how]
  */
-export function openChatMenu(chat, at, byFinger = false) {
+export function openChatMenu(chat, at, how = {}) {
   const { client } = model;
   const { id, pinned, archived } = chat;
   const search = () => {
     if (model.openId !== id) openChat(id);
     openSearch(true);
   };
-  if (chat.channel && chat.role === 'none') return openMenu({ at, byFinger }, [{ label: t.search, run: search }]);
-  openMenu({ at, byFinger }, [
+  if (chat.channel && chat.role === 'none') return openMenu({ at, ...how }, [{ label: t.search, run: search }]);
+  openMenu({ at, ...how }, [
     { label: t.search, run: search },
+    { label: t.copyAddress, run: () => copyLink(id) },
     { label: t.markUnread, run: () => markUnread(chat) },
     { label: pinned ? t.unpin : t.pin, run: () => client.pinChat(id, !pinned).catch(showError) },
     ...muteItems(chat),
@@ -236,16 +270,31 @@ const closest = (target, selector) =>
 /**
  * Opens the context menu for an event target.
  * @param {EventTarget | null} target
- * @param {boolean} byFinger
+ * @param {Gesture} how
  * @returns {boolean} False if the target has no menu.
  */
-function openAt(target, byFinger) {
+function openAt(target, how) {
   const bubble = closest(target, '.bubble[data-seq]');
   const row = closest(target, 'button[data-chat]');
   const chat = row && model.client.chat(row.dataset.chat ?? '');
-  if (bubble && byFinger) openMessageMenu(bubble, Number(bubble.dataset.seq), true);
-  else if (row && chat) openChatMenu(chat, row, byFinger);
-  return Boolean((bubble && byFinger) || chat);
+  if (bubble) openMessageMenu(bubble, Number(bubble.dataset.seq), how);
+  else if (row && chat) openChatMenu(chat, row, how);
+  return Boolean(bubble || chat) && $('popup').open;
+}
+
+/**
+ * Opens the app's menu at the pointer. Links, players, selected text and Shift get the browser's menu instead.
+ * @param {MouseEvent} e
+ * @returns {boolean} False if the browser should show its menu.
+ */
+function rightClicked(e) {
+  const selection = getSelection();
+  const bubble = closest(e.target, '.bubble');
+  const isSelected = bubble && selection && !selection.isCollapsed && selection.containsNode(bubble, true);
+  if (e.shiftKey || isSelected || closest(e.target, 'a, audio, video')) return false;
+  if (e.target !== $('popup')) return openAt(e.target, { point: { x: e.clientX, y: e.clientY } });
+  $('popup').close(); // a click on the backdrop
+  return true;
 }
 
 function listenForLongPress() {
@@ -256,7 +305,7 @@ function listenForLongPress() {
   document.addEventListener('pointerdown', (e) => {
     end();
     from = e;
-    if (e.pointerType !== 'mouse') timer = window.setTimeout(() => openAt(e.target, true), PRESS_MS);
+    if (e.pointerType !== 'mouse') timer = window.setTimeout(() => openAt(e.target, { byFinger: true }), PRESS_MS);
   });
   document.addEventListener(
     'pointermove',
@@ -266,12 +315,7 @@ function listenForLongPress() {
   document.addEventListener('scroll', end, true);
   document.addEventListener('contextmenu', (e) => {
     const byFinger = Boolean(from && from.pointerType !== 'mouse');
-    if (
-      byFinger
-        ? closest(e.target, '.bubble, button[data-chat]')
-        : closest(e.target, 'button[data-chat]') && openAt(e.target, false)
-    )
-      e.preventDefault();
+    if (byFinger ? closest(e.target, '.bubble, button[data-chat]') : rightClicked(e)) e.preventDefault();
   });
 }
 

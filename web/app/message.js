@@ -7,8 +7,9 @@ import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from '
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { linesOf } from './lines.js';
-import { openMessageMenu, react } from './menus.js';
+import { react } from './menus.js';
 import { model } from './model.js';
+import { hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue, linkify } from './text.js';
 import { t } from './texts.js';
 import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize, textOf } from './format.js';
@@ -168,8 +169,7 @@ function stored(chat, message, isNext) {
     }),
     attachments: message.attachments && attachments(message.attachments, { chat: chat.id, seq }),
     reactions: message.reactions?.length ? reactions(message) : undefined,
-    after: html`<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} aria-haspopup="menu"
-      @click=${(/** @type {Event} */ e) => openMessageMenu(/** @type {Element} */ (e.currentTarget), seq)}>${icon('ellipsis')}</button>`,
+    after: hoverBar(chat, message),
   });
 }
 
@@ -303,6 +303,7 @@ export function messageList(chat) {
     me,
     readBy: hasRead ? readBy.count : 0,
   });
-  const look = (/** @type {import('./lines.js').Line} */ line) => guard(rowDeps(chat, line), () => draw(chat, line));
+  const buttons = hoverBarKey(chat);
+  const look = (/** @type {import('./lines.js').Line} */ line) => guard([buttons, ...rowDeps(chat, line)], () => draw(chat, line));
   return repeat(all, (/** @type {import('./lines.js').Line} */ { key }) => key, look);
 }

@@ -1,6 +1,7 @@
 // Navigation: opens and closes chats and the side panel through the History API. Back closes them one at a time, down
-// to the chat list, and a reload restores what was open.
+// to the chat list, and a reload restores what was open. The address bar shows the URL of the open chat.
 import { model } from './model.js';
+import { urlOf } from './navigation/address.js';
 import { $, showToast } from './text.js';
 import { t } from './texts.js';
 
@@ -29,7 +30,7 @@ const here = () => history.state ?? {};
  */
 function go(place, isStep, at = 0) {
   const depth = (here().depth ?? 0) + Number(isStep);
-  history[isStep ? 'pushState' : 'replaceState']({ ...place, depth }, '');
+  history[isStep ? 'pushState' : 'replaceState']({ ...place, depth }, '', urlOf(place.chat));
   showPlace(place, at);
 }
 
@@ -79,7 +80,7 @@ export function openPanel(panel) {
 }
 
 /**
- * Handles Back while a dialog (a menu or the viewer) is open: closes the dialog and undoes the navigation. Most
+ * Handles Back while a dialog (such as a menu or the viewer) is open: closes the dialog and undoes the navigation. Most
  * browsers never get here, because they close the dialog themselves and send no popstate event.
  * @param {HTMLDialogElement} cover
  * @param {number} depth
@@ -87,7 +88,7 @@ export function openPanel(panel) {
 function stay(cover, depth) {
   cover.close();
   shown = depth;
-  history.pushState({ chat: model.openId, nobody: model.nobody, panel: model.panel, depth }, '');
+  history.pushState({ chat: model.openId, nobody: model.nobody, panel: model.panel, depth }, '', urlOf(model.openId));
 }
 
 /**
@@ -98,7 +99,7 @@ function stay(cover, depth) {
  */
 function onPopState(place) {
   const isBack = (place.depth ?? 0) < shown;
-  const cover = [$('popup'), $('viewer')].find(({ open }) => open);
+  const cover = $('popup').open ? $('popup') : [...document.querySelectorAll('dialog')].findLast(({ open }) => open);
   if (isBack && cover) return stay(cover, (place.depth ?? 0) + 1);
   if (!isBack || !place.chat || place.panel) showPlace(place);
   else if (model.panel) go({ chat: model.openId }, false);
@@ -127,6 +128,10 @@ function showPlace({ chat = '', nobody = '', panel = '' }, at = 0) {
 export function startNavigation() {
   kept = history.state;
   for (const type of ['input', 'pointerdown']) addEventListener(type, () => interactions++, true);
-  addEventListener('popstate', (e) => onPopState(e.state ?? {}));
+  addEventListener('popstate', (e) => {
+    // An entry with a fragment and without a state is a link that the user has just opened.
+    if (!e.state && location.hash) showPlace({});
+    else onPopState(e.state ?? {});
+  });
   model.onChange(() => kept && (!kept.chat || model.client.chat(kept.chat)) && showPlace(kept));
 }

@@ -3,8 +3,9 @@ import { joinBar } from './channels/links.js';
 import { banItems } from './channels/moderation.js';
 import { forgetMember } from './channels/subscribers.js';
 import { model } from './model.js';
+import { tagsAfterDeletion } from './navigation/deleted_chats.js';
 import { openChat, createAndOpen, openPanel } from './open.js';
-import { openMenu, openPrompt } from './popup.js';
+import { openConfirm, openMenu, openPrompt } from './popup.js';
 import { isAdminOrOwner, isPermitted } from './roles.js';
 import { showError } from './text.js';
 import { t } from './texts.js';
@@ -47,13 +48,14 @@ export function postingRestriction(chat) {
     const who = isDirect ? t.wouldLikeToTalk(name) : t.strangerAdded;
     /** @type {import('./types.js').Actions} */
     const actions = { [t.accept]: () => answer(chat, true), [t.decline]: () => answer(chat, false) };
-    if (isDirect) actions[t.block] = () => answer(chat, false, true);
+    if (isDirect) actions[t.block] = async () => confirmBlock(chat.peer, () => answer(chat, false, true));
     return { words: `${who} ${t.readUnseen}`, actions };
   }
   if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
     return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
   if (chat.channel && chat.role === 'none') return joinBar(chat);
-  if (chat.kind === 'group' && chat.role === 'none') return { words: t.notInGroup, actions: {} };
+  if (chat.kind === 'group' && chat.role === 'none') 
+    return { words: t.notInGroup, actions: { [t.deleteChat]: async () => confirmDeleteChat(chat) } };
   if (!isPermitted(chat, 'post'))
     return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
 }
@@ -72,12 +74,21 @@ export async function openDirectChat(user) {
 /** @param {string} user */
 export const messageUser = (user) => openDirectChat(user).catch(showError);
 
+/**
+ * @param {string} user
+ * @param {() => Promise<unknown>} block
+ */
+const confirmBlock = (user, block) =>
+  openConfirm({ title: t.blockAsk(nameOf(user)), text: t.blockEffect, action: t.block, isDanger: true }, () =>
+    block().catch(showError),
+  );
+
 /** @param {string} user */
 function blockItem(user) {
   const isOn = model.client.me.blocked.includes(user);
   return {
     label: isOn ? t.unblock : t.blockName(nameOf(user)),
-    run: () => model.client.block(user, !isOn).catch(showError),
+    run: () => isOn ? model.client.block(user, false).catch(showError) : confirmBlock(user, () => model.client.block(user)),
     isDanger: !isOn,
   };
 }
@@ -122,17 +133,21 @@ export function openMember(chat, user, at) {
   const role = model.members.get(chat.id)?.get(user) ?? (chat.channel ? 'member' : undefined); // may not be loaded
   const make = (/** @type {Role} */ to) => () => client.setRole(chat.id, user, to).catch(showError);
   const isOwner = chat.role === 'owner';
-  const pass = { label: t.makeOwner, run: make('owner'), isDanger: true };
+  const transfer = () => openConfirm({ title: t.ownerInstead(nameOf(user)), action: t.makeOwner, isDanger: true }, make('owner'));
+  const remove = () =>
+    openConfirm({ title: t.removeAsk(nameOf(user), model.titleOf(chat)), action: t.removeNow, isDanger: true }, () =>
+      client.removeMembers(chat.id, [user]).then(() => forgetMember(chat.id, user), showError),
+    );
   openMenu({ at, title: [nameOf(user), presenceText(model.presenceOf(user))].filter(Boolean).join(', ') }, [
     { label: t.writeToThem, run: () => messageUser(user) },
     ...contactItems(user, at),
     isOwner && role === 'member' && { label: t.makeAdmin, run: make('admin') },
     isOwner && role === 'admin' && { label: t.makeMember, run: make('member') },
-    isOwner && { label: t.makeOwnerAsk, run: () => openMenu({ at, title: t.ownerInstead(nameOf(user)) }, [pass]) },
+    isOwner && { label: t.makeOwnerAsk, run: transfer },
     isAdminOrOwner(chat) &&
       role !== 'owner' && {
         label: chat.channel ? t.removeSubscriber : t.removeMember,
-        run: () => client.removeMembers(chat.id, [user]).then(() => forgetMember(chat.id, user), showError),
+        run: remove,
         isDanger: true,
       },
     ...(isAdminOrOwner(chat) && role !== 'owner' ? banItems(chat, user, at) : []),
@@ -142,16 +157,21 @@ export function openMember(chat, user, at) {
 
 // ---- chat menu ----
 
-/**
- * @param {Chat} chat
- * @param {Element} at
- */
-export function confirmLeave(chat, at) {
+/** @param {Chat} chat A group or channel that the user has left. */
+export function confirmDeleteChat(chat) {
+  const question = { title: t.deleteChatAsk(model.titleOf(chat)), text: t.deleteChatEffect };
+  openConfirm({ ...question, action: t.deleteNow, isDanger: true }, () => {
+    if (model.openId === chat.id) openChat('');
+    model.client.tagChat(chat.id, tagsAfterDeletion(chat)).catch(showError);
+  });
+}
+
+/** @param {Chat} chat */
+export function confirmLeave(chat) {
   const name = model.titleOf(chat);
   const run = () => model.client.leave(chat.id).then(() => void (model.openId === chat.id && openChat('')), showError);
-  openMenu({ at, title: chat.kind === 'direct' ? t.leaveDirect(name) : t.leaveGroup(name) }, [
-    { label: t.leave, run, isDanger: true },
-  ]);
+  const title = chat.kind === 'direct' ? t.leaveDirect(name) : t.leaveGroup(name);
+  openConfirm({ title, action: t.leave, isDanger: true }, run);
 }
 
 /**
@@ -160,10 +180,10 @@ export function confirmLeave(chat, at) {
  * @param {Element} at
  */
 export function peopleItems(chat, at) {
-  const leaves = { label: t.leaveAsk, run: () => confirmLeave(chat, at), isDanger: true };
+  const leaves = { label: t.leaveAsk, run: () => confirmLeave(chat), isDanger: true };
   if (chat.kind === 'direct')
     return chat.peer === model.me ? [] : [...contactItems(chat.peer, at), blockItem(chat.peer), leaves];
-  if (chat.role === 'none') return [];
+  if (chat.role === 'none') return [{ label: t.deleteChat, run: () => confirmDeleteChat(chat), isDanger: true }];
   const about = () => {
     if (model.openId !== chat.id) openChat(chat.id);
     openPanel('group');

@@ -1,5 +1,4 @@
 // Subscribes to the presence (online status) of the users who are currently visible, and of no others.
-import { fetchAvatars } from './avatars.js';
 import { model } from './model.js';
 import { $ } from './text.js';
 import { refreshTimeZone } from './format.js';
@@ -40,7 +39,6 @@ function updateWatched() {
         ...listed,
       ];
   const users = [...new Set(all)].filter((user) => user && user !== model.me);
-  fetchAvatars([model.me, ...users]);
   if (users.join(' ') === watched) return;
   watched = users.join(' ');
   model.client.watch(users);

@@ -1,7 +1,7 @@
 // Helpers shared by the views: element lookup, linkified text, avatars and toasts.
 import { marks } from '../client/index.js';
 import { firstCharacter, firstCharacters } from '../client/text.js';
-import { html, repeat } from './lit.js';
+import { html, nothing, repeat } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
 import { errorMessage } from './format.js';
@@ -103,7 +103,7 @@ const groupPhoto = (chat, { seq, ref }) =>
 export function avatar({ id, name, isGroup = false, state, picture }) {
   const letter = firstCharacter(name.replace(/^[^\p{L}\p{N}]+/u, '') || name) || '?';
   const face = isGroup ? '' : model.names.avatarUrl(id);
-  return html`<div class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}"><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
+  return html`<div class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}" data-face=${isGroup ? nothing : id}><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
     picture ? [picture] : [],
     ({ ref }) => ref,
     (one) => groupPhoto(id, one),

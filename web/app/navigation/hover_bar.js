@@ -1,0 +1,41 @@
+// The buttons that appear next to a message under the mouse pointer. The message menu has the same actions, so the
+// keyboard and screen readers are offered only the button that opens it.
+import { reply } from '../composer.js';
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { canReact, canReply, openMessageMenu, openReactionMenu } from '../menus.js';
+import { model } from '../model.js';
+import { t } from '../texts.js';
+
+/** @typedef {import('../../client/index.js').Chat} Chat */
+
+const buttonOf = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
+const keepFocus = (/** @type {Event} */ e) => e.preventDefault();
+
+/**
+ * @param {string} name
+ * @param {string} label
+ * @param {unknown} picture
+ * @param {(e: Event) => void} run
+ */
+const shortcut = (name, label, picture, run) =>
+  html`<button class="shortcut ${name}" type="button" tabindex="-1" aria-hidden="true" title=${label} @mousedown=${keepFocus} @click=${run}>${picture}</button>`;
+
+/**
+ * Returns a value that changes when the bar needs other buttons.
+ * @param {Chat} chat
+ */
+export const hoverBarKey = (chat) => `${canReact(chat)} ${canReply(chat)}`;
+
+/**
+ * @param {Chat} chat
+ * @param {import('../../client/index.js').Message} message
+ */
+export function hoverBar(chat, message) {
+  const react = (/** @type {Event} */ e) => openReactionMenu(buttonOf(e), message);
+  const answer = () => model.chat && reply(model.chat, message);
+  return html`<div class="hover-bar"><div>${canReact(chat) ? shortcut('to-react', t.react, icon('smile-plus'), react) : nothing}${
+    canReply(chat) ? shortcut('to-reply', t.reply, icon('reply'), answer) : nothing
+  }<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} title=${t.options} aria-haspopup="menu"
+    @click=${(/** @type {Event} */ e) => openMessageMenu(buttonOf(e), message.seq)}>${icon('ellipsis')}</button></div></div>`;
+}

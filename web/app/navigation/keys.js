@@ -1,0 +1,50 @@
+// Keys that work anywhere in the app: Ctrl+K opens the chat switcher, and typed or pasted text goes to the composer.
+import { $ } from '../text.js';
+import { openSwitcher } from './switcher.js';
+
+const TAKES_KEYS = 'textarea, select, input:not([type=checkbox], [type=radio], [type=range]), [contenteditable]';
+
+let isInPanel = false; // the user last clicked or focused the side panel
+
+/**
+ * Returns true for Ctrl or Command with this letter. A layout without Latin letters is matched by the key's position.
+ * @param {KeyboardEvent} e
+ * @param {string} letter
+ */
+function isShortcut(e, letter) {
+  if (!(e.ctrlKey || e.metaKey) || e.altKey || e.shiftKey) return false;
+  return /^[ -~]$/.test(e.key) ? e.key.toLowerCase() === letter : e.code?.toLowerCase() === `key${letter}`;
+}
+
+/**
+ * Returns true if the key enters text. Space does not count, because it presses buttons and scrolls.
+ * @param {KeyboardEvent} e
+ */
+function entersText(e) {
+  if ((e.ctrlKey || e.metaKey) && !e.getModifierState('AltGraph')) return isShortcut(e, 'v');
+  return /^(\S|Dead|Process)$/u.test(e.key);
+}
+
+/** @param {KeyboardEvent} e */
+function pressed(e) {
+  if (e.defaultPrevented || !$('app')) return;
+  if (isShortcut(e, 'k')) {
+    e.preventDefault();
+    if ($('popup').open && $('switch-to')) $('popup').close();
+    else if (!document.querySelector('dialog[open]:not(#popup)')) openSwitcher();
+    return;
+  }
+  const target = /** @type {Element} */ (e.composedPath()[0]);
+  if (!entersText(e) || target.matches?.(TAKES_KEYS) || document.querySelector('dialog[open]')) return;
+  // The browser delivers the character to the element that has the focus after this event.
+  ((isInPanel && $('panel')?.querySelector('textarea')) || $('text'))?.focus();
+}
+
+export function startKeys() {
+  addEventListener('keydown', pressed);
+  for (const type of ['pointerdown', 'focusin'])
+    addEventListener(type, (e) => {
+      const target = /** @type {Element} */ (e.target);
+      if (target.closest?.('#app')) isInPanel = target.closest('#panel') !== null;
+    });
+}

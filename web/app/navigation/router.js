@@ -1,0 +1,66 @@
+// Follows links to chats and messages: at startup, from the address bar, and inside messages. open.js writes the URL.
+import { model } from '../model.js';
+import { openChat } from '../open.js';
+import { showToast } from '../text.js';
+import { t } from '../texts.js';
+import { parseFragment, urlOf } from './address.js';
+
+/** @typedef {import('./address.js').Address} Address */
+
+/** @type {{to: Address, from: string} | null} A link that waits for its chat, and the chat that was open then. */
+let waiting = null;
+
+/**
+ * Opens a chat that is not in the user's list, which succeeds only if it is public.
+ * @param {Address} address
+ */
+async function visit({ chat, seq }) {
+  const from = model.openId;
+  const found = await model.client.peek({ chat }).catch(() => null);
+  if (model.openId !== from) return;
+  if (!found) showToast(t.chatNotFound);
+  else if (model.client.chat(chat)) openChat(chat, seq);
+  else location.replace(`#${new URLSearchParams({ room: chat })}`); // offers to join
+}
+
+function openWaiting() {
+  if (!waiting) return;
+  const { to, from } = waiting;
+  const isKnown = Boolean(model.client.chat(to.chat));
+  if (!isKnown && !model.client.connection.live) return;
+  waiting = null;
+  if (model.openId !== from) return; // the user has opened another chat meanwhile
+  if (isKnown) openChat(to.chat, to.seq);
+  else visit(to);
+}
+
+/** @param {Address} to */
+function follow(to) {
+  waiting = { to, from: model.openId };
+  model.changed();
+}
+
+function followAddressBar() {
+  const to = parseFragment(location.hash);
+  if (!to || history.state?.chat === to.chat) return; // open.js restores its own history entries
+  // This entry becomes the chat list, so that Back leads there from the chat.
+  history.replaceState(null, '', urlOf());
+  follow(to);
+}
+
+/** @param {MouseEvent} e */
+function followClick(e) {
+  const link = /** @type {Element} */ (e.target).closest?.('a');
+  const isHere = link?.origin === location.origin && link.pathname === location.pathname;
+  const to = isHere && parseFragment(link.hash);
+  if (!to || e.ctrlKey || e.metaKey || e.shiftKey) return;
+  e.preventDefault();
+  follow(to);
+}
+
+export function startRouter() {
+  model.onChange(openWaiting);
+  followAddressBar();
+  addEventListener('hashchange', followAddressBar);
+  document.addEventListener('click', followClick);
+}

@@ -1,0 +1,79 @@
+// The chat switcher (Ctrl+K). It is not loaded lazily, because keys typed while it loads would go to the composer.
+import { badge, listedChats } from '../list.js';
+import { html, nothing, repeat } from '../lit.js';
+import { model } from '../model.js';
+import { openChat } from '../open.js';
+import { openPopup } from '../popup.js';
+import { $, avatarOf, matchesQuery } from '../text.js';
+import { t } from '../texts.js';
+
+/** @typedef {import('../../client/index.js').Chat} Chat */
+
+const SHOWN_MAX = 30;
+
+/**
+ * Returns the chats that match, with titles that start with the text first. Without a text, returns the chats other
+ * than the open one, with unread chats first.
+ * @param {string} text
+ */
+function search(text) {
+  const query = text.trim().toLowerCase();
+  const titleOf = (/** @type {Chat} */ chat) => model.titleOf(chat).toLowerCase();
+  const isMatch = (/** @type {Chat} */ chat) =>
+    query
+      ? titleOf(chat).includes(query) || matchesQuery(`${titleOf(chat)} ${chat.peer}`, query)
+      : chat.id !== model.openId && !chat.archived;
+  const rank = (/** @type {Chat} */ chat) =>
+    Number(query ? titleOf(chat).startsWith(query) : chat.unread > 0 && chat.mutedUntilMs <= Date.now());
+  return listedChats()
+    .filter(isMatch)
+    .sort((a, b) => rank(b) - rank(a))
+    .slice(0, SHOWN_MAX);
+}
+
+/** @param {Chat} chat */
+function choose({ id }) {
+  $('popup').close();
+  openChat(id);
+  queueMicrotask(() => $('text')?.focus()); // after the render
+}
+
+export function openSwitcher() {
+  // The results change only when the user types, so that a new message cannot move another chat under Enter.
+  let found = search('');
+  let active = 0;
+
+  const typed = (/** @type {Event} */ e) => {
+    found = search(/** @type {HTMLInputElement} */ (e.target).value);
+    active = 0;
+    $('switch-list').scrollTop = 0;
+    model.changed();
+  };
+  const pressed = (/** @type {KeyboardEvent} */ e) => {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
+    if (e.isComposing || found.length === 0 || !(step || e.key === 'Enter')) return;
+    e.preventDefault();
+    if (!step) return choose(found[active]);
+    active = (active + step + found.length) % found.length;
+    $(`switch-${active}`).scrollIntoView({ block: 'nearest' });
+    model.changed();
+  };
+  /**
+   * @param {Chat} chat
+   * @param {number} i
+   */
+  const option = (
+    chat,
+    i,
+  ) => html`<li id="switch-${i}" role="option" aria-selected=${i === active} @click=${() => choose(chat)}>
+    ${avatarOf(chat)}<span class="title" dir="auto">${model.titleOf(chat)}</span>${badge(chat)}</li>`;
+
+  openPopup(
+    { title: t.switchChat },
+    () => html`<div class="switcher">
+    <input id="switch-to" role="combobox" aria-label=${t.chatName} placeholder=${t.chatName} aria-controls="switch-list" aria-autocomplete="list" aria-expanded=${found.length > 0}
+      aria-activedescendant=${found.length > 0 ? `switch-${active}` : nothing} autocomplete="off" autocapitalize="none" spellcheck="false" @input=${typed} @keydown=${pressed}>
+    <ul id="switch-list" role="listbox" aria-label=${t.chats} ?hidden=${found.length === 0}>${repeat(found, ({ id }) => id, option)}</ul>
+    <p role="status">${found.length === 0 ? t.noChatFound : ''}</p></div>`,
+  );
+}
