@@ -10,7 +10,7 @@ import { isWide, openChat, openPanel } from './open.js';
 import { openMember } from './people.js';
 import { canRead } from './roles.js';
 import { observeResize, isAtEnd, captureScroll, updateAtEnd } from './scroll.js';
-import { unknownUserChat, unknownPeerWarning } from './unknown_user.js';
+import { unknownUserChat, unknownPeerWarning } from './people/unknown_user.js';
 import { $, avatarOf, showError, showToast } from './text.js';
 import { t } from './texts.js';
 import { presenceText, textOf } from './format.js';

@@ -1,5 +1,5 @@
 // The group info panel: name and photo, pinned messages, members and their roles, and permissions.
-import { addMembersForm, toggleAddMembers } from './add_members.js';
+import { addMembersForm, toggleAddMembers } from './people/add_members.js';
 import { bansSection, invitesSection } from './channels/moderation.js';
 import { notifySection, settingsSection } from './channels/settings.js';
 import { uploadsEnabled } from './media/files.js';

@@ -24,7 +24,7 @@ import { startNavigation } from './open.js';
 import { panel } from './panel.js';
 import { startPopup } from './popup.js';
 import { startPresence } from './presence.js';
-import { newChatForm } from './new_chat.js';
+import { newChatForm } from './people/new_chat.js';
 import { $, toastText } from './text.js';
 import { direction, language, t } from './texts.js';
 

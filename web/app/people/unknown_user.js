@@ -1,17 +1,17 @@
 // Handles user IDs that may be typos. For an unknown ID the chat still opens, and a warning above the composer suggests
 // similar users. If the server reports that the user does not exist, the app shows a placeholder chat in which nothing
 // can be sent.
-import { moveDraft } from './composer.js';
-import { icon } from './icons.js';
-import { html, nothing } from './lit.js';
-import { model } from './model.js';
-import { similarUsers } from './names.js';
-import { openChat } from './open.js';
-import { openDirectChat } from './people.js';
-import { avatar, showError } from './text.js';
-import { t } from './texts.js';
+import { moveDraft } from '../composer.js';
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { similarUsers } from '../names.js';
+import { openChat } from '../open.js';
+import { openDirectChat } from '../people.js';
+import { avatar, showError } from '../text.js';
+import { t } from '../texts.js';
 
-/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('../../client/index.js').Chat} Chat */
 
 const NEAR = 3; // maximum suggestions per ID
 

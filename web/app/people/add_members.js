@@ -1,15 +1,15 @@
 // The "Add members" form in the group panel. Users are picked by name. An unknown ID is looked up first, so that a typo
 // does not add the wrong user.
-import { icon } from './icons.js';
-import { html, nothing } from './lit.js';
-import { model } from './model.js';
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
 import { PeopleBox } from './people_box.js';
-import { USER_ID } from './form.js';
-import { $, avatar } from './text.js';
-import { t } from './texts.js';
-import { errorMessage } from './format.js';
+import { USER_ID } from '../form.js';
+import { $, avatar } from '../text.js';
+import { t } from '../texts.js';
+import { errorMessage } from '../format.js';
 
-/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('../../client/index.js').Chat} Chat */
 
 let chatId = ''; // the group that the form is open for
 /** @type {string[]} */

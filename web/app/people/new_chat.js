@@ -1,24 +1,24 @@
 // The "new chat" input above the chat list. One name or ID starts a direct chat; several start a group. Warnings about
 // unknown IDs are in unknown_user.js.
-import { truncate } from '../client/text.js';
-import { askNewChannel } from './channels/settings.js';
-import { openSearch } from './threads/search.js';
-import { USER_ID } from './form.js';
-import { icon } from './icons.js';
-import { html, nothing } from './lit.js';
-import { model } from './model.js';
-import { sanitizeName } from './names.js';
-import { createAndOpen, openUnknownUser } from './open.js';
-import { openDirectChat, TITLE_MAX } from './people.js';
+import { truncate } from '../../client/text.js';
+import { askNewChannel } from '../channels/settings.js';
+import { openSearch } from '../threads/search.js';
+import { USER_ID } from '../form.js';
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { sanitizeName } from '../names.js';
+import { createAndOpen, openUnknownUser } from '../open.js';
+import { openDirectChat, TITLE_MAX } from '../people.js';
 import { PeopleBox } from './people_box.js';
-import { openMenu, openPrompt } from './popup.js';
+import { openMenu, openPrompt } from '../popup.js';
 import { unknownUserWarning, isKnown } from './unknown_user.js';
-import { $ } from './text.js';
-import { t } from './texts.js';
-import { errorMessage } from './format.js';
+import { $ } from '../text.js';
+import { t } from '../texts.js';
+import { errorMessage } from '../format.js';
 
-/** @typedef {import('./types.js').Callback} Callback */
-/** @typedef {import('./types.js').Task} Task */
+/** @typedef {import('../types.js').Callback} Callback */
+/** @typedef {import('../types.js').Task} Task */
 
 let problem = '';
 const box = new PeopleBox({

@@ -1,11 +1,11 @@
 // A combobox that suggests users by partial name or ID.
-import { html, live, nothing } from './lit.js';
-import { model } from './model.js';
-import { findUsers } from './names.js';
-import { avatar } from './text.js';
-import { t } from './texts.js';
+import { html, live, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { findUsers } from '../names.js';
+import { avatar } from '../text.js';
+import { t } from '../texts.js';
 
-/** @typedef {import('./types.js').Callback} Callback */
+/** @typedef {import('../types.js').Callback} Callback */
 
 const OFFERED = 6;
 
@@ -15,7 +15,7 @@ export class PeopleBox {
   #isOpen = false;
   #o;
 
-  /** @param {import('./types.js').PeopleBoxOptions} options */
+  /** @param {import('../types.js').PeopleBoxOptions} options */
   constructor(options) {
     this.#o = options;
   }
