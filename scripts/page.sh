@@ -28,7 +28,7 @@ mkdir -p "$new/lit/directives"
 cp -R web/app web/client "$new/"
 rm -r "$new"/client/{react,server} # a page cannot import these without a bundler
 rm "$new"/app/package*.json "$new"/app/tsconfig*.json "$new"/app/*.d.ts
-mv "$new/app/index.html" "$new/app/icon.svg" "$new/app/worker.js" "$new/" # browsers store these URLs, so they must not change
+mv "$new"/app/{index.html,icon.svg,manifest.webmanifest,worker.js} "$new/" # browsers store these URLs, so they must not change
 cp web/parley.js "$new/"
 for file in lit-html directive directive-helpers directives/{guard,live,repeat}; do
     sed '/^\/\/# sourceMappingURL=/d' "$packages/node_modules/lit-html/$file.js" >"$new/lit/$file.js"
@@ -39,7 +39,7 @@ node scripts/page-libraries.mjs "$packages" "$new"
 
 # Prepend the manifest for the offline cache (a version, and the hash of each file) to the service worker.
 mapfile -t kept < <(cd "$new" && find app client lib lit -regextype egrep -regex '.*\.(js|json|css|svg|png)' ! -name 'node*' ! -name 'package*' | sort)
-node - "$new" index.html icon.svg "${kept[@]}" <<'END'
+node - "$new" index.html icon.svg manifest.webmanifest "${kept[@]}" <<'END'
 const { createHash } = require('node:crypto');
 const { readFileSync, writeFileSync } = require('node:fs');
 const [, , dir, ...kept] = process.argv;

@@ -1,6 +1,29 @@
-// Load failure handler. It is the first script and has no dependencies. If a script or stylesheet fails to load, it
-// shows an error and reloads the page once.
+// The first script, which has no dependencies. It applies the chosen theme before the first paint. If a script or
+// stylesheet fails to load, it shows an error and reloads the page once.
 (() => {
+  /** @param {string} key */
+  function stored(key) {
+    try {
+      return localStorage.getItem(key) ?? '';
+    } catch {
+      return ''; // the browser blocks storage
+    }
+  }
+
+  /** @param {string | null} theme Anything but 'light' and 'dark' follows the system. */
+  function applyTheme(theme) {
+    const isChosen = theme === 'light' || theme === 'dark';
+    if (isChosen) document.documentElement.dataset.theme = theme;
+    else delete document.documentElement.dataset.theme;
+    for (const meta of document.querySelectorAll('meta[data-scheme]')) {
+      const scheme = meta.getAttribute('data-scheme');
+      const chosen = scheme === theme ? 'all' : 'not all';
+      meta.setAttribute('media', isChosen ? chosen : `(prefers-color-scheme: ${scheme})`);
+    }
+  }
+  applyTheme(stored('theme'));
+  addEventListener('storage', ({ key, newValue }) => key === 'theme' && applyTheme(newValue));
+
   const PAUSE_MS = 1000; // delay before the reload, in case the network has just changed
   const LATE_MS = 20000; // show the error if the page is still empty after this time
   /** @type {Record<string, string[]>} */
@@ -9,7 +32,7 @@
     ar: ['تعذّر تحميل التطبيق. تحقّق من اتصالك.', 'إعادة التحميل'],
   };
   const language =
-    navigator.languages.map((tag) => tag.toLowerCase().split('-')[0]).find((tag) => tag in TEXTS) ?? 'en';
+    [stored('language'), ...navigator.languages].map((tag) => tag.toLowerCase().split('-')[0]).find((tag) => tag in TEXTS) ?? 'en';
   const isDrawn = () => document.querySelector('#root > *, #login:not([hidden])') !== null;
   const load = () => location.reload();
 

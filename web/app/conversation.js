@@ -28,7 +28,7 @@ const TYPING_NAMES = 2; // if more users than this are typing, only their number
 let lastReceipt = ''; // chat ID and seq of the last read receipt sent, separated by a space
 let reader = ''; // ID of the open chat once the user has seen its end; otherwise ''
 
-const isCovered = () => $('viewer').open || (model.panel !== '' && !isWide());
+const isCovered = () => document.querySelector('#viewer[open], #settings[open]') || (model.panel !== '' && !isWide());
 
 function markReadIfVisible() {
   const { chat, isActive, timeline } = model;

@@ -19,6 +19,7 @@ import { model } from './model.js';
 import { startKeys } from './navigation/keys.js';
 import { startRouter } from './navigation/router.js';
 import { profileHeader } from './settings/profile_menu.js';
+import { startSettings } from './settings/start.js';
 import { startNotifications } from './notify.js';
 import { startNavigation } from './open.js';
 import { panel } from './panel.js';
@@ -89,8 +90,7 @@ let isOver = false;
 /** @param {string} problem */
 function ended(problem) {
   isOver = true;
-  $('popup').close();
-  $('viewer').close();
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close();
   showForm(reloadAs, { problem, user: model.me });
 }
 
@@ -122,6 +122,7 @@ async function start(login) {
   $('viewer').addEventListener('close', () => model.changed());
   await client.connect();
   startLinks();
+  startSettings();
   model.changed();
   client
     .live()

@@ -29,10 +29,10 @@ if (wanted !== null) history.replaceState(null, '', location.pathname);
 // `devices` lists the names that may have been used.
 const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
-const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
-const hasWebPush = () => Boolean(key && 'PushManager' in globalThis);
+export const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
+export const hasWebPush = () => Boolean(key && 'PushManager' in globalThis);
 /**
- * Returns true if the menu should offer notifications. This includes plain HTTP pages, so that the menu can explain
+ * Returns true if the settings should offer notifications. This includes plain HTTP pages, so that they can explain
  * that notifications need HTTPS.
  */
 export const offersNotifications = () => canNotify() || !isSecureContext;
@@ -76,7 +76,7 @@ function saveLocale() {
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (!settings.push?.zone)
     model.client
-      .saveSettings({ ...settings, push: { ...settings.push, zone, locale: navigator.language } })
+      .saveSettings({ ...settings, push: { ...settings.push, zone, locale: browserStorage.getItem('language') ?? navigator.language } })
       .catch(() => {});
 }
 

@@ -1,11 +1,15 @@
-// Localization. Uses the first browser language that has a table in texts/, or English. An entry is a string (t.send)
-// or a function (t.left('Ann')). To add a language, add its file to texts/ and a line to OTHERS.
+// Localization. Uses the language chosen in the settings, or else the first browser language that has a table in
+// texts/, or else English. An entry is a string (t.send) or a function (t.left('Ann')). To add a language, add its file
+// to texts/ and an entry to OTHERS.
+import { browserStorage } from './storage.js';
 import en from './texts/en.js';
 
 /** @typedef {typeof en} Texts */
 
 /** @type {Record<string, () => Promise<{default: Texts}>>} */
 const OTHERS = { ar: () => import('./texts/ar.js') };
+/** The supported languages. */
+export const LANGUAGES = ['en', ...Object.keys(OTHERS)];
 
 /**
  * Selects the UI language.
@@ -15,12 +19,12 @@ const OTHERS = { ar: () => import('./texts/ar.js') };
 export function selectLanguage(wanted) {
   const known = wanted
     .map((tag) => tag.toLowerCase().split('-')[0])
-    .find((language) => language === 'en' || language in OTHERS);
+    .find((language) => LANGUAGES.includes(language));
   return known ?? 'en';
 }
 
 const wanted = globalThis.navigator?.languages ?? [];
-export const language = selectLanguage(wanted);
+export const language = selectLanguage([browserStorage.getItem('language') ?? '', ...wanted]);
 /** The UI language with its region, for formatting dates and times. */
 export const locale = wanted.find((tag) => tag.toLowerCase().split('-')[0] === language) ?? language;
 const table = language === 'en' ? en : (await OTHERS[language]()).default;

@@ -1,0 +1,45 @@
+// Settings > Account, for users who logged in with a password: changing it, and deleting the account.
+import { PASSWORD_MIN } from '../form.js';
+import { errorMessage } from '../format.js';
+import { html } from '../lit.js';
+import { changePassword, deleteAccount } from '../login.js';
+import { model } from '../model.js';
+import { openPasswordPrompt } from '../popup.js';
+import { t } from '../texts.js';
+import { action, caption } from './controls.js';
+
+const WRONG = /** @type {Record<string, string>} */ ({ denied: t.wrongPassword, rate_limited: t.tooManyTries });
+
+/** @param {Promise<void>} done */
+const inWords = (done) =>
+  done.catch((error) => {
+    throw new Error(WRONG[error.name] ?? errorMessage(error));
+  });
+
+/** @param {Element} at */
+const askNewPassword = (at) =>
+  openPasswordPrompt(
+    { at, title: t.newPassword },
+    [
+      { id: 'old-password', label: t.oldPassword },
+      { id: 'new-password', label: t.theNewOne, isNew: true },
+    ],
+    {
+      action: t.changeIt,
+      run: async ([before, fresh]) => {
+        if (new TextEncoder().encode(fresh).length < PASSWORD_MIN) throw new Error(t.shortPassword(PASSWORD_MIN));
+        await inWords(changePassword(before, fresh));
+      },
+    },
+  );
+
+/** @param {Element} at */
+const askDelete = (at) =>
+  openPasswordPrompt({ at, title: t.deleteAccountAsk }, [{ id: 'old-password', label: t.yourPassword }], {
+    action: t.deleteForEver,
+    isDanger: true,
+    run: ([password]) => inWords(deleteAccount(password)),
+  });
+
+export const account = () => html`<div class="setting">${caption(t.userName, model.me)}</div>
+  <div class="buttons">${action(t.changePassword, askNewPassword)}${action(t.deleteAccount, askDelete, true)}</div>`;

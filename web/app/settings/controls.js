@@ -1,0 +1,68 @@
+// The controls that the sections of the settings screen are built from, and the outcome of the last change.
+import { errorMessage } from '../format.js';
+import { html, live, nothing } from '../lit.js';
+import { model } from '../model.js';
+
+/** The message at the bottom of the screen. A toast would be hidden behind the modal dialog. */
+export const outcome = { text: '', isError: false };
+
+/**
+ * Waits for a change and shows its outcome.
+ * @param {Promise<unknown>} change
+ * @param {string} [done] The text to show on success.
+ */
+export async function report(change, done = '') {
+  outcome.text = '';
+  model.changed();
+  try {
+    await change;
+    if (done) Object.assign(outcome, { text: done, isError: false });
+  } catch (error) {
+    Object.assign(outcome, { text: errorMessage(/** @type {Error} */ (error)), isError: true });
+  }
+  model.changed();
+}
+
+/** @param {Event} e */
+export const inputOf = (e) => /** @type {HTMLInputElement} */ (e.currentTarget);
+
+/**
+ * @param {string} label
+ * @param {string} help
+ */
+export const caption = (label, help) =>
+  html`<span class="caption"><bdi>${label}</bdi>${help ? html`<small>${help}</small>` : nothing}</span>`;
+
+/**
+ * @param {{label: string, help?: string, isOn: boolean, isDisabled?: boolean}} options
+ * @param {(on: boolean) => Promise<unknown>} save
+ */
+export const toggle = ({ label, help = '', isOn, isDisabled = false }, save) =>
+  html`<label class="setting">${caption(label, help)}<input type="checkbox" role="switch" .checked=${live(isOn)}
+    ?disabled=${isDisabled} @change=${(/** @type {Event} */ e) => report(save(inputOf(e).checked))}></label>`;
+
+/**
+ * Renders a group of radio buttons.
+ * @param {{name: string, legend: string, choices: Record<string, unknown>, value: string}} options
+ * @param {(value: string) => unknown} choose
+ */
+export const radios = ({ name, legend, choices, value }, choose) =>
+  html`<fieldset><legend>${legend}</legend>${Object.entries(choices).map(
+    ([key, label]) =>
+      html`<label class="choice"><input type="radio" name=${name} value=${key} .checked=${live(key === value)}
+        @change=${() => choose(key)}>${label}</label>`,
+  )}</fieldset>`;
+
+/**
+ * @param {string} label
+ * @param {(button: Element) => unknown} run
+ * @param {boolean} [isDanger]
+ */
+export const action = (label, run, isDanger = false) =>
+  html`<button class="plain ${isDanger ? 'danger' : ''}" type="button" @click=${(/** @type {Event} */ e) => run(inputOf(e))}>${label}</button>`;
+
+/** @param {import('../../client/index.js').Settings} change */
+export const saveSettings = (change) => model.client.saveSettings({ ...model.client.me.settings, ...change });
+
+/** @param {import('../../client/index.js').PushSettings} change */
+export const savePushSettings = (change) => saveSettings({ push: { ...model.client.me.settings.push, ...change } });

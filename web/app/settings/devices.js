@@ -1,0 +1,53 @@
+// Settings > Devices: installation, and logging out this device or others. The server keeps a list of only those
+// devices that are registered for push notifications.
+import { formatTimestamp } from '../format.js';
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { accountRequest, logOutEverywhere } from '../login.js';
+import { model } from '../model.js';
+import { openMenu } from '../popup.js';
+import { t } from '../texts.js';
+import { action, caption, report } from './controls.js';
+import { leave } from './profile_menu.js';
+import { installer } from './start.js';
+
+/** @typedef {import('../../client/protocol.js').RungDevice} Device */
+
+/** @type {Device[]} */
+let others = [];
+
+/** Fetches the user's other devices. */
+export async function loadDevices() {
+  const { devices: all = [] } = await model.client.pushes();
+  others = all.filter(({ device }) => device !== model.client.connection.device);
+}
+
+/** @param {Device} one */
+function deviceRow({ device, platform = 'none', registeredMs = 0 }) {
+  const name = t.platforms[platform];
+  const run = () => report(accountRequest('account.logout', { device }).then(loadDevices));
+  const ask = (/** @type {Element} */ at) =>
+    openMenu({ at, title: t.logOutDeviceAsk }, [{ label: t.logOut, run, isDanger: true }]);
+  return html`<li class="setting">${icon(platform === 'web' ? 'monitor' : 'smartphone')}
+    ${caption(name, t.registered(formatTimestamp(registeredMs)))}${action(t.logOut, ask, true)}</li>`;
+}
+
+/** @param {Element} at */
+const askLogOutEverywhere = (at) =>
+  openMenu({ at, title: t.logOutEverywhereAsk }, [
+    { label: t.logOutEverywhere, run: () => leave(at, () => report(logOutEverywhere())), isDanger: true },
+  ]);
+
+function installation() {
+  if (matchMedia('(display-mode: standalone)').matches) return nothing;
+  const { prompt } = installer;
+  return html`<div class="setting">${icon('download')}${caption(t.installApp, prompt ? t.installHelp : t.installManually)}
+    ${prompt ? action(t.install, () => report(prompt())) : nothing}</div>`;
+}
+
+export const devices = () => html`
+  <div class="setting">${icon('monitor-smartphone')}${caption(t.thisDevice, '')}${action(t.logOut, leave, true)}</div>
+  ${installation()}
+  <h4>${t.otherDevices}</h4><p class="help">${t.otherDevicesHelp}</p>
+  ${others.length > 0 ? html`<ul id="devices">${others.map(deviceRow)}</ul>` : nothing}
+  <div class="buttons">${action(t.logOutEverywhere, askLogOutEverywhere, true)}</div>`;

@@ -1,0 +1,40 @@
+// Settings > Notifications: this device, message previews and quiet hours.
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { hasWebPush, notificationsEnabled, offersNotifications } from '../notify.js';
+import { t } from '../texts.js';
+import { report, savePushSettings, toggle } from './controls.js';
+import { dailyPeriods, dailyTimes } from './daily.js';
+import { chooseNotifications } from './offer.js';
+
+const NIGHT = { from: '22:00', to: '07:00' };
+
+/** @param {import('../../client/index.js').QuietHours[]} quiet */
+const saveQuiet = (quiet) => savePushSettings({ quiet, zone: Intl.DateTimeFormat().resolvedOptions().timeZone });
+
+/** @param {SubmitEvent} e */
+function submitTimes(e) {
+  e.preventDefault();
+  const form = new FormData(/** @type {HTMLFormElement} */ (e.target));
+  const [from, to] = [String(form.get('from')), String(form.get('to'))];
+  report(from === to ? Promise.reject(new Error(t.sameTimes)) : saveQuiet(dailyPeriods({ from, to })), t.saved);
+}
+
+/** @param {import('./daily.js').Times} times */
+const timesForm = ({ from, to }) => html`<form class="times" @submit=${submitTimes}>
+  <label>${t.quietFrom}<input type="time" name="from" value=${from} required></label>
+  <label>${t.quietTo}<input type="time" name="to" value=${to} required></label>
+  <button type="submit">${t.save}</button></form>`;
+
+export function notifications() {
+  const { previews = false, quiet = [] } = model.client.me.settings.push ?? {};
+  const times = dailyTimes(quiet);
+  const isDisabled = !offersNotifications();
+  const here = { label: t.notifyHere, help: isDisabled ? t.cannotNotify : '', isOn: notificationsEnabled(), isDisabled };
+  const preview = { label: t.previews, help: t.previewsHelp, isOn: previews };
+  const hours = { label: t.quietHours, help: quiet.length > 0 && !times ? t.quietCustom : t.quietHelp };
+  return html`${toggle(here, chooseNotifications)}
+    ${hasWebPush() ? toggle(preview, (on) => savePushSettings({ previews: on })) : nothing}
+    ${toggle({ ...hours, isOn: quiet.length > 0 }, (on) => saveQuiet(on ? dailyPeriods(NIGHT) : []))}
+    ${times ? timesForm(times) : nothing}`;
+}

@@ -1,0 +1,45 @@
+// Offers to turn on notifications once the user has received a message. The browser's own prompt appears only if the
+// user accepts. The offer does not return after the user has answered it or has used the switch in the settings.
+import { icon } from '../icons.js';
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { canNotify, notificationsEnabled, setNotifications } from '../notify.js';
+import { browserStorage } from '../storage.js';
+import { showError } from '../text.js';
+import { t } from '../texts.js';
+
+const ANSWERED = 'notifications answered'; // the key in localStorage; its value is the user's ID
+
+let isOffered = false;
+
+/**
+ * Records the user's choice and applies it. Call it from a click handler.
+ * @param {boolean} on
+ */
+export function chooseNotifications(on) {
+  browserStorage.setItem(ANSWERED, model.me);
+  isOffered = false;
+  model.changed();
+  return setNotifications(on);
+}
+
+export function notificationOffer() {
+  if (!isOffered) return nothing;
+  /** @param {boolean} on */
+  const answer = (on) => () => {
+    document.getElementById('my-settings')?.focus(); // the focused button is about to disappear
+    chooseNotifications(on).catch(showError);
+  };
+  return html`<div id="offer" class="offer">${icon('bell')}<p role="status">${t.offerNotifications}</p>
+    <div><button class="plain" type="button" @click=${answer(false)}>${t.notNow}</button>
+    <button type="button" @click=${answer(true)}>${t.turnOn}</button></div></div>`;
+}
+
+export function startOffer() {
+  model.client.on('message', ({ kind, sender }) => {
+    if (isOffered || kind !== 'text' || sender === model.me || !canNotify()) return;
+    isOffered =
+      Notification.permission !== 'denied' && !notificationsEnabled() && browserStorage.getItem(ANSWERED) !== model.me;
+    if (isOffered) model.changed();
+  });
+}

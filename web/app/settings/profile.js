@@ -1,0 +1,39 @@
+// Settings > Profile: photo, name and status.
+import { chooseOwnAvatar, removeOwnAvatar } from '../avatars.js';
+import { html, nothing } from '../lit.js';
+import { model } from '../model.js';
+import { sanitizeName } from '../names.js';
+import { avatar, limitTo } from '../text.js';
+import { t } from '../texts.js';
+import { action, caption, report } from './controls.js';
+import { openStatus, statusNow } from './profile_menu.js';
+
+const NAME_MAX = 64;
+
+/** @param {string} name */
+async function saveName(name) {
+  if (!name) throw new Error(t.emptyName);
+  await model.client.setName(name);
+  model.names.learn(model.me, name);
+}
+
+/** @param {SubmitEvent} e */
+function submitName(e) {
+  e.preventDefault();
+  const name = new FormData(/** @type {HTMLFormElement} */ (e.target)).get('name');
+  report(saveName(sanitizeName(String(name))), t.saved);
+}
+
+export function profile() {
+  const { me, names } = model;
+  const { show, text } = statusNow();
+  const status = [t.shows[show], text].filter(Boolean).join(': ');
+  return html`<div class="portrait">${avatar({ id: me, name: names.of(me) })}<div class="buttons">
+      ${action(t.choosePicture, () => report(chooseOwnAvatar()))}
+      ${names.avatarUrl(me) ? action(t.removePicture, () => report(removeOwnAvatar()), true) : nothing}</div></div>
+    <form class="field" @submit=${submitName}><label for="my-name">${t.yourName}</label>
+      <input id="my-name" name="name" dir="auto" autocomplete="name" value=${names.of(me)} @input=${limitTo(NAME_MAX)}>
+      <button type="submit">${t.save}</button></form>
+    <div class="setting">${caption(t.userId, me)}</div>
+    <div class="setting">${caption(t.yourStatus, status)}${action(t.yourStatusAsk, openStatus)}</div>`;
+}

@@ -1,0 +1,92 @@
+// The settings screen: a modal dialog with a list of sections next to the open section. A phone shows one of the two.
+import { icon } from '../icons.js';
+import { html, render, repeat } from '../lit.js';
+import { hasPassword } from '../login.js';
+import { model } from '../model.js';
+import { isWide } from '../open.js';
+import { $ } from '../text.js';
+import { t } from '../texts.js';
+import { account } from './account.js';
+import { language, theme } from './appearance.js';
+import { outcome, report } from './controls.js';
+import { devices, loadDevices } from './devices.js';
+import { notifications } from './notifications.js';
+import { privacy } from './privacy.js';
+import { profile } from './profile.js';
+
+/**
+ * `load` fetches what the section shows when it opens.
+ * @typedef {{id: keyof typeof t.sections, icon: string, view: () => unknown, load?: () => Promise<void>}} Section
+ * @type {Section[]}
+ */
+const SECTIONS = [
+  { id: 'profile', icon: 'user', view: profile },
+  { id: 'privacy', icon: 'lock', view: privacy },
+  { id: 'notifications', icon: 'bell', view: notifications },
+  { id: 'devices', icon: 'monitor-smartphone', view: devices, load: loadDevices },
+  { id: 'theme', icon: 'sun-moon', view: theme },
+  { id: 'language', icon: 'languages', view: language },
+  { id: 'account', icon: 'key-round', view: account },
+];
+
+const dialog = /** @type {HTMLDialogElement} */ ($('settings'));
+let section = SECTIONS[0];
+let isInSection = false; // on a phone: true to show the section, false to show the list
+
+/** @param {Section} chosen */
+function select(chosen) {
+  [section, isInSection, outcome.text] = [chosen, true, ''];
+  if (chosen.load && model.client.connection.live) report(chosen.load());
+  draw();
+  $('settings-section').focus();
+}
+
+function showList() {
+  isInSection = false;
+  draw();
+  $(`settings-${section.id}`).focus();
+}
+
+/** @param {Section} one */
+const link = (one) => html`<li><button id="settings-${one.id}" type="button" aria-current=${one === section}
+  @click=${() => select(one)}>${icon(one.icon)}${t.sections[one.id]}</button></li>`;
+
+const closeButton = () =>
+  html`<button class="quiet close" type="button" aria-label=${t.close} @click=${() => dialog.close()}>${icon('x')}</button>`;
+
+const view = () => html`<div class="sheet ${isInSection ? 'in-section' : ''}">
+  <nav aria-labelledby="settings-title"><div class="bar"><h2 id="settings-title">${t.settings}</h2>${closeButton()}</div>
+    <ul>${SECTIONS.filter(({ id }) => id !== 'account' || hasPassword()).map(link)}</ul></nav>
+  <section aria-labelledby="settings-section"><div class="bar">
+      <button class="quiet back" type="button" aria-label=${t.backToSettings} @click=${showList}>${icon('arrow-left')}</button>
+      <h3 id="settings-section" tabindex="-1">${t.sections[section.id]}</h3>${closeButton()}</div>
+    ${repeat(
+      [section],
+      ({ id }) => id,
+      (one) => html`<div class="content">${one.view()}</div>`,
+    )}
+    <p class="outcome ${outcome.isError ? 'problem' : ''}" role="status">${outcome.text}</p></section></div>`;
+
+const draw = () => render(view(), dialog);
+
+/** @param {string} [id] The section to open. */
+export function show(id) {
+  const wanted = SECTIONS.find((one) => one.id === id);
+  [section, isInSection, outcome.text] = [SECTIONS[0], false, ''];
+  render(null, dialog); // discard input that was not saved
+  draw();
+  dialog.showModal();
+  if (wanted) select(wanted);
+  else showList();
+}
+
+model.onChange(() => dialog.open && draw());
+dialog.addEventListener('close', () => model.changed());
+// Only a press on the backdrop closes the screen. A click also fires when a text selection is dragged out of it.
+dialog.addEventListener('mousedown', (e) => e.target === dialog && dialog.close());
+// On a phone, Escape and the system's Back gesture first return to the list.
+dialog.addEventListener('cancel', (e) => {
+  if (e.target !== dialog || !isInSection || isWide()) return;
+  e.preventDefault();
+  showList();
+});

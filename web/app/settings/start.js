@@ -1,0 +1,38 @@
+// The part of the settings that loads with the app. The screen itself (screen.js) loads when it is first opened.
+import { model } from '../model.js';
+import { tabStorage } from '../storage.js';
+import { showToast } from '../text.js';
+import { t } from '../texts.js';
+import { startOffer } from './offer.js';
+
+/** The key in sessionStorage that names the section to open after a reload. */
+export const REOPEN = 'settings';
+
+/** `prompt` opens the browser's installation dialog. It is set only while the browser offers to install the app. */
+export const installer = { prompt: /** @type {(() => Promise<unknown>) | null} */ (null) };
+// The browser can fire this event before the user has logged in.
+addEventListener('beforeinstallprompt', (e) => {
+  installer.prompt = () => {
+    installer.prompt = null; // the event can be used only once
+    return /** @type {Event & {prompt: () => Promise<unknown>}} */ (e).prompt();
+  };
+});
+
+/** @param {string} [section] */
+export const openSettings = (section) =>
+  import('./screen.js').then(
+    ({ show }) => show(section),
+    () => showToast(t.problems.offline),
+  );
+
+export function startSettings() {
+  startOffer();
+  // Load the screen in advance, so that it also opens after the connection is lost.
+  model.client
+    .live()
+    .then(() => import('./screen.js'))
+    .catch(() => {});
+  const section = tabStorage.getItem(REOPEN);
+  tabStorage.removeItem(REOPEN);
+  if (section) openSettings(section);
+}
