@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { bubble, data, login, openChat, pick, say, startChat, until } from './lib.mjs';
+import { bubble, chooseSetting, closeSettings, data, login, openChat, pick, say, startChat, until } from './lib.mjs';
 
 Object.assign(process.env, {
   PARLEY_MEDIA_DIR: join(data, 'media'),
@@ -82,15 +82,14 @@ test('other users see a profile photo', async () => {
   await startChat(dan.page, 'eve');
   await say(dan.page, 'hello');
   await give(dan.page, await photo(dan.page), async () => {
-    await dan.page.click('#my-menu');
-    await pick(dan.page, 'Profile photo…');
+    await chooseSetting(dan.page, 'profile', 'Choose photo…');
   });
+  await closeSettings(dan.page);
   await until('Dan sees his photo', () => isShown(dan.page.locator('.sidebar > .bar .avatar img')));
   await eve.page.reload();
   await until('Eve sees the photo', () => isShown(eve.page.locator('.chats .avatar img')));
   await eve.page.screenshot({ path: 'build/screens/own-picture.png' });
-  await dan.page.click('#my-menu');
-  await pick(dan.page, 'Profile photo…', 'Remove photo');
+  await chooseSetting(dan.page, 'profile', 'Remove photo');
   await dan.page.locator('.avatar img').first().waitFor({ state: 'detached' });
   await done(dan, eve);
 });

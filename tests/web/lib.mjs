@@ -127,6 +127,19 @@ export async function chooseForChat(page, item) {
 }
 /** Accepts the open confirmation dialog. */
 export const confirm = (page) => page.click('#confirm-yes');
+/** Opens a section of the settings, such as 'privacy', and returns the screen. */
+export async function openSettings(page, section) {
+  await page.click('#my-settings');
+  await page.click(`#settings-${section}`);
+  return page.locator('#settings');
+}
+export const closeSettings = (page) => page.locator('#settings .close:visible').click();
+/** Clicks the button, switch or radio button with this name in a section of the settings, which stay open. */
+export async function chooseSetting(page, section, name) {
+  const screen = await openSettings(page, section);
+  const control = (role) => screen.locator('.content').getByRole(role, { name });
+  await control('button').or(control('switch')).or(control('radio')).click();
+}
 // Clicks the items in order, in the open menu and its submenus.
 export async function pick(page, ...items) {
   const item = (role, name) => page.locator('#popup').getByRole(role, { name, exact: true });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { Desktop } from './desktop.mjs';
-import { base, browser, bubble, launching, login, pick, say, startChat, token, until } from './lib.mjs';
+import { base, browser, bubble, chooseSetting, closeSettings, launching, login, say, startChat, token, until } from './lib.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-ring-'));
 let desktop, context;
@@ -26,8 +26,8 @@ test('a hidden tab shows a notification, and clicking it opens the chat', async 
   const page = await context.newPage();
   await page.goto(`${base}/#token=${token('bob', 'Bob')}`);
   await startChat(page, 'cat');
-  await page.click('#my-menu');
-  await pick(page, 'Notifications on this device');
+  await chooseSetting(page, 'notifications', 'Notifications on this device');
+  await closeSettings(page);
   await until('notifications are enabled', () => page.evaluate(() => localStorage.getItem('notified') !== null));
   const ann = await login('ann', 'Ann');
   await startChat(ann.page, 'bob');

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { base, browser, data, parley, pick, until } from './lib.mjs';
+import { base, browser, chooseSetting, data, parley, until } from './lib.mjs';
 
 process.env.PARLEY_CLUSTER_ACCOUNTS = 'on'; // configures the server that lib.mjs starts
 
@@ -89,8 +89,7 @@ test('sign-up, login, password change, logout and account deletion', async () =>
     const tab = await context.newPage();
     await tab.goto(base);
     await online(tab, 'Dora');
-    await page.click('#my-menu');
-    await pick(page, 'Account…', 'Change password…');
+    await chooseSetting(page, 'account', 'Change password…');
     await page.fill('#old-password', 'wrong horse');
     await page.fill('#new-password', 'battery staple');
     await page.press('#new-password', 'Enter');
@@ -110,16 +109,15 @@ test('sign-up, login, password change, logout and account deletion', async () =>
     await second.fill('#password', 'battery staple');
     await second.press('#password', 'Enter');
     await online(second, 'Dora');
-    await page.click('#my-menu');
-    await pick(page, 'Account…', 'Log out of all devices');
+    await chooseSetting(page, 'devices', 'Log out of all devices');
+    await page.click('#confirm-yes');
     await page.locator('#login').waitFor();
     await problem(second, 'You’ve been logged out');
     assert.equal(await second.inputValue('#user'), user, 'the username is prefilled');
     await second.fill('#password', 'battery staple');
     await second.press('#password', 'Enter');
     await online(second, 'Dora');
-    await second.click('#my-menu');
-    await pick(second, 'Account…', 'Delete account…');
+    await chooseSetting(second, 'account', 'Delete account…');
     await second.fill('#old-password', 'battery staple');
     await second.press('#old-password', 'Enter');
     await problem(second, 'Your account has been deleted.');

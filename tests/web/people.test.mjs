@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { longId } from '../lib/long_id.mjs';
-import { bubble, choose, chooseForChat, confirm, login, openChat, pick, say, startChat, until } from './lib.mjs';
+import { bubble, choose, chooseForChat, chooseSetting, closeSettings, confirm, login, openChat, openSettings, pick, say, startChat, until } from './lib.mjs';
 
 const row = (page, title) => page.locator('.chats button', { hasText: title });
 const press = (page, name) => page.locator('#answer').getByRole('button', { name, exact: true }).click();
@@ -17,8 +17,8 @@ const done = async (...people) => {
 
 test('message requests can be accepted, declined or blocked', async () => {
   const uma = await login('uma', 'Uma');
-  await uma.page.click('#my-menu');
-  await pick(uma.page, 'Require message requests');
+  await chooseSetting(uma.page, 'privacy', 'Message requests');
+  await closeSettings(uma.page);
   const strangers = await Promise.all([login('vic', 'Vic'), login('wim', 'Wim'), login('xan', 'Xan')]);
   for (const { page } of strangers) {
     await startChat(page, 'uma');
@@ -47,9 +47,8 @@ test('message requests can be accepted, declined or blocked', async () => {
   await uma.page.reload();
   await row(uma.page, 'Vic').waitFor();
   assert.equal(await uma.page.locator('.chats button').count(), 1);
-  await uma.page.click('#my-menu');
-  await pick(uma.page, 'Blocked users');
-  await uma.page.locator('#popup').getByRole('menuitem', { name: 'xan' }).waitFor();
+  await openSettings(uma.page, 'privacy');
+  await uma.page.locator('#blocked li', { hasText: 'xan' }).waitFor();
   await uma.page.keyboard.press('Escape');
   await done(uma, ...strangers);
 });
@@ -191,9 +190,8 @@ test('users with the longest IDs can chat', async () => {
 
 test('the name field counts the characters that users see', async () => {
   const fay = await login('fay', 'Fay');
-  await fay.page.click('#my-menu');
-  await pick(fay.page, 'Edit name…');
-  const input = fay.page.locator('#popup input');
+  await openSettings(fay.page, 'profile');
+  const input = fay.page.locator('#my-name');
   const families = '👨‍👩‍👧‍👦'.repeat(10);
   await input.fill(`${families}${'x'.repeat(60)}`);
   assert.equal(await input.inputValue(), `${families}${'x'.repeat(54)}`);

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { countTransactions, freeze } from '../lib/freeze.mjs';
 import { environment, web, webKey } from '../push/lib.mjs';
-import { base, bodies, bubble, choose, launching, login, openChat, pick, say, startChat, token } from './lib.mjs';
+import { base, bodies, bubble, choose, chooseSetting, launching, login, openChat, say, startChat, token } from './lib.mjs';
 
 const key = webKey.publicKey.export({ format: 'der', type: 'spki' }).subarray(-65).toString('base64url');
 // Enables Web Push on the server that lib.mjs starts.
@@ -81,9 +81,8 @@ test('copying falls back to the selection, and notifications explain that they n
   await page.focus('#text');
   await page.keyboard.press('Control+V');
   assert.equal(await page.inputValue('#text'), 'to be copied');
-  await page.click('#my-menu');
-  await pick(page, 'Notifications on this device');
-  await page.locator('#popup', { hasText: 'This feature requires HTTPS.' }).waitFor();
+  await chooseSetting(page, 'notifications', 'Notifications on this device');
+  await page.locator('#settings .problem', { hasText: 'This feature requires HTTPS.' }).waitFor();
   assert.deepEqual(page.problems, []);
   await context.close();
 });

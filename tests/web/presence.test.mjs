@@ -1,7 +1,7 @@
 // Presence (online status) in the chat list, the chat header and the member list.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { chooseForChat, confirm, login, openChat, pick, say, startChat, until } from './lib.mjs';
+import { chooseForChat, confirm, login, openChat, openSettings, pick, say, startChat, until } from './lib.mjs';
 
 process.env.PARLEY_ROUTER_AWAY_S = '10'; // shortens the default of 10 minutes for the server that lib.mjs starts
 // Interval at which the router publishes presence changes. The edge takes up to 2 s more to report an activity change.
@@ -97,9 +97,10 @@ describe('presence', { concurrency: 2 }, () => {
     await reads(cat.page, 'last seen', 2 * TICK_MS);
     await choose('Set status…', 'Clear status');
     await isNow(cat.page, 'Dan', 'online', 2 * TICK_MS);
-    await choose('Last seen & online…', 'when I’m online', 'Nobody');
+    await openSettings(dan.page, 'privacy');
+    await dan.page.click('[name=online][value=nobody]');
     await reads(cat.page, 'last seen', 2 * TICK_MS);
-    await choose('Last seen & online…', 'my last seen', 'Nobody');
+    await dan.page.click('[name=lastSeen][value=nobody]');
     await reads(cat.page, /^dan$/, 2 * TICK_MS);
     await done(cat, dan);
   });

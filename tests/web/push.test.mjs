@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { Gateway, dir, environment, receiverKeys, subscription, web, webKey } from '../push/lib.mjs';
 import { Desktop } from './desktop.mjs';
-import { base, browser, bubble, launching, login, openChat, pick, say, startChat, token, until } from './lib.mjs';
+import { base, browser, bubble, chooseSetting, closeSettings, launching, login, openChat, pick, say, startChat, token, until } from './lib.mjs';
 
 const { x, y } = webKey.publicKey.export({ format: 'jwk' });
 const publicKey = Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')]).toString(
@@ -107,8 +107,8 @@ test('permission is requested only on a click, and clicking a push notification 
   await page.goto(`${base}/#token=${token('bob', 'Bob')}`);
   await startChat(page, 'cat');
   assert.deepEqual(await page.evaluate(() => window.asked), []);
-  await page.click('#my-menu');
-  await pick(page, 'Notifications on this device');
+  await chooseSetting(page, 'notifications', 'Notifications on this device');
+  await closeSettings(page);
   await until('the subscription is registered', () => page.evaluate(() => localStorage.getItem('notified') !== null));
   assert.deepEqual(await page.evaluate(() => window.asked), [true]);
   await page.close();

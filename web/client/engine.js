@@ -40,6 +40,7 @@ export class Engine {
   connection = { state: 'closed', live: false };
   #connection = this.connection; // the current state, which may not be reported yet
   #options;
+  #device = '';
   #cache = new ChatCache();
   #messages;
   #listing;
@@ -117,6 +118,7 @@ export class Engine {
       ['device', 'attempt', 'cursor', 'me', 'listing', 'failed'].map((key) => `k/${key}`),
     );
     await rows.write({ put: [['k/device', device]] });
+    this.#device = device;
     this.#cursor = cursor;
     this.#failedAt = failedAt;
     this.#listing.set(listing);
@@ -310,6 +312,7 @@ export class Engine {
     this.#connection = {
       state,
       live: false,
+      ...(state === 'online' && { device: this.#device }),
       ...(error && { error }),
       ...(state === 'offline' && { retryAtMs: this.#options.clock.wall() + waitMs }),
     };

@@ -92,6 +92,8 @@ export interface Connection {
   live: boolean;
   /** The server's welcome message, with its limits, features and Web Push key. */
   server?: Welcome;
+  /** While online: the ID of this device, as `pushes()` lists it. */
+  device?: string;
   /** While offline: the time of the next attempt, in ms since the Unix epoch. */
   retryAtMs?: number;
   /** Why the connection is offline or closed, if the server or your token callback gave a reason. */

@@ -5,7 +5,7 @@ import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { accountRequest, logOutEverywhere } from '../login.js';
 import { model } from '../model.js';
-import { openMenu } from '../popup.js';
+import { openConfirm } from '../popup.js';
 import { t } from '../texts.js';
 import { action, caption, report } from './controls.js';
 import { leave } from './profile_menu.js';
@@ -26,17 +26,14 @@ export async function loadDevices() {
 function deviceRow({ device, platform = 'none', registeredMs = 0 }) {
   const name = t.platforms[platform];
   const run = () => report(accountRequest('account.logout', { device }).then(loadDevices));
-  const ask = (/** @type {Element} */ at) =>
-    openMenu({ at, title: t.logOutDeviceAsk }, [{ label: t.logOut, run, isDanger: true }]);
+  const ask = () => openConfirm({ title: t.logOutDeviceAsk, text: name, action: t.logOut, isDanger: true }, run);
   return html`<li class="setting">${icon(platform === 'web' ? 'monitor' : 'smartphone')}
     ${caption(name, t.registered(formatTimestamp(registeredMs)))}${action(t.logOut, ask, true)}</li>`;
 }
 
 /** @param {Element} at */
 const askLogOutEverywhere = (at) =>
-  openMenu({ at, title: t.logOutEverywhereAsk }, [
-    { label: t.logOutEverywhere, run: () => leave(at, () => report(logOutEverywhere())), isDanger: true },
-  ]);
+  openConfirm({ title: t.logOutEverywhereAsk, action: t.logOut, isDanger: true }, () => leave(at, () => report(logOutEverywhere())));
 
 function installation() {
   if (matchMedia('(display-mode: standalone)').matches) return nothing;
