@@ -1,6 +1,6 @@
 // The sidebar header, with the button that opens the settings and a short menu: status, contacts and logout.
 import { connectionState } from '../connection.js';
-import { countUnsent } from '../files.js';
+import { countUnsent } from '../media/files.js';
 import { unsentText, formatTimestamp } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
