@@ -1,5 +1,6 @@
 // Settings > Devices: installation, and logging out this device or others. The server keeps a list of only those
 // devices that are registered for push notifications.
+import { fetchLoginOptions } from '../accounts.js';
 import { formatTimestamp } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
@@ -15,10 +16,12 @@ import { installer } from './start.js';
 
 /** @type {Device[]} */
 let others = [];
+let hasAccounts = false; // a server without accounts cannot log out other devices
 
 /** Fetches the user's other devices. */
 export async function loadDevices() {
-  const { devices: all = [] } = await model.client.pushes();
+  const [{ devices: all = [] }, { accounts }] = await Promise.all([model.client.pushes(), fetchLoginOptions()]);
+  hasAccounts = accounts;
   others = all.filter(({ device }) => device !== model.client.connection.device);
 }
 
@@ -28,7 +31,7 @@ function deviceRow({ device, platform = 'none', registeredMs = 0 }) {
   const run = () => report(accountRequest('account.logout', { device }).then(loadDevices));
   const ask = () => openConfirm({ title: t.logOutDeviceAsk, text: name, action: t.logOut, isDanger: true }, run);
   return html`<li class="setting">${icon(platform === 'web' ? 'monitor' : 'smartphone')}
-    ${caption(name, t.registered(formatTimestamp(registeredMs)))}${action(t.logOut, ask, true)}</li>`;
+    ${caption(name, t.registered(formatTimestamp(registeredMs)))}${hasAccounts ? action(t.logOut, ask, true) : nothing}</li>`;
 }
 
 /** @param {Element} at */
@@ -47,4 +50,4 @@ export const devices = () => html`
   ${installation()}
   <h4>${t.otherDevices}</h4><p class="help">${t.otherDevicesHelp}</p>
   ${others.length > 0 ? html`<ul id="devices">${others.map(deviceRow)}</ul>` : nothing}
-  <div class="buttons">${action(t.logOutEverywhere, askLogOutEverywhere, true)}</div>`;
+  ${hasAccounts ? html`<div class="buttons">${action(t.logOutEverywhere, askLogOutEverywhere, true)}</div>` : nothing}`;
