@@ -11,7 +11,7 @@ import { base, bubble, chooseSetting, closeSettings, login, openChat, openSettin
 const { x, y } = webKey.publicKey.export({ format: 'jwk' });
 const key = Buffer.concat([Buffer.of(4), ...[x, y].map((half) => Buffer.from(half, 'base64url'))]).toString('base64url');
 // Enables Web Push and accounts on the server that lib.mjs starts.
-Object.assign(process.env, environment({ ...web(), web_public_key: key }), { PARLEY_CLUSTER_ACCOUNTS: '1' });
+Object.assign(process.env, environment({ ...web(), web_public_key: key }), { PARLEY_CLUSTER_ACCOUNTS: 'on' });
 
 const SECTIONS = ['profile', 'privacy', 'notifications', 'devices', 'theme', 'language'];
 const PHONE = { viewport: { width: 340, height: 640 }, hasTouch: true, isMobile: true };
