@@ -6,7 +6,19 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { Desktop } from './desktop.mjs';
-import { base, browser, bubble, chooseSetting, closeSettings, launching, login, say, startChat, token, until } from './lib.mjs';
+import {
+  base,
+  browser,
+  bubble,
+  chooseSetting,
+  closeSettings,
+  launching,
+  login,
+  say,
+  startChat,
+  token,
+  until,
+} from './lib.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-ring-'));
 let desktop, context;

@@ -2,7 +2,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { longId } from '../lib/long_id.mjs';
-import { bubble, choose, chooseForChat, chooseSetting, closeSettings, confirm, login, openChat, openSettings, pick, say, startChat, until } from './lib.mjs';
+import {
+  bubble,
+  choose,
+  chooseForChat,
+  chooseSetting,
+  closeSettings,
+  confirm,
+  login,
+  openChat,
+  openSettings,
+  pick,
+  say,
+  startChat,
+  until,
+} from './lib.mjs';
 
 const row = (page, title) => page.locator('.chats button', { hasText: title });
 const press = (page, name) => page.locator('#answer').getByRole('button', { name, exact: true }).click();

@@ -5,7 +5,19 @@ import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { countTransactions, freeze } from '../lib/freeze.mjs';
 import { environment, web, webKey } from '../push/lib.mjs';
-import { base, bodies, bubble, choose, chooseSetting, launching, login, openChat, say, startChat, token } from './lib.mjs';
+import {
+  base,
+  bodies,
+  bubble,
+  choose,
+  chooseSetting,
+  launching,
+  login,
+  openChat,
+  say,
+  startChat,
+  token,
+} from './lib.mjs';
 
 const key = webKey.publicKey.export({ format: 'der', type: 'spki' }).subarray(-65).toString('base64url');
 // Enables Web Push on the server that lib.mjs starts.

@@ -52,7 +52,7 @@ describe('presence', { concurrency: 2 }, () => {
     await hide(bob.page, false);
     await isNow(ann.page, 'Bob', 'online', 2000 + TICK_MS);
     await chooseForChat(bob.page, 'Block Ann…');
-  await confirm(bob.page);
+    await confirm(bob.page);
     await reads(ann.page, /^bob$/, 2 * TICK_MS); // no presence is shown
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
     await reads(bob.page, /^ann$/, 2 * TICK_MS);

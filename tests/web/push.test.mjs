@@ -8,7 +8,21 @@ import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { Gateway, dir, environment, receiverKeys, subscription, web, webKey } from '../push/lib.mjs';
 import { Desktop } from './desktop.mjs';
-import { base, browser, bubble, chooseSetting, closeSettings, launching, login, openChat, pick, say, startChat, token, until } from './lib.mjs';
+import {
+  base,
+  browser,
+  bubble,
+  chooseSetting,
+  closeSettings,
+  launching,
+  login,
+  openChat,
+  pick,
+  say,
+  startChat,
+  token,
+  until,
+} from './lib.mjs';
 
 const { x, y } = webKey.publicKey.export({ format: 'jwk' });
 const publicKey = Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')]).toString(

@@ -9,7 +9,9 @@ import { findings } from './axe.mjs';
 import { base, bubble, chooseSetting, closeSettings, login, openChat, openSettings, say, until } from './lib.mjs';
 
 const { x, y } = webKey.publicKey.export({ format: 'jwk' });
-const key = Buffer.concat([Buffer.of(4), ...[x, y].map((half) => Buffer.from(half, 'base64url'))]).toString('base64url');
+const key = Buffer.concat([Buffer.of(4), ...[x, y].map((half) => Buffer.from(half, 'base64url'))]).toString(
+  'base64url',
+);
 // Enables Web Push and accounts on the server that lib.mjs starts.
 Object.assign(process.env, environment({ ...web(), web_public_key: key }), { PARLEY_CLUSTER_ACCOUNTS: 'on' });
 
@@ -30,10 +32,7 @@ function mockPermission() {
 
 /** Calls a method of the page's client. */
 const call = (page, method, ...values) =>
-  page.evaluate(
-    async ([name, all]) => (await import('/app/model.js')).model.client[name](...all),
-    [method, values],
-  );
+  page.evaluate(async ([name, all]) => (await import('/app/model.js')).model.client[name](...all), [method, values]);
 const stored = (page) => page.evaluate(async () => (await import('/app/model.js')).model.client.me);
 const style = (locator, property) => locator.evaluate((node, name) => getComputedStyle(node)[name], property);
 const shoot = (page, name) => page.screenshot({ path: `build/screens/${name}.png` });
@@ -51,7 +50,12 @@ test('daily quiet hours convert to weekly periods and back', () => {
 
 test('the settings and the look', async (t) => {
   const mock = (one) => one.addInitScript(mockPermission);
-  const { page, context } = await login('ann', 'Ann', { bypassCSP: true, viewport: { width: 1100, height: 700 } }, mock);
+  const { page, context } = await login(
+    'ann',
+    'Ann',
+    { bypassCSP: true, viewport: { width: 1100, height: 700 } },
+    mock,
+  );
   const phone = (await login('bob', 'Bob', { ...PHONE, bypassCSP: true }, mock)).page;
   const screen = page.locator('#settings');
   const { chat } = await call(phone, 'createDirect', 'ann');
@@ -90,9 +94,9 @@ test('the settings and the look', async (t) => {
   await t.test('one notice says that the app is offline, and the settings still work', async () => {
     await context.setOffline(true);
     await page.locator('#why-offline', { hasText: 'No internet connection.' }).waitFor();
-    const notices = await page.getByText(/offline|connecti/i).evaluateAll((all) =>
-      all.filter((one) => !one.closest('.said, #why-offline')).map((one) => one.textContent),
-    );
+    const notices = await page
+      .getByText(/offline|connecti/i)
+      .evaluateAll((all) => all.filter((one) => !one.closest('.said, #why-offline')).map((one) => one.textContent));
     assert.deepEqual(notices, []);
     await shoot(page, 'offline');
     await chooseSetting(page, 'privacy', 'Read receipts');
@@ -201,7 +205,10 @@ test('the settings and the look', async (t) => {
     await page.click('#my-settings');
     await shoot(phone, 'phone-settings');
     for (const section of SECTIONS) {
-      for (const [one, name] of [[page, 'settings'], [phone, 'phone-settings']]) {
+      for (const [one, name] of [
+        [page, 'settings'],
+        [phone, 'phone-settings'],
+      ]) {
         await one.click(`#settings-${section}`);
         assert.deepEqual(await findings(one), [], section);
         assert.ok(await one.$eval('#settings .content', (box) => box.scrollWidth <= box.clientWidth), section);

@@ -125,7 +125,9 @@ test('no UI string is hard-coded outside the tables', () => {
     'Save',
     'It is gone.',
   ]);
-  const files = readdirSync(app, { recursive: true }).filter((file) => file.endsWith('.js') && !/^(worker.js|boot.js|texts\/)/.test(file));
+  const files = readdirSync(app, { recursive: true }).filter(
+    (file) => file.endsWith('.js') && !/^(worker.js|boot.js|texts\/)/.test(file),
+  );
   const outside = files.flatMap((file) =>
     literals(readFileSync(new URL(file, app), 'utf8'))
       .flatMap(readable)

@@ -32,7 +32,9 @@
     ar: ['تعذّر تحميل التطبيق. تحقّق من اتصالك.', 'إعادة التحميل'],
   };
   const language =
-    [stored('language'), ...navigator.languages].map((tag) => tag.toLowerCase().split('-')[0]).find((tag) => tag in TEXTS) ?? 'en';
+    [stored('language'), ...navigator.languages]
+      .map((tag) => tag.toLowerCase().split('-')[0])
+      .find((tag) => tag in TEXTS) ?? 'en';
   const isDrawn = () => document.querySelector('#root > *, #login:not([hidden])') !== null;
   const load = () => location.reload();
 

@@ -18,7 +18,12 @@ import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize,
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */
 
-const MARKS = { sending: icon('clock'), sent: icon('check'), delivered: icon('check-check'), read: icon('check-check') };
+const MARKS = {
+  sending: icon('clock'),
+  sent: icon('check'),
+  delivered: icon('check-check'),
+  read: icon('check-check'),
+};
 const MARK_SPACE = '\u2003\u2002'; // as wide as a mark
 const LONG = 3000; // longer messages are collapsed to this many characters
 
@@ -304,6 +309,7 @@ export function messageList(chat) {
     readBy: hasRead ? readBy.count : 0,
   });
   const buttons = hoverBarKey(chat);
-  const look = (/** @type {import('./lines.js').Line} */ line) => guard([buttons, ...rowDeps(chat, line)], () => draw(chat, line));
+  const look = (/** @type {import('./lines.js').Line} */ line) =>
+    guard([buttons, ...rowDeps(chat, line)], () => draw(chat, line));
   return repeat(all, (/** @type {import('./lines.js').Line} */ { key }) => key, look);
 }

@@ -76,7 +76,10 @@ function saveLocale() {
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (!settings.push?.zone)
     model.client
-      .saveSettings({ ...settings, push: { ...settings.push, zone, locale: browserStorage.getItem('language') ?? navigator.language } })
+      .saveSettings({
+        ...settings,
+        push: { ...settings.push, zone, locale: browserStorage.getItem('language') ?? navigator.language },
+      })
       .catch(() => {});
 }
 

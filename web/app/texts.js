@@ -17,9 +17,7 @@ export const LANGUAGES = ['en', ...Object.keys(OTHERS)];
  * @returns {string}
  */
 export function selectLanguage(wanted) {
-  const known = wanted
-    .map((tag) => tag.toLowerCase().split('-')[0])
-    .find((language) => LANGUAGES.includes(language));
+  const known = wanted.map((tag) => tag.toLowerCase().split('-')[0]).find((language) => LANGUAGES.includes(language));
   return known ?? 'en';
 }
 

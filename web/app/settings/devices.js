@@ -36,7 +36,9 @@ function deviceRow({ device, platform = 'none', registeredMs = 0 }) {
 
 /** @param {Element} at */
 const askLogOutEverywhere = (at) =>
-  openConfirm({ title: t.logOutEverywhereAsk, action: t.logOut, isDanger: true }, () => leave(at, () => report(logOutEverywhere())));
+  openConfirm({ title: t.logOutEverywhereAsk, action: t.logOut, isDanger: true }, () =>
+    leave(at, () => report(logOutEverywhere())),
+  );
 
 function installation() {
   if (matchMedia('(display-mode: standalone)').matches) return nothing;

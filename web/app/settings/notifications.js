@@ -30,7 +30,12 @@ export function notifications() {
   const { previews = false, quiet = [] } = model.client.me.settings.push ?? {};
   const times = dailyTimes(quiet);
   const isDisabled = !offersNotifications();
-  const here = { label: t.notifyHere, help: isDisabled ? t.cannotNotify : '', isOn: notificationsEnabled(), isDisabled };
+  const here = {
+    label: t.notifyHere,
+    help: isDisabled ? t.cannotNotify : '',
+    isOn: notificationsEnabled(),
+    isDisabled,
+  };
   const preview = { label: t.previews, help: t.previewsHelp, isOn: previews };
   const hours = { label: t.quietHours, help: quiet.length > 0 && !times ? t.quietCustom : t.quietHelp };
   return html`${toggle(here, chooseNotifications)}
