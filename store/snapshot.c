@@ -117,7 +117,8 @@ static mesh_ms send_needed(store_core *core)
 {
     bool copies;
     uint64_t index = needed_log(core, &copies);
-    return store_log_retention_send(core->retain, index, store_snapshot_tail_position(core), copies, core->up, core->now, core->out);
+    return store_log_retention_send(core->retain, index, store_snapshot_tail_position(core), copies, core->up,
+                                    core->now, core->out);
 }
 
 static mesh_err receive_needed(store_core *core, mesh_peer from, const Mesh__StateHold *msg)

@@ -164,8 +164,8 @@ const char *mesh_conf_path(const mesh_conf *conf); /* the loaded file; empty if 
  * call. */
 typedef void mesh_conf_problem(void *arg, const char *what);
 /* Checks that the config describes a working cluster: all roles are present, each shard has 1, 3 or 5 stores, shards
- * are numbered from 0 without gaps and survive the loss of a zone, and nodes have keys where links need them. Reads no files. Returns the number of
- * problems. */
+ * are numbered from 0 without gaps and survive the loss of a zone, and nodes have keys where links need them. Reads no
+ * files. Returns the number of problems. */
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
  */

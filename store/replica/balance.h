@@ -11,8 +11,8 @@
 #define STORE_BALANCE_LAG 1024 /* a replica that lags by more entries is not healthy */
 
 typedef struct store_balance { /* all zeros before the first use */
-    uint64_t leadership; /* `preferred` was chosen at this store_consensus_leadership, */
-    size_t nodes; /* and with this number of nodes in the config */
+    uint64_t leadership;       /* `preferred` was chosen at this store_consensus_leadership, */
+    size_t nodes;              /* and with this number of nodes in the config */
     mesh_peer preferred;
     mesh_ms healthy_since;
 } store_balance;

@@ -29,7 +29,7 @@ typedef enum fetch_state { FETCH_REQUESTING, FETCH_BACKOFF, FETCH_COMPLETE, FETC
 static const uint32_t moves[] = {
     [FETCH_REQUESTING] = TO(FETCH_BACKOFF) | TO(FETCH_COMPLETE) | TO(FETCH_FAILED), /* waiting for a chunk */
     [FETCH_BACKOFF] = TO(FETCH_REQUESTING) | TO(FETCH_FAILED),                      /* backing off: every peer failed */
-    [FETCH_COMPLETE] = TO(FETCH_FINISHED) | TO(FETCH_FAILED),                                          /* all chunks are on disk */
+    [FETCH_COMPLETE] = TO(FETCH_FINISHED) | TO(FETCH_FAILED),                       /* all chunks are on disk */
     [FETCH_FINISHED] = 0,
     [FETCH_FAILED] = 0, /* the local disk failed */
 };
@@ -381,7 +381,8 @@ void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *ms
 
 uint64_t store_fetch_tail_end(const store_fetch *fetch)
 {
-    return fetch->state == FETCH_REQUESTING || fetch->state == FETCH_COMPLETE ? mesh_max(fetch->index, fetch->tail_end) : 0;
+    return fetch->state == FETCH_REQUESTING || fetch->state == FETCH_COMPLETE ? mesh_max(fetch->index, fetch->tail_end)
+                                                                              : 0;
 }
 
 void store_fetch_tail_put(store_fetch *fetch, mesh_slice key, mesh_slice value, uint64_t last)

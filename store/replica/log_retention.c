@@ -47,8 +47,8 @@ void store_log_retention_destroy(store_log_retention **retain_p)
     *retain_p = NULL;
 }
 
-mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies, const uint64_t *up,
-                                 mesh_time now, mesh_out *out)
+mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies,
+                                 const uint64_t *up, mesh_time now, mesh_out *out)
 {
     bool changed = (index == 0) != (retain->sent_index == 0) || (index != 0 && copies != retain->sent_copies);
     if (changed || (index != 0 && now.mono >= retain->next_send_at)) {
@@ -91,7 +91,7 @@ bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit)
 }
 
 size_t store_log_retention_holds(const store_log_retention *retain, uint64_t first, mesh_time now,
-                                   store_log_hold holds[MESH_REPLICAS_MAX])
+                                 store_log_hold holds[MESH_REPLICAS_MAX])
 {
     size_t n = 0;
     for (size_t i = 0; i < retain->n; i++) {

@@ -41,8 +41,8 @@ void store_log_retention_nodes_added(store_log_retention *retain); /* call after
  * `copies` is true if this replica is fetching a snapshot that will be installed at that index; a change of
  * this flag is sent immediately. `up` is indexed by peer and is 0 for a link that is down. Returns the next
  * deadline. */
-mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies, const uint64_t *up,
-                                 mesh_time now, mesh_out *out);
+mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies,
+                                 const uint64_t *up, mesh_time now, mesh_out *out);
 
 /* ---- on the other stores ---- */
 

@@ -57,8 +57,8 @@ static bool is_even(sim *s)
 TEST(leaders_spread_evenly_and_return_to_a_zone_that_recovers)
 {
     char name[32];
-    sim *s = sim_new(
-        (sim_conf){ .edges = 1, .routers = 1, .shards = SHARDS, .replicas = 3, .balance_leaders_s = WAIT_S, .seed = 1 });
+    sim *s = sim_new((sim_conf){
+        .edges = 1, .routers = 1, .shards = SHARDS, .replicas = 3, .balance_leaders_s = WAIT_S, .seed = 1 });
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     WITHIN(s, 2000 * WAIT_S, is_even(s));
     for (uint32_t shard = 0; shard < SHARDS; shard++) {

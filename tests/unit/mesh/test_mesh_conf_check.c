@@ -93,7 +93,8 @@ TEST(shard_must_survive_the_loss_of_a_zone)
     assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") TOKENS, "");
     assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") ZONED("s2", "b") ZONED("s3", "c") TOKENS, "");
     assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") ZONED("s2", "b") ZONED("s3", "c") ZONED("s4", "a")
-                        ZONED("s5", "b") TOKENS, "");
+                        ZONED("s5", "b") TOKENS,
+                    "");
     assert_problems(KEY "node\n" EDGE ROUTER ZONED("s1", "a") ZONED("s2", "b") ZONED("s3", "b") TOKENS,
                     "node s2: zone b has 2 of the 3 stores of shard 0, so its failure would stop the shard; "
                     "place at most 1 in one zone\n");
