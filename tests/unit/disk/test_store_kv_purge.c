@@ -81,23 +81,8 @@ TEST(purge_removes_deleted_text_from_table_files)
     store_kv_close(&kv);
 }
 
-TEST(purge_removes_the_log_tail_of_a_rebuild)
-{
-    const char *path = kv_steps_dir_named("tail");
-    store_kv *kv = kv_log_steps_new(path);
-    put(kv, 0, STORE_KEY_TAIL << 8, CANARY, false);
-    store_kv_compact_range(kv, 0, STORE_KEY_TAIL << 8);
-    put(kv, 0, STORE_KEY_TAIL << 8, NULL, false);
-    store_kv_compact_range(kv, 0, 0); /* flushes the deletion, so that it shares no file with a table's rows */
-    put(kv, 'm', 7, "deleted", true);
-    assert_true(files_with(path, CANARY) > 0);
-    run_purge(kv);
-    assert_int_equal(files_with(path, CANARY), 0);
-    store_kv_close(&kv);
-}
-
-/* Writes `bytes` of data that cannot be compressed to each of the slots first..last of table 'X'. */
-static void fill_copies(store_kv *kv, unsigned first, unsigned last, size_t bytes)
+/* Writes `bytes` of data that cannot be compressed to each of the slots first..last of a table. */
+static void fill(store_kv *kv, char table, unsigned first, unsigned last, size_t bytes)
 {
     char *value = calloc(1, bytes + 1);
     uint64_t state = first;
@@ -106,9 +91,24 @@ static void fill_copies(store_kv *kv, unsigned first, unsigned last, size_t byte
             state = state * 6364136223846793005u + 1442695040888963407u;
             value[i] = (char)(state >> 56 | 1);
         }
-        put(kv, 'X', slot, value, false);
+        put(kv, table, slot, value, false);
     }
     free(value);
+}
+
+TEST(purge_removes_the_log_tail_of_a_rebuild)
+{
+    const char *path = kv_steps_dir_named("tail");
+    store_kv *kv = kv_log_steps_new(path);
+    put(kv, 0, STORE_KEY_TAIL << 8, CANARY, false);
+    store_kv_compact_range(kv, 0, STORE_KEY_TAIL << 8);
+    put(kv, 0, STORE_KEY_TAIL << 8, NULL, false);
+    fill(kv, 'A', 1, 6, KV_COMPACT_BYTES / 16); /* keeps the tail out of the files of the tables with text */
+    put(kv, 'm', 7, "deleted", true);
+    assert_true(files_with(path, CANARY) > 0);
+    run_purge(kv);
+    assert_int_equal(files_with(path, CANARY), 0);
+    store_kv_close(&kv);
 }
 
 /* A copy is in the slot of its chat, and trimming deletes it without a purge. If the inbox then moves away or expires,
@@ -118,9 +118,9 @@ TEST(purge_removes_deleted_copies_of_any_slot)
     const char *path = kv_steps_dir_named("copies");
     store_kv *kv = kv_log_steps_new(path);
     for (unsigned deletes = 0; deletes < 2; deletes++) { /* the other rows keep this one in files of its own */
-        fill_copies(kv, 10, 25, KV_COMPACT_BYTES / 16);
+        fill(kv, 'X', 10, 25, KV_COMPACT_BYTES / 16);
         put(kv, 'X', 26, deletes ? NULL : CANARY, false);
-        fill_copies(kv, 27, 32, KV_COMPACT_BYTES / 16);
+        fill(kv, 'X', 27, 32, KV_COMPACT_BYTES / 16);
         if (!deletes) {
             store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'z' << 16);
         }
