@@ -101,7 +101,10 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
     const char *path = kv_steps_dir_named("tail");
     store_kv *kv = kv_log_steps_new(path);
     put(kv, 0, STORE_KEY_TAIL << 8, CANARY, false);
-    store_kv_compact_range(kv, 0, STORE_KEY_TAIL << 8);
+    for (unsigned i = 0; i < 2; i++) { /* the second compaction splits the first file */
+        fill(kv, 'A', 1, 6, KV_COMPACT_BYTES / 16);
+        store_kv_compact_range(kv, 0, (uint32_t)'z' << 16);
+    }
     put(kv, 0, STORE_KEY_TAIL << 8, NULL, false);
     fill(kv, 'A', 1, 6, KV_COMPACT_BYTES / 16); /* keeps the tail out of the files of the tables with text */
     put(kv, 'm', 7, "deleted", true);
