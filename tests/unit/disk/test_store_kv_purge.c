@@ -159,7 +159,7 @@ TEST(rate_limit_takes_precedence_over_the_deadline)
     store_kv_options options = kv_steps_options;
     options.purge_rate_max = 64u << 20;
     assert_int_equal(store_kv_open(kv_steps_dir_named("limit"), &options, &kv, why, sizeof why), MESH_OK);
-    fill_copies(kv, 1, 20, 1u << 20);
+    fill(kv, 'X', 1, 20, 1u << 20);
     put(kv, 'i', 7, NULL, true);
     mesh_ms begin = mesh_clock_now().mono;
     while (!store_kv_purge(kv, 1)) {
@@ -178,9 +178,9 @@ TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
     store_kv_options options = kv_steps_options;
     options.write_buffer = 64u << 20;
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
-    fill_copies(kv, 1, 36, 1u << 20);
+    fill(kv, 'X', 1, 36, 1u << 20);
     store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
-    fill_copies(kv, 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
+    fill(kv, 'X', 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
     store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
     store_kv_close(&kv);
     shell("test $(ls %s/*.ldb | wc -l) = 2", path);
