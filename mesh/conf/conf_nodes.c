@@ -106,9 +106,9 @@ size_t mesh_conf_peers(const mesh_conf *conf)
 
 const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer)
 {
-    const mesh_node_conf *node = peer < conf->n_nodes
-                                     ? &conf->nodes[peer]
-                                     : find_operator(conf, (peer - mesh_conf_capacity(conf)) / (MESH_OPERATOR_LINKS - 1));
+    const mesh_node_conf *node =
+        peer < conf->n_nodes ? &conf->nodes[peer]
+                             : find_operator(conf, (peer - mesh_conf_capacity(conf)) / (MESH_OPERATOR_LINKS - 1));
     assert(node != NULL);
     return node;
 }

@@ -82,7 +82,7 @@ typedef enum store_group_choice { STORE_GROUP_WAIT, STORE_GROUP_FOUND, STORE_GRO
 /* conf is borrowed. lost means that this replica's data was quarantined and it has not become a voter since. */
 store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost);
 void store_group_destroy(store_group **group_p);
-void store_group_nodes_added(store_group *group); /* call after nodes were added to the config */
+void store_group_nodes_added(store_group *group);    /* call after nodes were added to the config */
 size_t store_group_stores(const store_group *group); /* number of stores configured for this shard */
 
 /* Builds a replica's Raft address from its node name and Raft ID, for example "store2.8f00ba5e12345678". libraft

@@ -285,9 +285,8 @@ static bool warm(sim *s)
         const sim_node *edge = &s->nodes[i];
         for (size_t j = 0; edge->role == MESH_EDGE && j < s->n_nodes; j++) {
             const sim_node *router = &s->nodes[j];
-            if (router->role == MESH_ROUTER &&
-                (!sim_linked(s, edge->name, router->name) ||
-                 !mesh_ring_has(edge_core_ring(edge->edge), router->self))) {
+            if (router->role == MESH_ROUTER && (!sim_linked(s, edge->name, router->name) ||
+                                                !mesh_ring_has(edge_core_ring(edge->edge), router->self))) {
                 return false;
             }
         }

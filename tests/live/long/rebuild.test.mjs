@@ -6,17 +6,18 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../../lib/client.mjs';
-import { Cluster, until } from '../../lib/cluster.mjs';
+import { Cluster, now, sleep, until } from '../../lib/cluster.mjs';
 import { Load } from '../../lib/load.mjs';
 
 const TEXT_BYTES = 12000;
-const TEXTS = 500; // 6 MB, which take several seconds to copy at 1 MiB/s
+const TEXTS = 1200; // 14 MB, which take 14 s to copy at 1 MiB/s
+const BYTES_PER_MS = 400; // the write rate; the retained log then covers a restart of 5 s
 let cluster, load, ann;
 
 before(async () => {
   const all = {
     STORE_LOG_TRAIL_KIB: 256,
-    STORE_LOG_HOLD_MIB: 1,
+    STORE_LOG_HOLD_MIB: 2,
     STORE_COPY_MIB_S: 1,
     STORE_BALANCE_LEADERS_S: 2,
     EDGE_RATE: 10000,
@@ -49,7 +50,10 @@ test('a wiped store is rebuilt from one snapshot, although it crashes before it 
   let writing = true;
   let written = 0;
   const writer = (async () => {
-    for (; writing; written += TEXT_BYTES) await write();
+    for (const begun = now(); writing; written += TEXT_BYTES) {
+      await write();
+      await sleep(Math.max(0, begun + written / BYTES_PER_MS - now()));
+    }
   })();
   const wait = (what, check) => until(what, check, 120000, () => cluster.tails());
   try {
