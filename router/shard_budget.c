@@ -11,8 +11,8 @@
 struct router_shard_budget {
     const mesh_conf *conf;
     size_t max, total;
-    size_t counters; /* length of `used` */
-    size_t shards;   /* number of shards among which the limit was divided */
+    size_t counters;   /* length of `used` */
+    size_t shards;     /* number of shards among which the limit was divided */
     size_t reserved;   /* reserve of each shard */
     size_t common_max; /* size of the common pool */
     size_t common;
@@ -46,7 +46,8 @@ static size_t common_part(const router_shard_budget *quota, size_t used)
     return used > quota->reserved ? used - quota->reserved : 0;
 }
 
-/* Divides the limit among the shards, again whenever one was added. The common pool may then be overdrawn for a while. */
+/* Divides the limit among the shards, again whenever one was added. The common pool may then be overdrawn for a while.
+ */
 static void divide(router_shard_budget *quota)
 {
     size_t shards = mesh_max(mesh_conf_shards(quota->conf), 1);

@@ -52,7 +52,7 @@ void store_database_message(store_database *database, mesh_peer from, const Mesh
                             mesh_time now);
 void store_database_up(store_database *database, mesh_peer peer, uint64_t boot, mesh_time now);
 void store_database_down(store_database *database, mesh_peer peer, mesh_time now);
-void store_database_nodes_added(store_database *database, mesh_time now); /* call after mesh_conf_grow */
+void store_database_nodes_added(store_database *database, mesh_time now);       /* call after mesh_conf_grow */
 void store_database_print_stats(const store_database *database, mesh_buf *out); /* includes the core's metrics */
 
 #endif

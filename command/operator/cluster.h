@@ -10,7 +10,7 @@
 #define CMD_CLUSTER_DRAIN_MS 40000 /* how long to wait for a drained node to exit */
 /* how long to wait for a new leader; the old leader cancels a transfer after 2 s */
 #define CMD_CLUSTER_TRANSFER_MS 5000
-#define CMD_CLUSTER_RELOAD_MS 2000 /* how long to wait for the nodes to report the new config */
+#define CMD_CLUSTER_RELOAD_MS 2000  /* how long to wait for the nodes to report the new config */
 #define CMD_CLUSTER_CHANGE_MS 20000 /* how long to wait for a store to leave its Raft group */
 #define CMD_CLUSTER_JOIN_MS 600000  /* how long to wait for an added store to catch up and become a voter */
 #define CMD_CLUSTER_SLOT_MS 120000  /* how long to wait for a slot to arrive in its new shard */

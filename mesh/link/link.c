@@ -16,10 +16,10 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-#define HELLO_MS 300   /* retry interval for an unanswered hello */
+#define HELLO_MS 300     /* retry interval for an unanswered hello */
 #define PONG_SLACK_MS 50 /* see ping_time */
-#define RETRY_MS 5     /* retry interval for a frame that ZeroMQ did not accept */
-#define LINGER_MS 1000 /* how long ZeroMQ keeps sending queued frames after a link is destroyed */
+#define RETRY_MS 5       /* retry interval for a frame that ZeroMQ did not accept */
+#define LINGER_MS 1000   /* how long ZeroMQ keeps sending queued frames after a link is destroyed */
 
 static const mesh_stat_info stat_infos[LINK_STATS] = {
     [LINK_STAT_FRAMES_IN] = { "parley_link_frames_total", "Frames sent and received over node links.", MESH_COUNTER,

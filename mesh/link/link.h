@@ -13,8 +13,8 @@
  * operator.
  *
  * Failure detection: a node sends a NodePing to a peer to which it has sent nothing for about LINK_PING_MS. Pings and
- * pongs come from the main loop, so a stuck node counts as dead. A peer that is silent for LINK_DEAD_MS goes down. ZMTP heartbeats are not used because they make
- * libzmq 4.3.4 abort.
+ * pongs come from the main loop, so a stuck node counts as dead. A peer that is silent for LINK_DEAD_MS goes down. ZMTP
+ * heartbeats are not used because they make libzmq 4.3.4 abort.
  *
  * Delivery: everything that is queued when a peer goes down is lost, so every request needs its own ID, deadline and
  * retry. Between `up` and `down`, messages are never duplicated and stay in order, with one exception: control messages
@@ -66,8 +66,8 @@ MESH_MUST mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_pe
                                  const mesh_link_handler *handler, void *arg, mesh_link **link_p);
 void mesh_link_destroy(mesh_link **link_p);
 void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and redials after each `down` */
-/* Lets this process, which must run a single node, add nodes to conf. Call before the node starts. conf is borrowed until
- * this is called again with NULL. */
+/* Lets this process, which must run a single node, add nodes to conf. Call before the node starts. conf is borrowed
+ * until this is called again with NULL. */
 void mesh_link_allow_reload(mesh_conf *conf);
 /* After SIGHUP or `parley cluster reload`, reads the config file, adds its new nodes to the config, and dials those
  * that this node's role connects to. Returns true if it added nodes; the caller must then update its own state before

@@ -162,7 +162,8 @@ static void mark_stalled(store_outbox *ob, size_t which)
     store_outbox_rewind(ob, which, STORE_OUTBOX_PROBES);
     if (ob->n_waiting > before) {
         mesh_log(MESH_WARN, "deliveries_aside", "router=%s shard=%zu deliveries=%zu",
-                 mesh_conf_node(ob->fsm->conf, router)->name, (size_t)store_split_shard(ob->split, which), ob->n_waiting - before);
+                 mesh_conf_node(ob->fsm->conf, router)->name, (size_t)store_split_shard(ob->split, which),
+                 ob->n_waiting - before);
     }
 }
 
@@ -175,7 +176,8 @@ static bool blocks_other_routes(const store_outbox *ob, size_t which)
         return false;
     }
     size_t other = 0;
-    while (other < ob->n_routes && (other == which || ob->routes[other].n == 0 || store_outbox_router_of(ob, other) != router)) {
+    while (other < ob->n_routes &&
+           (other == which || ob->routes[other].n == 0 || store_outbox_router_of(ob, other) != router)) {
         other++;
     }
     return other < ob->n_routes;

@@ -64,8 +64,8 @@ typedef struct store_outbox_router {
 struct store_outbox {
     store_fsm *fsm;
     bool started;
-    mesh_table *rows;       /* store_outbox_row by index */
-    mesh_table *deliveries; /* open deliveries, by item ID and delivery number */
+    mesh_table *rows;             /* store_outbox_row by index */
+    mesh_table *deliveries;       /* open deliveries, by item ID and delivery number */
     store_outbox_router *routers; /* indexed by peer */
     size_t n_routes;
     store_outbox_route *routes;

@@ -66,9 +66,19 @@ async function add(role, name, shard) {
 // Waits until the cluster is green and every user has sent another message.
 async function healthy() {
   let last;
-  await until('green', async () => (last = await operate('status')).code === 0, 60000, () => last.text + cluster.tails());
+  await until(
+    'green',
+    async () => (last = await operate('status')).code === 0,
+    60000,
+    () => last.text + cluster.tails(),
+  );
   const goal = sent + USERS;
-  await until('traffic', () => sent >= goal && received >= goal, 60000, () => cluster.tails());
+  await until(
+    'traffic',
+    () => sent >= goal && received >= goal,
+    60000,
+    () => cluster.tails(),
+  );
 }
 
 test('an edge, a router and a push node join after `cluster reload`', async () => {
@@ -128,10 +138,20 @@ test('the added nodes take over from the original store and router', async () =>
   assert.equal(welcomes, USERS, 'a client reconnected while nodes were added');
   for (const name of ['store1', 'router1']) await cluster.kill(name);
   const goal = sent + USERS;
-  await until('traffic', () => sent >= goal, 60000, () => cluster.tails());
+  await until(
+    'traffic',
+    () => sent >= goal,
+    60000,
+    () => cluster.tails(),
+  );
   over = true;
   await traffic;
-  await until('all messages', () => received >= sent, 60000, () => `${received} of ${sent}`);
+  await until(
+    'all messages',
+    () => received >= sent,
+    60000,
+    () => `${received} of ${sent}`,
+  );
   assert.equal(received, sent);
   for (const client of clients) client.stop();
   await cluster.stop();
