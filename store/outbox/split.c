@@ -15,12 +15,14 @@ typedef struct address {
 typedef struct route_ends {
     mesh_peer router;
     uint32_t shard;
+    uint32_t older; /* 1 + the previous route to the same shard, or 0 */
 } route_ends;
 
 struct store_split {
     const mesh_ring *ring;
     route_ends *ends; /* indexed by route */
     size_t n_ends;
+    uint32_t newest[MESH_NODES_MAX]; /* per shard: 1 + its newest route, or 0 */
     uint32_t slot_route[MESH_SLOTS]; /* the route that each slot had when it was last looked up */
     const uint64_t *eras;
     size_t only;
@@ -62,21 +64,20 @@ static bool connects(const store_split *split, size_t route, route_ends ends)
 
 size_t store_split_route(store_split *split, mesh_peer router, uint32_t shard)
 {
-    const route_ends ends = { router, shard };
-    size_t route = 0;
-    while (route < split->n_ends && !connects(split, route, ends)) {
-        route++;
+    for (uint32_t at = split->newest[shard]; at != 0; at = split->ends[at - 1].older) {
+        if (split->ends[at - 1].router == router) {
+            return at - 1;
+        }
     }
-    if (route == split->n_ends) {
-        split->ends = mesh_realloc(split->ends, ++split->n_ends * sizeof *split->ends);
-        split->ends[route] = ends;
-    }
-    return route;
+    split->ends = mesh_realloc(split->ends, (split->n_ends + 1) * sizeof *split->ends);
+    split->ends[split->n_ends++] = (route_ends){ router, shard, split->newest[shard] };
+    split->newest[shard] = (uint32_t)split->n_ends;
+    return split->n_ends - 1;
 }
 
 size_t store_split_route_of(store_split *split, mesh_slot slot)
 {
-    const route_ends ends = { mesh_ring_router(split->ring, slot), mesh_ring_shard(split->ring, slot) };
+    const route_ends ends = { mesh_ring_router(split->ring, slot), mesh_ring_shard(split->ring, slot), 0 };
     if (!connects(split, split->slot_route[slot], ends)) {
         split->slot_route[slot] = (uint32_t)store_split_route(split, ends.router, ends.shard);
     }

@@ -4,7 +4,7 @@
 TEST(cluster_of_600_nodes_delivers_messages)
 {
     sim *s = sim_new((sim_conf){ .edges = 300, .routers = 3, .shards = 297, .seed = 600, .warm_later = true });
-    sim_run(s, 1000); /* cheaper than checking after every event whether all nodes are ready */
+    sim_run(s, 400); /* cheaper than checking after every event whether all nodes are ready */
     /* The two edges have peer numbers that are equal in their low 8 bits. */
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge44");
     sim_client *bob = scenario_connect(s, "bob", "phone", "edge300");
@@ -13,6 +13,10 @@ TEST(cluster_of_600_nodes_delivers_messages)
         scenario_acked(s, sim_post(seq % 2 ? ann : bob, chat, "hello"), 1000);
         WITHIN(s, 1000, sim_find(ann, chat, seq) && sim_find(bob, chat, seq));
     }
+    scenario_acked(s, sim_send(ann, "bob", "hi"), 1000); /* lets bob see her presence */
+    sim_run(s, 100);
+    sim_watch(bob, "ann");
+    WITHIN(s, 1500, sim_shows(bob, "ann")->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE);
     assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }

@@ -89,7 +89,7 @@ test('transfer-leader moves the leadership to the given store', async () => {
   assert.equal((await status()).shards[0].leader, to);
   const { code, err } = await operate('transfer-leader', '0', 'router1');
   assert.equal(code, 1);
-  assert.match(err, /no store in this shard 'router1'/);
+  assert.match(err, /does not define a store in this shard named 'router1'/);
 });
 
 test('a drained router restarts and rejoins', async () => {
