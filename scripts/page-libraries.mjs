@@ -12,7 +12,8 @@ import { join, resolve } from 'node:path';
  * @type {Record<string, {bundle?: string, copy?: Record<string, string>}>}
  */
 const LIBRARIES = {
-  // For example: purify: { bundle: "export { default } from 'dompurify';" },
+  emoji: { copy: { 'emoji.json': 'emoji-picker-element-data/en/iamcal/data.json' } },
+  markdown: { bundle: "export { default } from 'markdown-it';" },
 };
 
 const [packages, out] = process.argv.slice(2).map((path) => resolve(path));

@@ -5,18 +5,20 @@ import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './media/files.js';
 import { icon } from './icons.js';
 import { html, live, nothing } from './lit.js';
-import {
-  activeSuggestionId,
-  mentionsIn,
-  updateSuggestions,
-  closeSuggestions,
-  suggestionList,
-  handleSuggestionKey,
-} from './text/mentions.js';
 import { model } from './model.js';
 import { postingRestriction } from './people.js';
 import { isNearEnd } from './scroll.js';
 import { $, showError, showToast } from './text.js';
+import { emojiButton, expandShortcode } from './text/emoji.js';
+import { mentionsIn } from './text/mentions.js';
+import { trimBlankLines } from './text/parser.js';
+import {
+  activeSuggestionId,
+  closeSuggestions,
+  handleSuggestionKey,
+  suggestionList,
+  updateSuggestions,
+} from './text/suggestions.js';
 import { t } from './texts.js';
 import { senderLabel, textOf } from './format.js';
 
@@ -205,25 +207,32 @@ export function resizeTextarea() {
 /** @param {Chat} chat */
 function submit(chat) {
   const editing = model.edits.get(chat.id);
-  const { text, replyTo } = editing ? { ...editing, replyTo: 0 } : model.drafts.get(chat);
+  const draft = editing ? { ...editing, replyTo: 0 } : model.drafts.get(chat);
+  const { replyTo } = draft;
+  const text = trimBlankLines(draft.text);
   const reading = !editing && readingFiles();
   if (reading) return void reading.then(() => submit(chat));
   const hasFiles = !editing && filesFor(chat.id).length > 0;
   if (!text.trim() && !hasFiles) return void (editing && showToast(t.emptyEdit));
-  if (editing) return saveEdit(chat, editing);
+  if (editing) return saveEdit(chat, { ...editing, text });
   if (secondsLeft(chat) > 0) return; // Slow mode is counting down, so leave the text in the composer.
   // Check the text length now, so that no files are uploaded for a message that would be rejected.
   if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return showError({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
   save(chat.id);
+  closeSuggestions();
   model.goToEnd();
   const message = { chat: chat.id, body: text, ...(replyTo && { replyTo }), ...mentionsIn(chat, text) };
   if (hasFiles) sendFiles(newId(), message);
   else model.send(newId(), message);
 }
 
-/** @param {Chat} chat */
-function typed(chat) {
+/**
+ * @param {Chat} chat
+ * @param {Event} e
+ */
+function typed(chat, e) {
+  expandShortcode(e);
   const text = $('text').value;
   const editing = model.edits.get(chat.id);
   resizeTextarea();
@@ -275,8 +284,9 @@ export function composer(chat) {
     <form id="composer" class="composer" @submit=${send} @mousedown=${keepFocus}>
       ${attachButton(chat.id)}
       <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId() ?? nothing} dir="auto"
-        .value=${live(text)} @input=${() => typed(chat)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${closeSuggestions}
+        .value=${live(text)} @input=${(/** @type {Event} */ e) => typed(chat, e)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${closeSuggestions}
         @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(chat.id, e)}></textarea>
+      ${emojiButton()}
       <button type="submit" aria-label=${t.send} aria-disabled=${(secondsLeft(chat) > 0 && !model.edits.has(chat.id)) || nothing}>${icon('send-horizontal')}</button>
     </form>`;
 }

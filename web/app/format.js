@@ -1,5 +1,6 @@
 // Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
 import { sanitizeName } from './names.js';
+import { plainText } from './text/parser.js';
 import { locale, t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
@@ -123,7 +124,7 @@ export function formatSize(bytes) {
 export function textOf({ deleted, body, attachments = [] }) {
   return deleted
     ? t.deleted
-    : body ||
+    : plainText(body ?? '') ||
         attachments
           .filter(({ preview }) => !preview)
           .map(({ name, ref }) => sanitizeName(name ?? '') || ref)

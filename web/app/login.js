@@ -238,6 +238,7 @@ async function eraseLocalData(problem = '') {
   history.replaceState(null, '', location.pathname);
   removeLogin(model.me);
   model.clearStorage();
+  browserStorage.removeItem(`emoji ${model.me}`);
   await model.client.erase();
   end(problem);
 }

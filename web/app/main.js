@@ -27,6 +27,7 @@ import { startPopup } from './popup.js';
 import { startPresence } from './presence.js';
 import { newChatForm } from './people/new_chat.js';
 import { $, toastText } from './text.js';
+import { startRichText } from './text/rich_text.js';
 import { direction, language, t } from './texts.js';
 
 const IDLE_MS = 5 * 60000; // the user counts as idle after this long without input
@@ -100,6 +101,7 @@ async function start(login) {
   const client = logIn(login, ended);
   model.bindClient(client);
   model.onChange(() => isOver || draw());
+  startRichText();
   startConnection();
   startNavigation();
   startRouter();

@@ -10,6 +10,7 @@ import { peopleItems, postingRestriction } from './people.js';
 import { openConfirm, openList, openMenu, openPrompt } from './popup.js';
 import { isAdminOrOwner, isPermitted } from './roles.js';
 import { $, showError, showToast, withSender } from './text.js';
+import { hasReactors, moreReactionsItem, showReactors } from './text/reactions.js';
 import { t } from './texts.js';
 import { senderLabel, describe, errorMessage, textOf } from './format.js';
 
@@ -173,7 +174,7 @@ const reactionItems = (message) => Object.entries(t.reactionNames).map(([label, 
  * @param {Element} at
  * @param {Message} message
  */
-export const openReactionMenu = (at, message) => openMenu({ at }, [], reactionItems(message));
+export const openReactionMenu = (at, message) => openMenu({ at }, [], [...reactionItems(message), moreReactionsItem(message, at)]);
 
 /** @param {Chat} chat */
 export const canReact = (chat) => chat.kind === 'direct' || chat.role !== 'none';
@@ -206,10 +207,11 @@ export function openMessageMenu(at, seq, how = {}) {
       { label: t.forward, run: () => forward(message, at) },
       hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(showError) },
       isMine && !chat.channel && { label: t.whoHasRead, run: () => showReaders(message, at).catch(showError) },
+      hasReactors(message) && { label: t.whoReacted, run: () => showReactors(message, at) },
       !isMine && { label: t.report, run: () => report(message, at) },
       canDelete && { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
     ],
-    canReact(chat) ? reactionItems(message) : [],
+    canReact(chat) ? [...reactionItems(message), moreReactionsItem(message, at)] : [],
   );
 }
 

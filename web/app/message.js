@@ -7,10 +7,11 @@ import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from '
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { linesOf } from './lines.js';
-import { react } from './menus.js';
 import { model } from './model.js';
 import { hoverBar, hoverBarKey } from './navigation/hover_bar.js';
-import { avatar, showError, hue, linkify } from './text.js';
+import { avatar, showError, hue } from './text.js';
+import { reactionChips } from './text/reactions.js';
+import { richText } from './text/rich_text.js';
 import { t } from './texts.js';
 import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize, textOf } from './format.js';
 
@@ -76,12 +77,12 @@ const RIGHT_TO_LEFT = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 /**
  * @param {string} id
  * @param {string} text
- * @param {{author?: string, time?: string}} [around] `time` is placed after the last line if it fits.
+ * @param {{author?: string, time?: string, message?: Partial<Message>}} [around] `time` is placed after the last line if it fits.
  */
-function body(id, text, { author = '', time = '' } = {}) {
+function body(id, text, { author = '', time = '', message } = {}) {
   const isCut = text.length > LONG && !whole.has(id);
   const isMixed = text.includes('\n') && RIGHT_TO_LEFT.test(text);
-  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linkify(isCut ? `${truncate(text, LONG)}…` : text)}${
+  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${richText(isCut ? `${truncate(text, LONG)}…` : text, message)}${
     isCut ? html`<button class="plain whole" type="button" @click=${() => showWhole(id)}>${t.showAll}</button>` : ''
   }</div>`;
 }
@@ -93,13 +94,6 @@ function progress(upload) {
   return html`<div class="upload"><progress max=${size} .value=${sent} aria-label=${t.filesOnWay}></progress><span>${words}</span>
     <button class="plain cancel" type="button" @click=${() => editAndResend(upload.item)}>${t.cancel}</button></div>`;
 }
-
-/** @param {Message} message */
-const reactions = (message) =>
-  html`<div class="reactions">${message.reactions?.map(
-    ({ reaction, count, mine }) => html`<button class="reaction" type="button"
-  aria-pressed=${Boolean(mine)} @click=${() => react(message, reaction)}>${reaction} ${count}</button>`,
-  )}</div>`;
 
 /** @param {keyof typeof MARKS | ''} mark */
 const tick = (mark) =>
@@ -171,9 +165,10 @@ function stored(chat, message, isNext) {
     text: body(String(seq), message.body ?? '', {
       author: isAction ? `${names.publicOf(sender)} ` : '',
       time: isTextLast ? withMark : '',
+      message,
     }),
     attachments: message.attachments && attachments(message.attachments, { chat: chat.id, seq }),
-    reactions: message.reactions?.length ? reactions(message) : undefined,
+    reactions: message.reactions?.length ? reactionChips(message) : undefined,
     after: hoverBar(chat, message),
   });
 }
@@ -223,7 +218,7 @@ function waiting(item) {
   return bubble({
     classes: ['mine', error && 'failed'],
     quote: replied && quoted({ seq: replied.seq, sender: replied.sender, body: replied.body }),
-    text: body(id, fields.body ?? '', { time: error || files ? '' : `${time}${MARK_SPACE}` }),
+    text: body(id, fields.body ?? '', { time: error || files ? '' : `${time}${MARK_SPACE}`, message: fields }),
     attachments: files && attachments(files),
     time,
     mark: error ? '' : 'sending',

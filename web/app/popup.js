@@ -73,9 +73,10 @@ const button = ({
   isDanger,
   words,
   user,
+  symbol,
 }) => html`<button type="button" class=${isDanger ? 'danger' : ''}
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
-  data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? presenceDot(model.presenceOf(user)?.state) : ''}${label}</button>`;
+  data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? presenceDot(model.presenceOf(user)?.state) : ''}${symbol ?? label}</button>`;
 
 /**
  * Renders the search box of a long menu. Enter activates the first match.

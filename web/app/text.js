@@ -1,4 +1,4 @@
-// Helpers shared by the views: element lookup, linkified text, avatars and toasts.
+// Helpers shared by the views: element lookup, avatars and toasts.
 import { marks } from '../client/index.js';
 import { firstCharacter, firstCharacters } from '../client/text.js';
 import { html, nothing, repeat } from './lit.js';
@@ -35,40 +35,6 @@ export const withSender = (who, what) => html`<bdi>${who}</bdi>: ${what}`;
 export function matchesQuery(text, words) {
   const parts = words.split(/\s+/).filter((one) => /[\p{L}\p{N}]/u.test(one));
   return parts.length > 0 && parts.every((one) => marks(text, one).length > 0);
-}
-
-const LINK = /(?:https?:\/\/|\bwww\.)[^\s<>"]+|\b[\w.+-]{1,64}@[\w-]{1,63}(?:\.[\w-]+)+/gi;
-const AFTER_LINK = /[.,;:!?'*)\]]+$/; // trailing punctuation that is not part of the URL
-
-/**
- * Strips trailing punctuation, but keeps a closing parenthesis as in example.org/a_(b).
- * @param {string} found
- */
-function addressOf(found) {
-  const address = found.replace(AFTER_LINK, '');
-  return address.includes('(') && !address.includes(')') && found.startsWith(`${address})`) ? `${address})` : address;
-}
-
-/** @param {string} address A URL or email address as typed, possibly without a scheme. */
-const hrefOf = (address) =>
-  /^https?:/i.test(address) ? address : /^www\./i.test(address) ? `https://${address}` : `mailto:${address}`;
-
-/**
- * Returns the text with URLs and email addresses turned into links.
- * @param {string} text
- */
-export function linkify(text) {
-  const parts = [];
-  let end = 0;
-  for (const { 0: found, index } of text.matchAll(LINK)) {
-    const address = addressOf(found);
-    parts.push(
-      text.slice(end, index),
-      html`<a href=${hrefOf(address)} target="_blank" rel="noopener noreferrer">${address}</a>`,
-    );
-    end = index + address.length;
-  }
-  return [...parts, text.slice(end)];
 }
 
 // ---- avatars ----

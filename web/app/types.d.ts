@@ -100,6 +100,8 @@ export interface MenuItem {
   isDanger?: boolean;
   /** Replaces the label for screen readers. */
   words?: string;
+  /** Shown in place of the label, in the row of short items. */
+  symbol?: unknown;
   /** Adds this user's presence dot. */
   user?: string;
 }

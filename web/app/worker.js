@@ -51,6 +51,25 @@ async function openPage(request) {
   return page ?? answer ?? fetch(request);
 }
 
+/**
+ * Returns true for the app's files, some of which the page first requests long after it has loaded.
+ * @param {Request} request
+ */
+const isLoadedOnDemand = ({ method, url }) =>
+  method === 'GET' &&
+  url.startsWith(worker.registration.scope) &&
+  Object.hasOwn(files, url.slice(worker.registration.scope.length).split('?')[0]);
+
+/**
+ * Fetches a file of the app, falling back to the cache if the connection was lost after the page loaded.
+ * @param {Request} request
+ */
+async function fetchOrCached(request) {
+  const answer = await fetch(request).catch(() => undefined);
+  if (answer?.ok) return answer;
+  return (await (await openCache()).match(request, { ignoreSearch: true })) ?? answer ?? Response.error();
+}
+
 /** @param {FetchEvent} e */
 function onFetch(e) {
   const { request } = e;
@@ -65,6 +84,8 @@ function onFetch(e) {
         .then((cache) => cache.match(request))
         .then((file) => file ?? fetch(request)),
     );
+  } else if (isLoadedOnDemand(request)) {
+    e.respondWith(fetchOrCached(request));
   }
 }
 

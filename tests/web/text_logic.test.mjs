@@ -1,0 +1,144 @@
+// Unit tests of Markdown, links, mentions, emoji search and the lookup of who reacted. They need `make page`, which
+// installs the libraries, but no browser.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { test } from 'node:test';
+import { searchEmoji, withTone } from '../../web/app/text/emoji_search.js';
+import { createParser } from '../../web/app/text/markdown.js';
+import { begunMention, mentionedUsers } from '../../web/app/text/mention_syntax.js';
+import { OnDemand } from '../../web/app/text/on_demand.js';
+import { trimBlankLines } from '../../web/app/text/parser.js';
+import { findReactors } from '../../web/app/text/reactors.js';
+
+const build = new URL('../../build/', import.meta.url);
+const parse = createParser(createRequire(new URL('page/', build))('markdown-it'));
+const show = (node) => (typeof node === 'string' ? node : `{${node.tag} ${node.children.map(show).join('')}}`);
+const shown = (text) => parse(text).map(show).join('');
+const elements = (nodes) => nodes.flatMap((node) => (node.tag ? [node, ...elements(node.children)] : []));
+const links = (text) => elements(parse(text)).filter(({ tag }) => tag === 'a');
+
+test('Markdown is parsed line by line, as users type it in a chat', () => {
+  for (const [text, expected] of [
+    ['**a** *b* _c_ ~~d~~ `*e*`', '{strong a} {em b} {em c} {s d} {code *e*}'],
+    ['请**看**这里', '请{strong 看}这里'],
+    ['> a\n> b\nreply', '{blockquote a\nb}reply'],
+    ['list:\n- a\n  - b\n- **c**\nthanks', 'list:{ul {li a{ul {li b}}}{li {strong c}}}thanks'],
+    ['1. a\n2. b', '{ol {li a}{li b}}'],
+    ['see\n```js\n  *a*\n\nb\n```\nok', 'see{pre   *a*\n\nb}ok'],
+    ['```a = 1\nb = 2``` ok', '{pre a = 1\nb = 2}ok'],
+    ['```a```', '{code a}'],
+    ['\\*a\\*', '*a*'],
+    ['**a**\n\n\n  b', '{strong a}\n\n\n  b'],
+  ])
+    assert.equal(shown(text), expected);
+});
+
+test('HTML, images and text that only resembles markup stay as typed', () => {
+  for (const text of [
+    '<img src=x onerror=alert(1)> <b>a</b> &amp; &#65;',
+    '![a](/icon.svg) [a](javascript:alert(1)) <javascript:alert(1)>',
+    '[a]: /b\n\n[a]',
+    '# a\n---\n    b\n* * *',
+    '¯\\_(ツ)_/¯',
+    'C:\\*.txt \\\\host\\share',
+    '2*3*4 and 2 * 3 * 4, snake_case_name, ~5 or ~6',
+    '>_<',
+    '-',
+    '42.',
+    '```',
+    '``` is a fence\nin Markdown',
+    'README.md main.py ftp://example.org //example.org',
+    `${'> '.repeat(40)}deep`,
+    `${'*'.repeat(5000)}deep${'*'.repeat(5000)}`,
+  ])
+    assert.equal(shown(text), text);
+});
+
+test('a link ends before punctuation, quotes and markers', () => {
+  const url = 'https://example.org/plan';
+  const around = ['see #.', '请看#，明天见', '「#」を見て', '（#）。', 'he wrote “#”', '"#"', "'#'", '«#»', '(#)', '<#>'];
+  for (const pattern of [...around, '#، شكرا', '**#**', '*#*', '_#_', '~~#~~', '**see #**, ok', '#👍', '#\u202egpj']) {
+    const found = links(pattern.replace('#', url)).map(({ detail, children }) => [detail, ...children]);
+    assert.deepEqual(found, [[url, url]], pattern);
+  }
+  for (const whole of ['/a_(b)', '/_a_/*b*/c', '/北京', '/?v=a_', ':8080/~a?b=c&d#e', '/@bob'])
+    assert.equal(shown(`https://example.org${whole}`), `{a https://example.org${whole}}`);
+  assert.equal(shown('看https://example.org明天'), '看{a https://example.org}明天');
+  assert.equal(shown(`\`${url}\``), `{code ${url}}`);
+  assert.deepEqual(
+    links('www.example.dev/a, 写信ann@example.org。http://localhost:80/').map(({ detail }) => detail),
+    ['https://www.example.dev/a', 'mailto:ann@example.org', 'http://localhost:80/'],
+  );
+});
+
+test('a link shows its real address', () => {
+  assert.equal(shown('[bank](https://evil.example/a)'), '[bank]({a https://evil.example/a})');
+  assert.equal(shown('https://\u0430pple.com/a'), '{a https://xn--pple-43d.com/a}');
+  assert.equal(links('https://bank.example@evil.example')[0].detail, 'https://bank.example');
+});
+
+test('the longest message parses quickly, whatever it repeats', () => {
+  for (const part of ['*a ', '_a ', '`a', '> ', '- a\n', '```a\n', 'a@', 'a.', '*', '\\*', '看a', ' _://', 'www.a.bc ']) {
+    const before = process.cpuUsage();
+    parse(part.repeat(100000 / part.length));
+    assert.ok(process.cpuUsage(before).user < 2e6, part);
+  }
+});
+
+test('surrounding blank lines are trimmed, and indentation is kept', () => {
+  assert.equal(trimBlankLines('\n \n  a\n\nb \n\n'), '  a\n\nb');
+});
+
+test('mentions count after punctuation and in text without spaces', () => {
+  const names = Object.entries({ bob: 'bob', ann: 'Ann', lee: 'Ann Lee', wang: '王伟' }).map(([user, name]) => ({ user, name }));
+  const users = (text) => [...mentionedUsers(text, names)].join();
+  for (const text of ['(@bob)', '请@bob看一下', '“@Bob”', '**@bob**', '@bob.', 'و@bob', '@bob님'])
+    assert.equal(users(text), 'bob', text);
+  for (const text of ['a@bob.org', '@bobby', '@bob-2', '`@bob`', '```\n@bob\n```', 'https://example.org/@bob'])
+    assert.equal(users(text), '', text);
+  assert.equal(users('@ann/@bob @Ann Lee 请@王伟看'), 'ann,bob,lee,wang');
+  assert.deepEqual(['(@b', '请@', 'a@b', '@b c', 'https://a.org/@b'].map(begunMention), ['b', '', undefined, undefined, undefined]);
+});
+
+test('emoji are found by name, description and keyword', () => {
+  const all = JSON.parse(readFileSync(new URL('web/lib/emoji.json', build), 'utf8'));
+  const first = (query) => searchEmoji(all, query)[0];
+  assert.deepEqual(['smile', ':tada:', 'Red heart', 'pizz'].map((query) => first(query).emoji), ['😄', '🎉', '❤️', '🍕']);
+  assert.equal(withTone(first('+1'), 3), '👍🏽');
+  assert.equal(withTone(first('tada'), 3), '🎉');
+  assert.deepEqual(searchEmoji(all, 'zzzzzz'), []);
+});
+
+test('who reacted is read from both ends of a long chat, with a bounded number of requests', async () => {
+  const entries = Array.from({ length: 5000 }, (_, i) => ({ seq: i + 1, kind: 'text' }));
+  const react = (seq, sender, more) =>
+    Object.assign(entries[seq - 1], { kind: 'reacted', refSeq: 1, reaction: '❤', sender, ...more });
+  react(2, 'bob');
+  react(3, 'cem');
+  react(4, 'eve', { refSeq: 2 });
+  react(2500, 'unseen');
+  react(4990, 'cem', { off: true });
+  react(4999, 'dan');
+  let requests = 0;
+  const readPage = async ({ after, before = 5001, limit }) => {
+    requests++;
+    const from = after ?? before - 1 - limit;
+    return { messages: entries.slice(from, from + limit), hasMore: true };
+  };
+  const message = { seq: 1, reactions: [{ reaction: '❤️', count: 4, mine: true }] };
+  assert.deepEqual(await findReactors(message, 'ann', readPage), [
+    { reaction: '❤️', users: ['ann', 'bob', 'dan'], unknown: 1 },
+  ]);
+  assert.equal(requests, 10);
+});
+
+test('a failed download is retried later with a new URL', async (t) => {
+  let now = 10000;
+  t.mock.method(Date, 'now', () => now);
+  const library = new OnDemand(async (query) => query || Promise.reject(new Error('offline')));
+  assert.equal(await library.load(), undefined);
+  assert.equal(await library.load(), undefined);
+  now += 5000;
+  assert.equal(await library.load(), '?retry=1');
+});

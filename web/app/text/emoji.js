@@ -1,0 +1,85 @@
+// The entry points for emoji: the composer's button, :name: expansion and the picker. The data and the picker itself
+// load on first use.
+import { icon } from '../icons.js';
+import { html } from '../lit.js';
+import { $, showToast } from '../text.js';
+import { t } from '../texts.js';
+import { importModule, OnDemand } from './on_demand.js';
+
+// A colon that follows a letter, a digit or another colon does not start a name, as in 10:30 and std::map.
+const BEGUN = /(?:^|[^a-z\d:/]):([a-z\d_+-]{2,40})$/i;
+const FINISHED = /(?:^|[^a-z\d:/]):([a-z\d_+-]{1,40}):$/i;
+
+export const emojiLibrary = new OnDemand(async (query) => {
+  /** @type {[typeof import('./emoji_picker.js'), Response]} */
+  const [{ createEmojiLibrary }, response] = await Promise.all([
+    importModule('./emoji_picker.js', query),
+    fetch(new URL('../../lib/emoji.json', import.meta.url)),
+  ]);
+  return createEmojiLibrary(await response.json());
+});
+
+/** Returns true if the cursor is inside code, where a name stays as typed. */
+function isInCode() {
+  const { value, selectionStart } = $('text');
+  return (value.slice(0, selectionStart).match(/`+/g)?.length ?? 0) % 2 === 1;
+}
+
+/**
+ * Returns the partial name if the text ends in an unfinished :name:. Emoticons such as :-D and :DD are not names, so
+ * that Enter sends them.
+ * @param {string} text
+ */
+export function begunShortcode(text) {
+  const name = BEGUN.exec(text)?.[1];
+  return name && !/^(-\D|[A-Z])/.test(name) && !isInCode() ? name : undefined;
+}
+
+/**
+ * Replaces the selection in the composer, and `length` characters before it.
+ * @param {number} length
+ * @param {string} text
+ */
+export function replaceInComposer(length, text) {
+  const box = $('text');
+  box.setRangeText(text, box.selectionStart - length, box.selectionEnd, 'end');
+  box.dispatchEvent(new Event('input'));
+}
+
+/**
+ * Replaces a :name: with its emoji when the user types the closing colon. Pasted text is not changed.
+ * @param {Event} e An `input` event of the composer.
+ */
+export async function expandShortcode(e) {
+  if (!(e instanceof InputEvent) || e.inputType !== 'insertText' || !e.data?.endsWith(':') || isInCode()) return;
+  const box = $('text');
+  const before = box.value.slice(0, box.selectionStart);
+  const name = FINISHED.exec(before)?.[1];
+  const emoji = name && (await emojiLibrary.load())?.takeByName(name);
+  if (!name || !emoji || !box.value.startsWith(before)) return; // the text may have changed during the download
+  const cursor = box.selectionStart === before.length ? 'end' : 'preserve';
+  box.setRangeText(emoji, before.length - name.length - 2, before.length, cursor);
+  box.dispatchEvent(new Event('input'));
+}
+
+/**
+ * Opens the emoji picker.
+ * @param {Element} at
+ * @param {(emoji: string) => void} onPick
+ */
+export async function pickEmoji(at, onPick) {
+  const library = await emojiLibrary.load();
+  if (library) library.openPicker(at, onPick);
+  else showToast(t.emojiNotLoaded);
+}
+
+/** @param {Event} e */
+const insertEmoji = (e) =>
+  pickEmoji(/** @type {Element} */ (e.currentTarget), (emoji) => {
+    if (!$('text')) return;
+    $('text').focus();
+    replaceInComposer(0, emoji);
+  });
+
+export const emojiButton = () => html`<button id="emoji" class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
+  aria-haspopup="dialog" @click=${insertEmoji}>${icon('smile')}</button>`;

@@ -1,0 +1,255 @@
+// The emoji picker: search, categories, recently used emoji and skin tones. emoji.js loads it on first use.
+import { icon } from '../icons.js';
+import { guard, html, render } from '../lit.js';
+import { model } from '../model.js';
+import { openPopup } from '../popup.js';
+import { browserStorage } from '../storage.js';
+import { $ } from '../text.js';
+import { direction, t } from '../texts.js';
+import { searchEmoji, withTone } from './emoji_search.js';
+
+/** @typedef {import('./emoji_search.js').Emoji} Emoji */
+/** @typedef {{title: string, entries: Emoji[], symbol?: unknown}} Section */
+
+const COLUMNS = 8; // as in text.css
+const RECENT_MAX = 2 * COLUMNS;
+const FOUND_MAX = 12 * COLUMNS;
+const HANDS = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿'];
+/** The categories by their number in the data. Number 2 holds components, such as hair styles. */
+const GROUPS = /** @type {const} */ ([
+  [0, 'smileys', icon('smile')],
+  [1, 'people', icon('hand')],
+  [3, 'nature', icon('paw-print')],
+  [4, 'food', icon('apple')],
+  [5, 'travel', icon('car')],
+  [6, 'activities', icon('volleyball')],
+  [7, 'objects', icon('lightbulb')],
+  [8, 'symbols', icon('heart')],
+  [9, 'flags', icon('flag')],
+]);
+
+// ---- preferences, which login.js erases at logout ----
+
+/** @returns {{tone: number, recent: string[]}} */
+function preferences() {
+  try {
+    const { tone, recent } = JSON.parse(browserStorage.getItem(`emoji ${model.me}`) ?? '');
+    return { tone: Number(tone) || 0, recent: [...recent] };
+  } catch {
+    return { tone: 0, recent: [] };
+  }
+}
+
+/** @param {Partial<ReturnType<typeof preferences>>} change */
+function savePreferences(change) {
+  try {
+    browserStorage.setItem(`emoji ${model.me}`, JSON.stringify({ ...preferences(), ...change }));
+  } catch {} // the storage is full
+}
+
+/**
+ * Records an emoji as recently used, and returns it in the user's skin tone.
+ * @param {Emoji} entry
+ */
+function use(entry) {
+  const { tone, recent } = preferences();
+  savePreferences({ recent: [...new Set([entry.emoji, ...recent])].slice(0, RECENT_MAX) });
+  return withTone(entry, tone);
+}
+
+/**
+ * Removes the emoji that are too new for the device's font. One emoji of each version is measured: a font that lacks it
+ * draws a box or several parts, which differ in width from an old emoji.
+ * @param {Emoji[]} all
+ */
+function drawable(all) {
+  const canvas = document.createElement('canvas').getContext('2d');
+  if (!canvas) return all;
+  canvas.font = `32px ${getComputedStyle(document.body).getPropertyValue('--emoji-font')}`;
+  const width = (/** @type {string} */ emoji) => canvas.measureText(emoji).width;
+  const samples = new Map(all.filter(({ group }) => group < 8).map(({ version, emoji }) => [version, emoji]));
+  const missing = [...samples].filter(([version, emoji]) => version > 12 && Math.abs(width(emoji) - width('😀')) > 1);
+  const limit = Math.min(...missing.map(([version]) => version));
+  return all.filter(({ version }) => version < limit);
+}
+
+// ---- keyboard ----
+
+/**
+ * Returns the button that an arrow key leads to. Up and Down keep the column across categories.
+ * @param {HTMLElement} from
+ * @param {string} key
+ */
+function neighbor(from, key) {
+  const grid = /** @type {Element} */ (from.parentElement);
+  const grids = [...$('popup').querySelectorAll('.emoji-grid')];
+  const side = direction === 'rtl' ? -1 : 1;
+  const step = { ArrowRight: side, ArrowLeft: -side, ArrowDown: COLUMNS, ArrowUp: -COLUMNS }[key];
+  if (!step) return undefined;
+  const at = [...grid.children].indexOf(from);
+  const next = [...(grids[grids.indexOf(grid) + Math.sign(step)]?.children ?? [])];
+  if (grid.children[at + step]) return grid.children[at + step];
+  if (Math.abs(step) === 1) return next.at(step > 0 ? 0 : -1) ?? from;
+  const column = next.filter((_, i) => i % COLUMNS === at % COLUMNS);
+  return column.at(step > 0 ? 0 : -1) ?? next.at(-1) ?? (step < 0 ? $('emoji-search') : from);
+}
+
+/** @param {KeyboardEvent} e */
+function moveFocus(e) {
+  const to = /** @type {HTMLElement | undefined} */ (neighbor(/** @type {HTMLElement} */ (e.target), e.key));
+  if (!to) return;
+  e.preventDefault();
+  to.focus();
+}
+
+// ---- view ----
+
+class Picker {
+  root = Object.assign(document.createElement('div'), { className: 'emoji-picker' });
+  #query = '';
+  #all;
+  #groups;
+  #onPick;
+
+  /**
+   * @param {Emoji[]} all
+   * @param {(emoji: string) => void} onPick
+   */
+  constructor(all, onPick) {
+    const recent = preferences().recent.flatMap((emoji) => all.find((entry) => entry.emoji === emoji) ?? []);
+    this.#all = all;
+    this.#onPick = onPick;
+    this.#groups = [
+      { title: t.emojiGroups.recent, symbol: icon('clock'), entries: recent },
+      ...GROUPS.map(([number, key, symbol]) => ({
+        title: t.emojiGroups[key],
+        symbol,
+        entries: all.filter(({ group }) => group === number),
+      })),
+    ].filter(({ entries }) => entries.length > 0);
+    this.#draw();
+  }
+
+  #firstButton() {
+    return /** @type {HTMLElement | null} */ (this.root.querySelector('.emoji-grid button'));
+  }
+
+  /** @param {string} query */
+  #search(query) {
+    this.#query = query;
+    this.#draw();
+    this.root.querySelector('.emoji-list')?.scrollTo(0, 0);
+  }
+
+  /** @param {KeyboardEvent} e */
+  #onSearchKey(e) {
+    if (e.isComposing || !['Enter', 'ArrowDown'].includes(e.key)) return;
+    e.preventDefault();
+    if (e.key === 'ArrowDown') this.#firstButton()?.focus();
+    else if (this.#query.trim()) this.#firstButton()?.click();
+  }
+
+  /** @param {number} index */
+  #showGroup(index) {
+    this.#search('');
+    const section = /** @type {HTMLElement} */ (this.root.querySelectorAll('section')[index]);
+    section.querySelector('button')?.focus({ preventScroll: true });
+    section.parentElement?.scrollTo(0, section.offsetTop);
+  }
+
+  /**
+   * Only the first emoji of the list is a tab stop. The arrow keys reach the others.
+   * @param {Section} section
+   * @param {boolean} isFirst
+   * @param {number} tone
+   */
+  #section({ title, entries }, isFirst, tone) {
+    const pick = (/** @type {Event} */ e) => {
+      const entry = entries[Number(/** @type {HTMLElement} */ (e.target).dataset.index)];
+      if (!entry) return;
+      $('popup').close();
+      this.#onPick(use(entry));
+    };
+    const button = (/** @type {Emoji} */ entry, /** @type {number} */ i) =>
+      html`<button type="button" tabindex=${isFirst && i === 0 ? 0 : -1} data-index=${i} aria-label=${entry.annotation}
+        title=${entry.shortcodes?.[0] ? `:${entry.shortcodes[0]}:` : entry.annotation}>${withTone(entry, tone)}</button>`;
+    // The CSP forbids style attributes, but allows setting the property.
+    return html`<section><h2>${title}</h2><div class="emoji-grid" lang="en" .style=${`--rows: ${Math.ceil(entries.length / COLUMNS)}`}
+      @click=${pick} @keydown=${moveFocus}>${entries.map(button)}</div></section>`;
+  }
+
+  /** @param {number} tone */
+  #results(tone) {
+    const entries = searchEmoji(this.#all, this.#query).slice(0, FOUND_MAX);
+    if (entries.length === 0) return html`<p role="status">${t.noEmoji}</p>`;
+    return this.#section({ title: t.emoji, entries }, true, tone);
+  }
+
+  #draw() {
+    const { tone } = preferences();
+    const valueIn = (/** @type {Event} */ e) => /** @type {HTMLInputElement} */ (e.target).value;
+    const setTone = (/** @type {Event} */ e) => {
+      savePreferences({ tone: Number(valueIn(e)) });
+      this.#draw();
+    };
+    const tones = Object.values(t.skinTones).map(
+      (name, i) => html`<option value=${i} aria-label=${name} ?selected=${i === tone}>${HANDS[i]}</option>`,
+    );
+    const tabs = this.#groups.map(
+      ({ title, symbol }, i) =>
+        html`<button class="quiet" type="button" title=${title} aria-label=${title} @click=${() => this.#showGroup(i)}>${symbol}</button>`,
+    );
+    const list = this.#query.trim()
+      ? this.#results(tone)
+      : guard([tone], () => this.#groups.map((group, i) => this.#section(group, i === 0, tone)));
+    render(
+      html`<div class="emoji-top"><input id="emoji-search" type="search" aria-label=${t.searchEmoji} placeholder=${t.searchEmoji}
+        autocomplete="off" autocapitalize="none" .value=${this.#query} @input=${(/** @type {Event} */ e) => this.#search(valueIn(e))}
+        @keydown=${(/** @type {KeyboardEvent} */ e) => this.#onSearchKey(e)}><select aria-label=${t.skinTone} title=${t.skinTone} @change=${setTone}>${tones}</select></div>
+      <div class="emoji-list">${list}</div><div class="emoji-tabs">${tabs}</div>`,
+      this.root,
+    );
+  }
+}
+
+/** @param {Emoji[]} data The content of lib/emoji.json. */
+export function createEmojiLibrary(data) {
+  const all = drawable(data.filter(({ group }) => GROUPS.some(([number]) => number === group)));
+  return {
+    /**
+     * @param {Element} at
+     * @param {(emoji: string) => void} onPick
+     */
+    openPicker(at, onPick) {
+      const { root } = new Picker(all, onPick);
+      // On a touch screen, a focused search box would open the keyboard over the emoji.
+      if (matchMedia('(pointer: coarse)').matches) root.querySelector('section button')?.setAttribute('autofocus', '');
+      openPopup({ at }, () => root);
+      $('popup').setAttribute('aria-label', t.emoji);
+    },
+    /**
+     * Returns the emoji with exactly this name.
+     * @param {string} name
+     */
+    takeByName(name) {
+      const entry = all.find(({ shortcodes }) => shortcodes?.includes(name.toLowerCase()));
+      return entry && use(entry);
+    },
+    /**
+     * @param {string} typed
+     * @param {number} limit
+     * @returns {import('./suggestions.js').Suggestion[]}
+     */
+    suggestEmoji(typed, limit) {
+      const { tone } = preferences();
+      return searchEmoji(all, typed)
+        .slice(0, limit)
+        .map((entry) => {
+          const { shortcodes = [], annotation } = entry;
+          const name = shortcodes.find((code) => code.startsWith(typed)) ?? shortcodes[0];
+          const emoji = withTone(entry, tone);
+          return { label: name ? `:${name}:` : annotation, text: `${emoji} `, picture: emoji, onTake: () => use(entry) };
+        });
+    },
+  };
+}

@@ -1,0 +1,157 @@
+// Turns message text into a tree with markdown-it. Only the rules enabled here exist, so raw HTML, images, headings and
+// links with a label stay text. The library's HTML renderer is not used. Does not use the DOM.
+import { createLinkFinder } from './links.js';
+
+/** @typedef {import('./markdown_it.js').MarkdownIt} MarkdownIt */
+/** @typedef {import('./markdown_it.js').Token} Token */
+/**
+ * `detail` is the target of a link, the number of a list item or the language of a code block.
+ * @typedef {{tag: string, children: Node[], isBlock?: boolean, detail?: string}} Element
+ * @typedef {string | Element} Node
+ */
+
+const NESTING_MAX = 20;
+const LANGUAGE = /^[\w+#.-]{0,20}$/;
+
+/**
+ * Adapts the block rules to chat, where each typed line is meant as a line.
+ * @param {MarkdownIt} md
+ */
+function configureBlocks(md) {
+  const { ruler } = md.enable(['fence', 'blockquote', 'list']).block;
+  const [, blockquote, list] = ruler.getRules('');
+  /** @type {(rule: import('./markdown_it.js').BlockRule, start: RegExp) => import('./markdown_it.js').BlockRule} */
+  const only = (rule, start) => (state, line, end, silent) =>
+    start.test(state.src.slice(state.bMarks[line] + state.tShift[line], state.eMarks[line])) &&
+    rule(state, line, end, silent);
+  const alt = ['paragraph', 'blockquote'];
+  // A marker needs a space and content, so that ">_<", "-" and "42." stay text.
+  ruler.at('blockquote', only(blockquote, /^>+ +\S/), { alt: [...alt, 'list'] });
+  ruler.at('list', only(list, /^\S+ +[^\s*+-]|^\S+ +[*+-]+[^\s*+-]/), { alt });
+  // A line without a marker or indentation ends a quote or a list. CommonMark would continue them.
+  ruler.before(
+    'paragraph',
+    'unmarked_line',
+    (state, line, _end, silent) => silent && (state.parentType === 'blockquote' || state.sCount[line] < state.blkIndent),
+    { alt },
+  );
+}
+
+// Matches the text up to the next marker. An asterisk between two letters or digits, as in 2*3*4, is not a marker.
+const PLAIN = /(?:[a-z\d]\*(?=[a-z\d])|[^*_~`\\])+/iy;
+
+/**
+ * Replaces the rule that consumes plain text. The new rule also consumes links, so that markers inside a URL have no
+ * effect.
+ * @param {MarkdownIt} md
+ */
+function configureInline(md) {
+  const findLinks = createLinkFinder(md.linkify);
+  /** @type {WeakMap<object, import('./links.js').Link[]>} The links that lie ahead, last first. */
+  const remaining = new WeakMap();
+  md.enable(['backticks', 'emphasis', 'strikethrough']).inline.ruler.at('text', (state) => {
+    const { src, pos } = state;
+    const links = remaining.get(state) ?? findLinks(src).reverse();
+    remaining.set(state, links);
+    while ((links.at(-1)?.start ?? pos) < pos) links.pop(); // these were inside code
+    const link = links.at(-1);
+    if (link?.start === pos) {
+      Object.assign(state.push('link', 'a', 0), { content: link.text, info: link.href });
+      state.pos = link.end;
+      return true;
+    }
+    const pair = src.slice(pos, pos + 2);
+    if (/^\\[*_~`]/.test(pair)) {
+      // A backslash disables a marker. It is hidden only if the escape occurs twice, which keeps C:\*.txt intact.
+      state.pending += src.indexOf(pair) === src.lastIndexOf(pair) ? pair : pair[1];
+      state.pos += 2;
+      return true;
+    }
+    PLAIN.lastIndex = pos;
+    const plain = PLAIN.exec(src.slice(0, link?.start))?.[0] ?? '';
+    state.pending += plain;
+    state.pos += plain.length;
+    return plain !== '';
+  });
+}
+
+/**
+ * Moves the fences of code blocks to lines of their own, because users also type ```first line … last line```.
+ * @param {string} text
+ */
+const separateFences = (text) =>
+  text.replace(/^```([^`\n]*)\n([\s\S]*?)```(`*) *(\n?)/gm, (all, first, code, longer) => {
+    if (longer) return all;
+    const start = LANGUAGE.test(first.trim()) ? first : `\n${first}`;
+    return `\`\`\`${start}\n${code.replace(/\n? *$/, '')}\n\`\`\`\n`;
+  });
+
+/**
+ * Nests a flat list of tokens.
+ * @param {Token[]} tokens
+ * @param {(token: Token) => Node[]} leaf Converts a token that has no closing token.
+ */
+function nest(tokens, leaf) {
+  /** @type {Node[][]} */
+  const open = [[]];
+  for (const token of tokens) {
+    const siblings = open[open.length - 1];
+    if (token.tag === 'p') continue; // paragraphs are separated by their typed newlines
+    if (token.nesting < 0) open.pop();
+    else if (token.nesting === 0) for (const node of leaf(token)) siblings.push(node);
+    else {
+      const element = { tag: token.tag, children: [], isBlock: token.block, detail: token.info };
+      siblings.push(element);
+      open.push(element.children);
+    }
+  }
+  return open[0];
+}
+
+/**
+ * @param {Token} token
+ * @returns {Node[]}
+ */
+function inlineLeaf({ tag, content, info }) {
+  if (tag) return [{ tag, children: [content], detail: info }];
+  return content ? [content] : [];
+}
+
+/**
+ * @param {import('./markdown_it.js').Constructor} MarkdownIt
+ * @returns {(text: string) => Node[]}
+ */
+export function createParser(MarkdownIt) {
+  const md = new MarkdownIt('zero', { maxNesting: NESTING_MAX });
+  configureBlocks(md);
+  configureInline(md);
+  /** @param {string} text */
+  const inline = (text) => {
+    const tokens = md.parseInline(text, {})[0].children ?? [];
+    return tokens.some(({ level }) => level > NESTING_MAX) ? [text] : nest(tokens, inlineLeaf);
+  };
+
+  return (typed) => {
+    const text = separateFences(typed.replace(/\r\n?/g, '\n'));
+    const lines = text.split('\n');
+    /** @type {Token[]} */
+    const tokens = [];
+    md.block.parse(text, md, {}, tokens);
+    // The library drops content that is nested too deeply.
+    if (tokens.some(({ level }) => level >= NESTING_MAX - 1)) return [typed];
+    const previous = new Map(tokens.map((token, i) => [token, tokens[i - 3]]));
+    return nest(tokens, (token) => {
+      const [from, to] = token.map ?? [0, 0];
+      if (token.type === 'fence') {
+        const info = token.info.trim();
+        const code = token.content.replace(/\n$/, '');
+        if (code && LANGUAGE.test(info)) return [{ tag: 'pre', children: [code], isBlock: true, detail: info }];
+        return ['\n'.repeat(Number(from > 0)) + lines.slice(from, to).join('\n')]; // not meant as a code block
+      }
+      const before = previous.get(token);
+      const gap = before?.type === 'inline' ? ['\n'.repeat(from - (before.map?.[1] ?? from) + 1)] : [];
+      // A paragraph outside lists and quotes keeps its indentation.
+      return [...gap, ...inline(token.level === 1 ? lines.slice(from, to).join('\n') : token.content)];
+    });
+  };
+}

@@ -1,0 +1,56 @@
+// The parts of markdown-it and linkify-it that the app uses. The library exists only in the built app.
+export interface Token {
+  type: string;
+  tag: string;
+  nesting: number;
+  level: number;
+  content: string;
+  info: string;
+  block: boolean;
+  map: [number, number] | null;
+  children: Token[] | null;
+}
+
+export interface BlockState {
+  src: string;
+  bMarks: number[];
+  eMarks: number[];
+  tShift: number[];
+  sCount: number[];
+  blkIndent: number;
+  parentType: string;
+}
+
+export interface InlineState {
+  src: string;
+  pos: number;
+  posMax: number;
+  pending: string;
+  push(type: string, tag: string, nesting: number): Token;
+}
+
+export type BlockRule = (state: BlockState, line: number, end: number, silent: boolean) => boolean;
+
+export interface Linkify {
+  add(schema: string, definition: null): Linkify;
+  set(options: { fuzzyLink: boolean }): Linkify;
+  tlds(list: string[]): Linkify;
+  match(text: string): { schema: string; index: number; lastIndex: number }[] | null;
+}
+
+export interface MarkdownIt {
+  linkify: Linkify;
+  enable(rules: string[]): MarkdownIt;
+  parseInline(text: string, env: object): Token[];
+  block: {
+    parse(text: string, md: MarkdownIt, env: object, tokens: Token[]): void;
+    ruler: {
+      getRules(chain: string): BlockRule[];
+      at(name: string, rule: BlockRule, options: { alt: string[] }): void;
+      before(next: string, name: string, rule: BlockRule, options: { alt: string[] }): void;
+    };
+  };
+  inline: { ruler: { at(name: string, rule: (state: InlineState) => boolean): void } };
+}
+
+export type Constructor = new (preset: 'zero', options: { maxNesting: number }) => MarkdownIt;

@@ -1,0 +1,63 @@
+// Finds @mentions in text. The composer and the message view share these rules. Does not use the DOM.
+
+/** @typedef {{user: string, name: string}} Name */
+
+export const EVERYBODY = 'all';
+
+// An @ after one of these characters is part of an email address. No pattern here uses lookbehind, which needs
+// Safari 16.4.
+const ADDRESS_END = /[\p{Script=Latin}\d_@]$/u;
+const NAME_GOES_ON = /^(?:[\p{L}\p{M}\p{N}_]|[.-][a-z\d])/iu;
+// In these scripts, the next word or a particle follows a name without a space.
+const UNSPACED = /^[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]/u;
+const CODE_OR_URL = /```[\s\S]*?```|`[^`\n]+`|(?:https?:\/\/|\bwww\.)[!-~]+/gi;
+
+/**
+ * Returns the mentions in a text, in order. The longest name wins, so that "@Ann Lee" does not mention Ann.
+ * @param {string} text
+ * @param {Name[]} names
+ */
+export function findMentions(text, names) {
+  const longestFirst = text.includes('@') ? [...names].sort((a, b) => b.name.length - a.name.length) : [];
+  const found = [];
+  for (let start = text.indexOf('@'), end = 0; start >= 0; start = text.indexOf('@', Math.max(start + 1, end))) {
+    if (start > end && ADDRESS_END.test(text[start - 1])) continue;
+    const match = longestFirst.find(({ name }) => isNameAt(text, start + 1, name));
+    if (!match) continue;
+    end = start + 1 + match.name.length;
+    found.push({ user: match.user, start, end });
+  }
+  return found;
+}
+
+/**
+ * @param {string} text
+ * @param {number} at
+ * @param {string} name
+ */
+function isNameAt(text, at, name) {
+  const end = at + name.length;
+  if (text.slice(at, end).toLowerCase() !== name.toLowerCase()) return false;
+  const next = text.slice(end, end + 2);
+  return UNSPACED.test(next) || !NAME_GOES_ON.test(next);
+}
+
+/**
+ * Returns the IDs of the users that a text mentions outside code and URLs.
+ * @param {string} text
+ * @param {Name[]} names
+ */
+export const mentionedUsers = (text, names) =>
+  new Set(findMentions(text.replace(CODE_OR_URL, ' '), names).map(({ user }) => user));
+
+/**
+ * Returns the partial name if the text ends in an unfinished mention.
+ * @param {string} text
+ */
+export function begunMention(text) {
+  const at = text.lastIndexOf('@');
+  const before = text.slice(0, Math.max(at, 0));
+  const typed = text.slice(at + 1);
+  const isInUrl = /:\/\/[!-~]*$/.test(before);
+  return at < 0 || /\s/.test(typed) || ADDRESS_END.test(before) || isInUrl ? undefined : typed;
+}

@@ -1,0 +1,76 @@
+// Parses message text. The Markdown library loads with the first text that may contain markup or a link. Until then,
+// and if the download fails, the text is shown as typed. Does not use the DOM.
+import { truncate } from '../../client/text.js';
+import { importModule, OnDemand } from './on_demand.js';
+
+/** @typedef {import('./markdown.js').Node} Node */
+
+const MAY_HAVE_MARKUP = /[*_`]|~~|:\/\/|www\.|\w@[^\s@]+\.|^ *(?:[-+>]|\d+[.)]) /im;
+const PREVIEW_MAX = 1000; // characters of a message that a one-line preview parses
+
+const library = new OnDemand(async (query) => {
+  /** @type {[typeof import('./markdown.js'), {default: import('./markdown_it.js').Constructor}]} */
+  const [{ createParser }, { default: MarkdownIt }] = await Promise.all([
+    importModule('./markdown.js', query),
+    importModule('../../lib/markdown.js', query),
+  ]);
+  return createParser(MarkdownIt);
+});
+
+let isWanted = false;
+/** @type {(() => void) | undefined} */
+let onLoaded;
+
+/**
+ * Enables formatting.
+ * @param {() => void} listener Called once when the library has loaded, to render the texts again.
+ */
+export function startParser(listener) {
+  onLoaded = listener;
+}
+
+/** Loads the library if a text has needed it. Call it again when the connection returns. */
+export async function loadParser() {
+  if (!isWanted || !onLoaded || !(await library.load())) return;
+  const listener = onLoaded;
+  onLoaded = undefined;
+  listener?.();
+}
+
+/**
+ * Removes leading blank lines and trailing white space. The first line keeps its indentation.
+ * @param {string} text
+ */
+export const trimBlankLines = (text) => text.trimEnd().replace(/^\s*\n/, '');
+
+/**
+ * @param {string} body
+ * @returns {Node[]}
+ */
+export function parse(body) {
+  const text = trimBlankLines(body);
+  if (!MAY_HAVE_MARKUP.test(text)) return [text];
+  if (library.value) return library.value(text);
+  isWanted = true;
+  loadParser();
+  return [text];
+}
+
+/**
+ * @param {Node} node
+ * @returns {string}
+ */
+function flatten(node) {
+  if (typeof node === 'string') return node;
+  const text = node.children.map(flatten).join('');
+  return node.isBlock ? `\n${text}\n` : text;
+}
+
+/**
+ * Returns a message without its markup, for previews, quotes and notifications.
+ * @param {string} body
+ */
+export function plainText(body) {
+  const text = body.length > PREVIEW_MAX ? `${truncate(body, PREVIEW_MAX)}…` : body;
+  return parse(text).map(flatten).join('').replace(/\n+/g, '\n').trim();
+}

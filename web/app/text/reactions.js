@@ -1,0 +1,101 @@
+// Reactions: the chips below a message, reacting with any emoji, and the list of who reacted.
+import { senderLabel } from '../format.js';
+import { icon } from '../icons.js';
+import { html } from '../lit.js';
+import { react } from '../menus.js';
+import { model } from '../model.js';
+import { openList } from '../popup.js';
+import { avatar, showError } from '../text.js';
+import { locale, t } from '../texts.js';
+import { pickEmoji } from './emoji.js';
+import { findReactors } from './reactors.js';
+
+/** @typedef {import('../../client/index.js').Message} Message */
+
+const HOVER_MS = 200; // how long the pointer rests on a chip before the names are loaded
+
+/**
+ * Returns the last item of a menu's reaction row. It opens the emoji picker.
+ * @param {Message} message
+ * @param {Element} at
+ * @returns {import('../types.js').MenuItem}
+ */
+export const moreReactionsItem = (message, at) => ({
+  label: t.moreReactions,
+  words: t.moreReactions,
+  symbol: icon('smile-plus'),
+  run: () => pickEmoji(at, (emoji) => react(message, emoji)),
+});
+
+/**
+ * Returns true if the message has reactions whose senders can be listed. A channel stores only the counts.
+ * @param {Message} message
+ */
+export const hasReactors = ({ chat, reactions = [] }) => reactions.length > 0 && !model.client.chat(chat)?.channel;
+
+/** @type {WeakMap<Message, ReturnType<typeof findReactors>>} A message object is replaced when its reactions change. */
+const lookups = new WeakMap();
+
+/** @param {Message} message */
+function reactorsOf(message) {
+  const readPage = async (/** @type {Record<string, number>} */ where) => {
+    const page = /** @type {{messages?: Message[]}} */ (
+      /** @type {unknown} */ (await model.client.request('history', { chat: message.chat, ...where }))
+    );
+    for (const { kind, sender, senderName } of page.messages ?? [])
+      if (kind === 'reacted' && sender && !model.names.isKnown(sender)) model.names.learn(sender, senderName);
+    return page;
+  };
+  const lookup = lookups.get(message) ?? findReactors(message, model.me, readPage);
+  lookups.set(message, lookup);
+  lookup.catch(() => lookups.delete(message));
+  return lookup;
+}
+
+const nameOf = (/** @type {string} */ user) => senderLabel(model.names, model.me, user);
+
+/**
+ * Lists the users who reacted, each with their reaction.
+ * @param {Message} message
+ * @param {Element} at
+ */
+export async function showReactors(message, at) {
+  const line = (/** @type {unknown} */ face, /** @type {string} */ name, /** @type {string} */ reaction) =>
+    html`<div class="reactor">${face}<bdi class="name">${name}</bdi><bdi>${reaction}</bdi></div>`;
+  const all = await reactorsOf(message).catch(showError);
+  if (!all) return;
+  openList(
+    { at, title: t.whoReacted },
+    all.flatMap(({ reaction, users, unknown }) => [
+      ...users.map((id) => line(avatar({ id, name: model.names.of(id) }), nameOf(id), reaction)),
+      ...(unknown > 0 ? [line('', t.reactedOthers(unknown), reaction)] : []),
+    ]),
+  );
+}
+
+let hoverTimer = 0;
+/**
+ * Puts the names into a chip's tooltip.
+ * @param {Message} message
+ * @param {number} index
+ * @param {HTMLElement} chip
+ */
+function loadTooltip(message, index, chip) {
+  clearTimeout(hoverTimer);
+  chip.removeAttribute('title');
+  if (!hasReactors(message)) return;
+  hoverTimer = window.setTimeout(async () => {
+    const found = (await reactorsOf(message).catch(() => []))[index];
+    if (!found) return; // offline
+    const names = [...found.users.map(nameOf), ...(found.unknown > 0 ? [t.reactedOthers(found.unknown)] : [])];
+    chip.title = new Intl.ListFormat(locale).format(names);
+  }, HOVER_MS);
+}
+
+/** @param {Message} message */
+export const reactionChips = (message) =>
+  html`<div class="reactions">${message.reactions?.map(
+    ({ reaction, count, mine }, i) => html`<button class="reaction" type="button" aria-pressed=${Boolean(mine)}
+      @click=${() => react(message, reaction)} @mouseleave=${() => clearTimeout(hoverTimer)}
+      @mouseenter=${(/** @type {Event} */ e) => loadTooltip(message, i, /** @type {HTMLElement} */ (e.target))}>${reaction} ${count}</button>`,
+  )}</div>`;

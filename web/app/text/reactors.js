@@ -1,0 +1,55 @@
+// Finds out who reacted to a message. A message has only counts, so the users come from the `reacted` entries that
+// follow it in the chat. Does not use the DOM.
+
+/** @typedef {import('../../client/index.js').Message} Message */
+/** @typedef {{reaction: string, users: string[], unknown: number}} Reactors */
+
+const PAGE = 200; // the server's maximum page size
+const PAGES_MAX = 10;
+
+/**
+ * Reactions that differ only in variation selectors are the same.
+ * @param {string} reaction
+ */
+const reactionKey = (reaction) => reaction.replace(/\ufe0e|\ufe0f/g, '');
+
+/**
+ * Returns the users behind each reaction. `unknown` counts those who were not found within the page limit.
+ *
+ * Half of the pages are read forward from the message, where most reactions are. The others are read backward from
+ * the end of the chat, where a new reaction to an old message is.
+ * @param {Message} message
+ * @param {string} me
+ * @param {(where: {after?: number, before?: number, limit: number}) => Promise<{messages?: Message[], hasMore?: boolean}>} readPage
+ * @returns {Promise<Reactors[]>}
+ */
+export async function findReactors({ seq, reactions = [] }, me, readPage) {
+  /** @type {Map<number, Message>} */
+  const entries = new Map();
+  let after = seq;
+  let before = Number.POSITIVE_INFINITY;
+  const isAllMine = reactions.every(({ count, mine }) => count === 1 && mine);
+  for (let i = 0; i < PAGES_MAX && after + 1 < before && !isAllMine; i++) {
+    const isForward = i % 2 === 0;
+    const where = isForward ? { after } : i > 1 ? { before } : {};
+    const { messages = [], hasMore } = await readPage({ ...where, limit: PAGE });
+    for (const entry of messages) if (entry.kind === 'reacted' && entry.refSeq === seq) entries.set(entry.seq, entry);
+    if (!hasMore || messages.length === 0) break;
+    if (isForward) after = messages[messages.length - 1].seq;
+    else before = messages[0].seq;
+  }
+  const ordered = [...entries.values()].sort((a, b) => a.seq - b.seq);
+  return reactions.map(({ reaction, count = 0, mine }) => {
+    /** @type {Set<string>} */
+    const others = new Set();
+    for (const { sender = '', off, reaction: theirs = '' } of ordered) {
+      if (!sender || sender === me || reactionKey(theirs) !== reactionKey(reaction)) continue;
+      if (off) others.delete(sender);
+      else others.add(sender);
+    }
+    const users = [...(mine ? [me] : []), ...others];
+    // More users than the count means that a removal lies in the unread range, so none of the others is certain.
+    const certain = users.length > count ? users.slice(0, Number(Boolean(mine))) : users;
+    return { reaction, users: certain, unknown: count - certain.length };
+  });
+}
