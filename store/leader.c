@@ -271,7 +271,8 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
         store_core_watchers(core, w.from);
         store_core_response(core, w.from, msg, w.corr, answer);
     }
-    if (msg->body_case == MESH__MSG__BODY_SLOT_GONE || msg->body_case == MESH__MSG__BODY_SLOT_OWED) {
+    if (msg->body_case == MESH__MSG__BODY_SLOT_GONE || msg->body_case == MESH__MSG__BODY_SLOT_OWED ||
+        msg->body_case == MESH__MSG__BODY_SLOT_MOVE) {
         store_slot_move_applied(core->slot_move);
     }
     if (msg->body_case == MESH__MSG__BODY_EXPIRE || msg->body_case == MESH__MSG__BODY_TICK) {
@@ -397,7 +398,7 @@ static void log_move(store_core *core)
 {
     Mesh__Msg msg;
     mesh_arena_reset(core->arena);
-    if (store_slot_move_next(core->slot_move, core->arena, &msg)) {
+    if (store_slot_move_next(core->slot_move, store_outbox_items(core->outbox), core->arena, &msg)) {
         store_leader_log(core, &msg);
     }
 }

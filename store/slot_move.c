@@ -8,8 +8,11 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/model/metrics.h"
 #include "store/apply/model/slot_move_state.h"
+#include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
+#include "store/kv/omap.h"
 
 #define MAP_WAIT_MS 1000    /* after shard 0 accepts a MapSet, how long to wait for the new ring before resending */
 #define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */
@@ -17,7 +20,7 @@
 struct store_slot_move {
     store_fsm *fsm;
     mesh_arena *arena;
-    mesh_buf rows;
+    mesh_buf rows, changes;
     /* the outgoing slot */
     mesh_slot slot; /* MESH_SLOTS if none */
     uint64_t move;  /* The slot's move number: how many times it has moved (store/apply/model/slot_move_state.h). */
@@ -28,8 +31,11 @@ struct store_slot_move {
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
+    /* the copy of a slot that is still served */
+    store_slot_journal_part sent; /* the part of the journal that the pending request covers */
+    bool caught_up;               /* the slot can be frozen */
     /* True if a slot that arrived from another shard may still have pending deliveries (table 'w') that must be
-     * moved into the outbox. */
+     * moved into the outbox, or stale copies. */
     bool owed;
     /* The remaining fields drive a periodic check of the slot map. The map must assign to this shard every slot that
      * the shard has received. */
@@ -59,6 +65,7 @@ void store_slot_move_destroy(store_slot_move **slot_move_p)
     if (slot_move != NULL) {
         mesh_arena_destroy(&slot_move->arena);
         mesh_buf_fini(&slot_move->rows);
+        mesh_buf_fini(&slot_move->changes);
         mesh_buf_fini(&slot_move->after);
         free(slot_move);
         *slot_move_p = NULL;
@@ -68,9 +75,9 @@ void store_slot_move_destroy(store_slot_move **slot_move_p)
 static void begin(store_slot_move *slot_move, mesh_slot slot)
 {
     slot_move->slot = slot;
-    slot_move->move = slot < MESH_SLOTS ? slot_move->fsm->slots[slot].move : 0;
+    slot_move->move = slot < MESH_SLOTS ? store_slot_outgoing_move(&slot_move->fsm->slots[slot]) : 0;
     mesh_buf_clear(&slot_move->after);
-    slot_move->whole = false;
+    slot_move->whole = slot_move->caught_up = false;
     slot_move->corr = 0;
     slot_move->due = 0;
 }
@@ -81,8 +88,12 @@ void store_slot_move_applied(store_slot_move *slot_move)
     slot_move->logging = false;
     slot_move->owed = true;
     mesh_slot slot = store_slot_leaving(fsm);
-    if (slot != slot_move->slot || (slot < MESH_SLOTS && fsm->slots[slot].move != slot_move->move)) {
+    if (slot != slot_move->slot ||
+        (slot < MESH_SLOTS && store_slot_outgoing_move(&fsm->slots[slot]) != slot_move->move)) {
         begin(slot_move, slot);
+    } else if (slot_move->caught_up && !store_slot_is_copying(&fsm->slots[slot])) {
+        slot_move->caught_up = false;
+        slot_move->due = slot_move->corr == 0 ? 0 : slot_move->due; /* the pause has begun, so do not wait */
     }
 }
 
@@ -124,12 +135,31 @@ static bool is_mapped(const store_slot_move *slot_move)
     return mesh_ring_shard(slot_move->fsm->ring, slot_move->slot) != slot_move->fsm->shard;
 }
 
-bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__Msg *msg)
+/* Returns the first slot that has arrived and whose copies are not removed yet, or MESH_SLOTS if there is none. */
+static mesh_slot find_stale_copies(const store_fsm *fsm)
+{
+    mesh_slot slot = 0;
+    while (slot < MESH_SLOTS && !(fsm->slots[slot].stale_copies && store_fsm_owns(fsm, slot))) {
+        slot++;
+    }
+    return slot;
+}
+
+bool store_slot_move_next(store_slot_move *slot_move, uint64_t backlog, mesh_arena *arena, Mesh__Msg *msg)
 {
     if (slot_move->logging) {
         return false;
     }
     mesh__msg__init(msg);
+    if (slot_move->caught_up && backlog < STORE_SLOT_MOVE_BACKLOG_MAX) {
+        msg->body_case = MESH__MSG__BODY_SLOT_MOVE;
+        msg->slot_move = mesh_arena_alloc(arena, sizeof *msg->slot_move);
+        mesh__slot_move__init(msg->slot_move);
+        msg->slot_move->slot = slot_move->slot;
+        msg->slot_move->shard = slot_move->fsm->slots[slot_move->slot].shard;
+        msg->slot_move->freeze_move = slot_move->move;
+        return slot_move->logging = true;
+    }
     if (slot_move->slot < MESH_SLOTS && slot_move->whole && is_mapped(slot_move)) {
         msg->body_case = MESH__MSG__BODY_SLOT_GONE;
         msg->slot_gone = mesh_arena_alloc(arena, sizeof *msg->slot_gone);
@@ -139,8 +169,11 @@ bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__M
         return slot_move->logging = true;
     }
     mesh_slot owed = MESH_SLOTS;
+    bool copies = false;
     if (slot_move->owed) {
         owed = find_pending_deliveries(slot_move);
+        copies = owed == MESH_SLOTS;
+        owed = copies ? find_stale_copies(slot_move->fsm) : owed;
     }
     slot_move->owed = false;
     if (owed == MESH_SLOTS) {
@@ -150,6 +183,7 @@ bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__M
     msg->slot_owed = mesh_arena_alloc(arena, sizeof *msg->slot_owed);
     mesh__slot_owed__init(msg->slot_owed);
     msg->slot_owed->slot = owed;
+    msg->slot_owed->copies = copies;
     return slot_move->logging = true;
 }
 
@@ -186,20 +220,31 @@ static void send_rows(store_slot_move *slot_move, mesh_time now, mesh_out *out)
 {
     store_fsm *fsm = slot_move->fsm;
     Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;
-    bool last;
+    const store_slot *s = &fsm->slots[slot_move->slot];
+    mesh_slice after = mesh_buf_slice(&slot_move->after);
+    store_slot_journal_part *sent = &slot_move->sent;
+    *sent = (store_slot_journal_part){ 0 };
     mesh_arena_reset(slot_move->arena);
-    if (store_slot_part(fsm, slot_move->arena, slot_move->slot, mesh_buf_slice(&slot_move->after), &slot_move->rows,
-                        &last) != MESH_OK) {
+    mesh_buf_clear(&slot_move->changes);
+    mesh_err err = store_slot_part(fsm, slot_move->arena, slot_move->slot, after, &slot_move->rows, &sent->last);
+    if (err == MESH_OK && sent->last && s->online) {
+        err = store_slot_journal_read(fsm, slot_move->arena, slot_move->slot, after, slot_move->rows.size,
+                                      &slot_move->changes, sent);
+    }
+    if (err != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
     part.slot = slot_move->slot;
     part.from = fsm->shard;
-    part.shard = fsm->slots[slot_move->slot].shard;
+    part.shard = s->shard;
     part.move = slot_move->move;
     part.after = (ProtobufCBinaryData){ slot_move->after.size, slot_move->after.data };
     part.rows = (ProtobufCBinaryData){ slot_move->rows.size, slot_move->rows.data };
-    part.last = last;
+    part.online = s->online;
+    part.changes = (ProtobufCBinaryData){ slot_move->changes.size, slot_move->changes.data };
+    part.upto = (ProtobufCBinaryData){ sent->upto.size, sent->upto.data };
+    part.last = sent->last && !store_slot_is_copying(s);
     part.era = store_fsm_era(fsm, slot_move->slot);
     part.fence = fsm->fences[slot_move->slot];
     part.last_id = fsm->last_id;
@@ -292,6 +337,22 @@ mesh_ms store_slot_move_turn(store_slot_move *slot_move, const uint64_t *up, mes
     return mesh_earlier(leaving, maps);
 }
 
+static void on_taken(store_slot_move *slot_move, const Mesh__SlotTaken *t, mesh_time now)
+{
+    bool copying = store_slot_is_copying(&slot_move->fsm->slots[slot_move->slot]);
+    mesh_stats_add(slot_move->fsm->stats, STORE_M_SLOT_STEPS, 1);
+    /* The target shard reports an earlier key if it has lost or discarded rows. */
+    bool kept = store_omap_compare((mesh_slice){ t->after.data, t->after.len }, mesh_buf_slice(&slot_move->after)) >= 0;
+    slot_move->whole = t->whole && !copying;
+    mesh_buf_clear(&slot_move->after);
+    if (t->after.len > 0) {
+        mesh_buf_put(&slot_move->after, t->after.data, t->after.len);
+    }
+    slot_move->caught_up = copying && (t->whole || (kept && slot_move->sent.last));
+    /* If the outbox backlog delays the freeze, further parts keep the target shard up to date. */
+    slot_move->due = now.mono + (slot_move->caught_up ? STORE_SLOT_RETRY_MS : 0);
+}
+
 void store_slot_move_answered(store_slot_move *slot_move, const Mesh__Msg *msg, mesh_time now)
 {
     if (slot_move->corr == 0 || msg->corr != slot_move->corr) {
@@ -304,13 +365,7 @@ void store_slot_move_answered(store_slot_move *slot_move, const Mesh__Msg *msg, 
     } else if (msg->body_case == MESH__MSG__BODY_DONE) {
         slot_move->due = now.mono + MAP_WAIT_MS;
     } else {
-        const Mesh__SlotTaken *t = msg->slot_taken;
-        slot_move->whole = t->whole;
-        mesh_buf_clear(&slot_move->after);
-        if (t->after.len > 0) {
-            mesh_buf_put(&slot_move->after, t->after.data, t->after.len);
-        }
-        slot_move->due = now.mono;
+        on_taken(slot_move, msg->slot_taken, now);
     }
 }
 

@@ -1,10 +1,10 @@
 /* Drives slot migration between shards (rebalancing). Runs on the shard leader. store/apply/model/slot_move_state.h
  * describes the steps.
  *
- * On the source shard, it sends the slot's rows to the target shard, sends the new slot map to shard 0, and then
- * deletes the rows. On the target shard, it moves the pending deliveries that arrived with the slot into the outbox. It
- * keeps no state that a later leader needs: the rows and the other shards' responses show how far a move has
- * progressed.
+ * On the source shard, it sends the slot's rows to the target shard, freezes the slot once the target has caught up,
+ * sends the new slot map to shard 0, and then deletes the rows. On the target shard, it moves the pending deliveries
+ * that arrived with the slot into the outbox. It keeps no state that a later leader needs: the rows and the other
+ * shards' responses show how far a move has progressed.
  *
  * Requests are sent one at a time through any connected router. After a timeout, a request is retried through the next
  * router. After a rejection, it is retried after the delay given in the fault. A move is never abandoned, because a
@@ -31,8 +31,9 @@ void store_slot_move_destroy(store_slot_move **slot_move_p);
 
 /* Recomputes the next step. Call it after applying an entry that may have changed a slot. */
 void store_slot_move_applied(store_slot_move *slot_move);
-/* Returns true and fills msg, allocated from arena, if there is a message to append to this shard's log. */
-bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__Msg *msg);
+/* Returns true and fills msg, allocated from arena, if there is a message to append to this shard's log. `backlog` is
+ * the number of items in the outbox. */
+bool store_slot_move_next(store_slot_move *slot_move, uint64_t backlog, mesh_arena *arena, Mesh__Msg *msg);
 /* Sends a request to another shard if one is due. up holds the boot ID of each peer, or 0 if its link is down. Returns
  * the next deadline. */
 mesh_ms store_slot_move_turn(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out);

@@ -13,7 +13,7 @@
 #define CMD_CLUSTER_RELOAD_MS 2000  /* how long to wait for the nodes to report the new config */
 #define CMD_CLUSTER_CHANGE_MS 20000 /* how long to wait for a store to leave its Raft group */
 #define CMD_CLUSTER_JOIN_MS 600000  /* how long to wait for an added store to catch up and become a voter */
-#define CMD_CLUSTER_SLOT_MS 120000  /* how long to wait for a slot to arrive in its new shard */
+#define CMD_CLUSTER_SLOT_MS 120000  /* how long to wait for a slot move that makes no progress */
 #define CMD_CLUSTER_HEALTHY_S 120   /* how long to wait for a healthy cluster after a node restarts */
 
 typedef struct cmd_cluster {

@@ -54,10 +54,12 @@ static bool is_final(const cmd_operator_response *answer)
             answer->code == FAULT_UNKNOWN_TYPE);
 }
 
-/* Requests one move and waits until the slot map shows it. Returns false if the move is rejected or times out. */
+/* Requests one move and waits until the slot map shows it. Returns false if the move is rejected, or if the
+ * source shard makes no progress for CMD_CLUSTER_SLOT_MS. */
 static bool move_one(cmd_cluster *c, mesh_slot slot, uint32_t shard, cmd_operator_response *answer)
 {
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_SLOT_MS;
+    uint64_t steps = 0;
     for (bool accepted = false; mesh_clock_now().mono < end && !mesh_loop_stopping();) {
         cmd_cluster_poll(c);
         uint32_t at = cmd_view_shard_of(c->view, slot);
@@ -65,6 +67,10 @@ static bool move_one(cmd_cluster *c, mesh_slot slot, uint32_t shard, cmd_operato
             return true;
         }
         mesh_peer leader = at != CMD_VIEW_NO_SHARD ? cmd_view_shard(c->view, at)->leader : MESH_NO_PEER;
+        if (leader != MESH_NO_PEER && cmd_view_node(c->view, leader)->slot_steps != steps) {
+            steps = cmd_view_node(c->view, leader)->slot_steps;
+            end = mesh_clock_now().mono + CMD_CLUSTER_SLOT_MS;
+        }
         if (!accepted && leader != MESH_NO_PEER) {
             *answer = cmd_operator_move(c->op, leader, slot, shard);
             accepted = answer->done;

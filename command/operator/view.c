@@ -51,6 +51,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->term = cmd_metrics_sum(text, "parley_store_term", NULL);
         n->last = cmd_metrics_sum(text, "parley_store_last_index", NULL);
         n->commit = cmd_metrics_sum(text, "parley_store_commit_index", NULL);
+        n->slot_steps = cmd_metrics_sum(text, "parley_store_slot_steps_total", NULL);
         n->applied = cmd_metrics_sum(text, "parley_store_done_index", NULL);
     }
 }

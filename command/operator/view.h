@@ -30,8 +30,9 @@ typedef struct cmd_node_view {
     bool leader, open, space_low;
     cmd_member_role role;
     uint64_t term, last, commit;
-    uint64_t applied; /* index of the last applied log entry, even if that entry changed no row */
-    uint64_t lag;     /* number of the leader's entries that the store has not acknowledged */
+    uint64_t applied;    /* index of the last applied log entry, even if that entry changed no row */
+    uint64_t slot_steps; /* increases while the store sends or deletes the rows of a moving slot */
+    uint64_t lag;        /* number of the leader's entries that the store has not acknowledged */
 } cmd_node_view;
 
 typedef struct cmd_shard_view {

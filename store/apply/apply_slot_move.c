@@ -7,27 +7,51 @@
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/names.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/slot_cleanup.h"
+#include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
+#include "store/apply/user/erase_names.h"
 #include "store/apply/user/inbox_legacy.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/kv/kv_rows.h"
 
-/* Limit on the bytes of chat entries that one SlotGone copies for the inboxes that still reference them. Danger: this
- * value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
-#define GONE_BYTES (256u * 1024)
-
 /* ---- source shard ---- */
+
+static void start_copy(store_fsm *fsm, mesh_slot slot, uint32_t shard)
+{
+    fsm->slots[slot].online = true;
+    fsm->slots[slot].shard = shard;
+    fsm->any_slot_left = true;
+    store_slot_save(fsm, slot);
+    store_slot_journal_start(fsm, slot);
+}
+
+static void freeze(store_fsm *fsm, mesh_slot slot, uint32_t shard)
+{
+    store_slot *s = &fsm->slots[slot];
+    s->state = STORE_SLOT_LEAVING;
+    fsm->any_slot_left = true;
+    s->shard = shard;
+    s->move++;
+    store_slot_save(fsm, slot);
+    store_slot_touch(fsm, slot);
+}
 
 void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__SlotMove *m = msg->slot_move;
     mesh_slot slot = (mesh_slot)m->slot;
     store_slot *s = &fsm->slots[slot];
-    if (s->state == STORE_SLOT_LEAVING && s->shard == m->shard) {
+    bool online = fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
+    if (online && m->freeze_move != 0) {
+        if (store_slot_is_copying(s) && m->freeze_move == store_slot_outgoing_move(s)) {
+            freeze(fsm, slot, s->shard);
+        }
+        store_entry_respond_done(fsm->arena, answer);
+    } else if ((s->state == STORE_SLOT_LEAVING || s->online) && s->shard == m->shard) {
         store_entry_respond_done(fsm->arena, answer); /* retry of the same request */
     } else if (m->shard == fsm->shard) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
@@ -35,100 +59,18 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY); /* only one slot may leave at a time */
     } else if (!store_fsm_owns(fsm, slot)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
-    } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard) {
+    } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard || s->stale_copies) {
         /* The slot has just arrived on this shard. It cannot move again until the slot map shows this shard as its
-         * owner. */
+         * owner, and its copies are removed. */
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
+    } else if (online) {
+        start_copy(fsm, slot, m->shard);
+        store_entry_respond_done(fsm->arena, answer);
     } else if (store_placeholder_user_wake_slot(fsm->users, fsm->kv, slot, fsm->rows) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
-        s->state = STORE_SLOT_LEAVING;
-        fsm->any_slot_left = true;
-        s->shard = m->shard;
-        s->move++;
-        store_slot_save(fsm, slot);
-        store_slot_touch(fsm, slot);
+        freeze(fsm, slot, m->shard);
         store_entry_respond_done(fsm->arena, answer);
-    }
-}
-
-typedef struct gone { /* The work that one SlotGone message has done so far. */
-    size_t rows;      /* rows deleted */
-    size_t copied;    /* bytes of entries copied */
-} gone;
-
-/* Call before deleting a chat entry of a slot that has moved away. Saves a copy of the entry if inboxes on this
- * shard still reference it. Returns true if a copy may have been written. */
-static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
-{
-    ProtobufCMessage *entry;
-    const char *chat = store_key_numbered_id(key);
-    bool kept = store_fsm_has_legacy_inboxes(fsm) && store_inbox_legacy_keep_entry(fsm, store_key_slice(key), value);
-    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES || chat == NULL) {
-        return kept;
-    }
-    mesh_arena_reset(fsm->row_arena);
-    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
-        return false;
-    }
-    /* Fill in the user names that the copy needs. The chat's member rows (table 'p') still exist here, because its
-     * entries (table 'm') are deleted first. */
-    store_names_fill_leaving(fsm, fsm->row_arena, chat, (Mesh__Entry *)entry);
-    store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), (const Mesh__Entry *)entry, 0);
-    return true;
-}
-
-static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
-{
-    store_key key;
-    store_key_slot_rows(&key, table, slot);
-    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
-    for (store_kv_iter_first(it); store_kv_iter_valid(it) && g->rows < STORE_SLOT_GONE_ROWS && g->copied < GONE_BYTES;
-         store_kv_iter_next(it)) {
-        mesh_slice value = store_kv_iter_value(it);
-        store_key_from(&key, store_kv_iter_key(it));
-        if (table == 'm' && keep_entry(fsm, &key, value)) {
-            g->copied += value.size;
-        } else if (table == 'i') {
-            store_inbox_row_release(fsm, &key);
-        }
-        /* store_rows_remove hides the row from the rest of this log entry. Otherwise a second SlotGone in the same
-         * log entry would find the row and release its references twice. */
-        bool counted = table == 'i' && fsm->has_copies;
-        (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
-        g->rows++;
-    }
-    mesh_err err = store_kv_iter_status(it);
-    store_kv_iter_destroy(&it);
-    return err;
-}
-
-void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
-{
-    (void)answer;
-    mesh_slot slot = (mesh_slot)msg->slot_gone->slot;
-    store_slot *s = &fsm->slots[slot];
-    gone g = { 0 };
-    if (s->state != STORE_SLOT_LEAVING || s->move != msg->slot_gone->move ||
-        mesh_ring_shard(fsm->ring, slot) == fsm->shard) {
-        return;
-    }
-    for (const char *table = STORE_SLOT_TABLES; *table != '\0'; table++) {
-        if (delete_some(fsm, slot, *table, &g) != MESH_OK) {
-            fsm->error = MESH_CORRUPT;
-            return;
-        }
-    }
-    fsm->slots_changed = true;
-    /* Request a purge, which removes the deleted rows from the database files. If a user later deletes one of these
-     * messages, only the slot's new shard learns of it, so the text must not stay on this shard's disk. */
-    fsm->needs_purge = fsm->needs_purge || g.rows > 0;
-    if (g.rows == 0) {
-        s->state = STORE_SLOT_GONE;
-        fsm->eras[slot] = 0;
-        store_slot_save(fsm, slot);
-        mesh_stats_add(fsm->stats, STORE_M_SLOTS_LEFT, 1);
     }
 }
 
@@ -153,12 +95,12 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
 
 /* Stores one row of a slot that is moving to this shard. An inbox row arrives with the whole chat entry, and is
  * stored as a reference to that entry. When a chat's own entry row arrives, it replaces any copy of that entry on
- * this shard. */
-static void put_row(store_fsm *fsm, const store_key *key, mesh_slice value)
+ * this shard, unless the row may be outdated. */
+static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *entry;
     bool references = fsm->level >= STORE_GROUP_LEVEL_REFERENCES;
-    const char *chat = references && key->data[0] == 'm' ? store_key_numbered_id(key) : NULL;
+    const char *chat = references && !s->stale_copies && key->data[0] == 'm' ? store_key_numbered_id(key) : NULL;
     mesh_arena_reset(fsm->row_arena);
     if (references && key->data[0] == 'i' &&
         mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) == MESH_OK) {
@@ -177,9 +119,49 @@ static void put_rows(store_fsm *fsm, store_slot *s, mesh_slice rows)
     store_key copy;
     while (store_kv_rows_next(&rows, &key, &value) == MESH_OK) {
         store_key_from(&copy, key);
-        put_row(fsm, &copy, value);
-        mesh_buf_clear(&s->after);
-        mesh_buf_put(&s->after, key.data, key.size);
+        put_row(fsm, s, &copy, value);
+        store_slot_set_after(s, key);
+    }
+}
+
+static void update_copies(store_fsm *fsm, store_slot_change change, mesh_slice value)
+{
+    ProtobufCMessage *message;
+    mesh_arena_reset(fsm->row_arena);
+    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
+        return;
+    }
+    const Mesh__Entry *entry = (const Mesh__Entry *)message;
+    if (!mesh_qid_chat_valid(entry->chat)) {
+        return;
+    }
+    if (change == STORE_SLOT_CHANGE_COPY) {
+        store_copy_add(fsm, entry->chat, entry->seq, entry, 0);
+    } else {
+        store_erase_names_schedule(fsm, entry);
+    }
+}
+
+static void apply_changes(store_fsm *fsm, const store_slot *s, mesh_slice changes)
+{
+    store_slot_change change;
+    mesh_slice bytes, value;
+    store_key key;
+    while (store_slot_journal_next_change(&changes, &change, &bytes, &value) == MESH_OK) {
+        fsm->needs_purge = true; /* the change may replace text that was deleted on the source shard */
+        if (change == STORE_SLOT_CHANGE_COPY || change == STORE_SLOT_CHANGE_JOBS) {
+            update_copies(fsm, change, value);
+            continue;
+        }
+        store_key_from(&key, bytes);
+        if (key.data[0] == 'i') {
+            store_inbox_row_release(fsm, &key);
+        }
+        if (change == STORE_SLOT_CHANGE_PUT) {
+            put_row(fsm, s, &key, value);
+        } else {
+            store_rows_remove(fsm->rows, &key);
+        }
     }
 }
 
@@ -252,7 +234,14 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         s->state = STORE_SLOT_ARRIVING;
         s->move = part->move;
         s->shard = part->from;
+        s->source_era = part->online && fsm->level >= STORE_GROUP_LEVEL_OPERATIONS ? part->era : 0;
+        s->stale_copies = part->online && fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
         mesh_buf_clear(&s->after);
+    }
+    if (s->stale_copies && part->era != s->source_era) {
+        store_slot_cleanup_discard(fsm, slot, part->era);
+        store_entry_respond_elsewhere(fsm->arena, answer);
+        return;
     }
     if (!is_next_part(part, s)) {
         store_slot_save(fsm, slot);
@@ -260,6 +249,10 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     put_rows(fsm, s, (mesh_slice){ part->rows.data, part->rows.len });
+    if (s->stale_copies && part->upto.len > 0) {
+        apply_changes(fsm, s, (mesh_slice){ part->changes.data, part->changes.len });
+        store_slot_set_after(s, (mesh_slice){ part->upto.data, part->upto.len });
+    }
     if (part->last) {
         arrive(fsm, part);
     }
@@ -299,6 +292,12 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     (void)answer;
     mesh_slot slot = (mesh_slot)msg->slot_owed->slot;
     store_key key;
+    if (msg->slot_owed->copies) {
+        if (fsm->slots[slot].stale_copies && store_fsm_owns(fsm, slot)) {
+            store_slot_cleanup_copies(fsm, slot);
+        }
+        return;
+    }
     if (fsm->adopted_outbox_row || !store_fsm_owns(fsm, slot)) {
         return;
     }

@@ -7,7 +7,6 @@
 store_fsm_handler store_apply_slot_move;
 store_fsm_handler store_apply_slot_rows;
 store_fsm_handler store_apply_map_set;
-store_fsm_handler store_apply_slot_gone;
 store_fsm_handler store_apply_slot_owed;
 
 #endif

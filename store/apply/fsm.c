@@ -25,6 +25,7 @@
 #include "store/apply/model/admin.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/notice_dispatch.h"
+#include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_sweep.h"
@@ -113,6 +114,9 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         store_admin_begin(fsm, msg);
         size_t first_pending = fsm->n_pending;
         type->apply(fsm, msg, answer);
+        if (msg->body_case == MESH__MSG__BODY_APPEND) {
+            store_slot_journal_note_entry(fsm, msg->append->entry);
+        }
         store_group_presence_update(fsm, msg, first_pending);
         store_former_member_limit_ack(fsm, msg, answer);
         fsm->api_key = NULL;
@@ -218,6 +222,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     fsm->term = term;
     write_outbox_row(fsm, index);
     store_slot_settle(fsm);
+    store_slot_journal_settle(fsm);
     store_inbox_sweep_settle(fsm);
     if (fsm->error != MESH_OK) {
         return fsm->error;

@@ -10,6 +10,7 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
 #include "store/apply/notice_dispatch.h"
+#include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/apply/user/totals.h"
@@ -144,6 +145,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     }
     if (err == MESH_OK) {
         err = store_slot_load(fsm);
+        store_slot_journal_resume(fsm);
     }
     if (err == MESH_OK) {
         err = store_webhook_queue_load(fsm);
@@ -173,6 +175,7 @@ void store_fsm_destroy(store_fsm **fsm_p)
     mesh_arena_destroy(&fsm->row_arena);
     mesh_arena_destroy(&fsm->ban_arena);
     mesh_arena_destroy(&fsm->copy_arena);
+    mesh_buf_fini(&fsm->journal);
     mesh_buf_fini(&fsm->scratch);
     for (size_t i = 0; i < MESH_SLOTS; i++) {
         mesh_buf_fini(&fsm->slots[i].after);

@@ -28,6 +28,7 @@
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/read/read_tenant.h"
+#include "store/apply/slot_cleanup.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_device.h"
 #include "store/apply/user/apply_inbox.h"

@@ -30,7 +30,10 @@ static mesh_err load_row(store_fsm *fsm, mesh_slot slot, mesh_slice value)
         return MESH_CORRUPT;
     }
     s->state = (store_slot_state)row->state;
-    fsm->any_slot_left = fsm->any_slot_left || s->state == STORE_SLOT_LEAVING;
+    s->online = row->online;
+    s->source_era = row->source_era;
+    s->stale_copies = row->stale_copies;
+    fsm->any_slot_left = fsm->any_slot_left || s->state == STORE_SLOT_LEAVING || s->online;
     s->shard = row->shard;
     s->move = row->move;
     s->mapped = row->mapped;
@@ -66,6 +69,9 @@ void store_slot_save(store_fsm *fsm, mesh_slot slot)
     row.shard = s->shard;
     row.move = s->move;
     row.mapped = s->mapped;
+    row.online = s->online;
+    row.source_era = s->source_era;
+    row.stale_copies = s->stale_copies;
     row.era = fsm->eras[slot];
     row.after.data = s->after.data;
     row.after.len = s->after.size;
@@ -73,10 +79,26 @@ void store_slot_save(store_fsm *fsm, mesh_slot slot)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
+void store_slot_set_after(store_slot *s, mesh_slice key)
+{
+    mesh_buf_clear(&s->after);
+    mesh_buf_put(&s->after, key.data, key.size);
+}
+
+bool store_slot_is_copying(const store_slot *s)
+{
+    return s->online && s->state != STORE_SLOT_LEAVING;
+}
+
+uint64_t store_slot_outgoing_move(const store_slot *s)
+{
+    return s->move + (store_slot_is_copying(s) ? 1 : 0);
+}
+
 mesh_slot store_slot_leaving(const store_fsm *fsm)
 {
     mesh_slot slot = fsm->any_slot_left ? 0 : MESH_SLOTS;
-    while (slot < MESH_SLOTS && fsm->slots[slot].state != STORE_SLOT_LEAVING) {
+    while (slot < MESH_SLOTS && fsm->slots[slot].state != STORE_SLOT_LEAVING && !fsm->slots[slot].online) {
         slot++;
     }
     return slot;
@@ -250,6 +272,17 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
     return MESH_OK;
 }
 
+mesh_err store_slot_export_row(store_fsm *fsm, mesh_arena *arena, mesh_slice key, mesh_slice *value, mesh_buf *whole)
+{
+    if (key.data[0] != 'i' && (key.data[0] != 'm' || value->size <= STORE_SLOT_PART)) {
+        return MESH_OK;
+    }
+    const char *id = (const char *)key.data + STORE_KEY_SLOT; /* NUL-terminated within the key */
+    mesh_err err = expand_row(fsm, arena, id, *value, whole);
+    *value = mesh_buf_slice(whole);
+    return err;
+}
+
 typedef struct part {
     store_fsm *fsm;
     mesh_arena *arena;
@@ -258,15 +291,11 @@ typedef struct part {
     bool full;
 } part;
 
-static mesh_err put_row(part *p, char table, mesh_slice key, mesh_slice value)
+static mesh_err put_row(part *p, mesh_slice key, mesh_slice value)
 {
-    if (table == 'i' || (table == 'm' && value.size > STORE_SLOT_PART)) {
-        const char *id = (const char *)key.data + STORE_KEY_SLOT; /* NUL-terminated within the key */
-        mesh_err err = expand_row(p->fsm, p->arena, id, value, &p->whole);
-        if (err != MESH_OK) {
-            return err;
-        }
-        value = mesh_buf_slice(&p->whole);
+    mesh_err err = store_slot_export_row(p->fsm, p->arena, key, &value, &p->whole);
+    if (err != MESH_OK) {
+        return err;
     }
     size_t size = STORE_KV_ROW_HEAD + key.size + value.size;
     p->full = p->rows->size > 0 && p->rows->size + size > STORE_SLOT_PART;
@@ -296,7 +325,7 @@ static mesh_err put_table(part *p, mesh_slot slot, char table, mesh_slice after)
         store_kv_iter_first(it);
     }
     for (; err == MESH_OK && !p->full && store_kv_iter_valid(it);) {
-        err = put_row(p, table, store_kv_iter_key(it), store_kv_iter_value(it));
+        err = put_row(p, store_kv_iter_key(it), store_kv_iter_value(it));
         if (err == MESH_OK && !p->full) {
             store_kv_iter_next(it);
         }

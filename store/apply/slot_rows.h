@@ -9,8 +9,14 @@
 /* Loads the state of all slots. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_slot_load(store_fsm *fsm);
 void store_slot_save(store_fsm *fsm, mesh_slot slot);
+void store_slot_set_after(store_slot *s, mesh_slice key);
 
-/* Returns the slot that is leaving, or MESH_SLOTS if none is. Only one slot leaves at a time. */
+/* Returns true if the slot is being copied to another shard and is not frozen yet. */
+bool store_slot_is_copying(const store_slot *s);
+/* Returns the number of the move with which the slot is being copied or is leaving. */
+uint64_t store_slot_outgoing_move(const store_slot *s);
+
+/* Returns the slot that is being copied or is leaving, or MESH_SLOTS if none is. Only one slot leaves at a time. */
 mesh_slot store_slot_leaving(const store_fsm *fsm);
 
 /* Marks the slot as changed by the current log entry, for store_slot_settle and store_slot_evict. */
@@ -26,6 +32,11 @@ void store_slot_evict(store_fsm *fsm);
 
 /* Returns true if the row with this key moves with the slot. */
 bool store_slot_has(mesh_slot slot, mesh_slice key);
+
+/* Converts a row's value to the form in which it is sent to the new shard. *value may then point into `whole`. Errors:
+ * MESH_CORRUPT. */
+MESH_MUST mesh_err store_slot_export_row(store_fsm *fsm, mesh_arena *arena, mesh_slice key, mesh_slice *value,
+                                         mesh_buf *whole);
 
 /* Builds the next part for the new shard: the slot's rows with keys above `after`, in ascending order, up to
  * STORE_SLOT_PART bytes. Inbox rows contain their full entry. Sets *last if no rows remain. Errors: MESH_CORRUPT. */

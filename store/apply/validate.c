@@ -9,6 +9,7 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/invite.h"
 #include "store/apply/channel/notices.h"
+#include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/validate_fields.h"
 #include "store/kv/key.h"
@@ -284,7 +285,7 @@ bool store_validate_slot_rows(const Mesh__Msg *msg)
             return false;
         }
     }
-    return true;
+    return store_slot_journal_is_valid(m);
 }
 
 bool store_validate_slot_taken(const Mesh__Msg *msg)

@@ -236,6 +236,13 @@ void store_key_moved_delivery(store_key *key, mesh_slot slot, uint64_t number)
     put_number(key, number);
 }
 
+void store_key_journal(store_key *key, mesh_slot slot, uint64_t index, uint64_t number)
+{
+    store_key_slot_rows(key, '~', slot);
+    put_number(key, index);
+    put_number(key, number);
+}
+
 void store_key_legacy_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
     numbered(key, 'x', slot, chat, seq);

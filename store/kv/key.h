@@ -61,6 +61,7 @@ void store_key_slot(store_key *key, mesh_slot slot);
 void store_key_slots(store_key *key);
 void store_key_slot_rows(store_key *key, char table, mesh_slot slot); /* the prefix of a slot's rows in a table */
 void store_key_moved_delivery(store_key *key, mesh_slot slot, uint64_t number);
+void store_key_journal(store_key *key, mesh_slot slot, uint64_t index, uint64_t number);
 void store_key_legacy_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_copy(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_copy_long(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);

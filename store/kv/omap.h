@@ -41,7 +41,7 @@ int store_omap_compare(mesh_slice a, mesh_slice b);
 store_omap_node *store_omap_get(const store_omap *map, mesh_slice key);
 store_omap_node *store_omap_lower_bound(const store_omap *map, mesh_slice key); /* first >= key */
 store_omap_node *store_omap_last_le(const store_omap *map, mesh_slice key);     /* last <= key */
-store_omap_node *store_omap_first(const store_omap *map);                       /* for tests */
+store_omap_node *store_omap_first(const store_omap *map);
 store_omap_node *store_omap_last(const store_omap *map);
 store_omap_node *store_omap_next(const store_omap_node *node);
 store_omap_node *store_omap_prev(const store_omap_node *node);

@@ -36,6 +36,7 @@ static const struct {
     { "router_kill", figure_router_kill },
     { "copy_while_serving", figure_copy },
     { "slots_move", figure_slots_move },
+    { "slot_pause", figure_slot_pause },
     { "overload", figure_overload },
     { "typing", figure_typing },
     { "search", figure_search },

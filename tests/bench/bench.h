@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include "command/load/driver.h"
+#include "mesh/id.h"
 
 #define BENCH_NODES 16
 
@@ -153,18 +154,21 @@ void figure_push_asleep(const bench_options *options);
 void figure_push_sent(const bench_options *options);   /* run_push_node.c */
 void figure_push_outage(const bench_options *options); /* run_outage.c */
 void figure_slots_move(const bench_options *options);  /* run_slots.c */
-void figure_copy(const bench_options *options);        /* run_snapshot.c */
-void figure_http(const bench_options *options);        /* run_http.c */
-void figure_poll(const bench_options *options);        /* run_poll.c */
-void figure_tls(const bench_options *options);         /* run_tls.c */
-void figure_logins(const bench_options *options);      /* run_logins.c */
-void figure_hooks(const bench_options *options);       /* run_webhooks.c */
-void figure_before(const bench_options *options);      /* run_moderation.c */
-void figure_channel(const bench_options *options);     /* run_channel.c */
-void channel_cost(const bench_options *options);       /* run_channel_cost.c */
+void figure_slot_pause(const bench_options *options);
+void figure_copy(const bench_options *options);    /* run_snapshot.c */
+void figure_http(const bench_options *options);    /* run_http.c */
+void figure_poll(const bench_options *options);    /* run_poll.c */
+void figure_tls(const bench_options *options);     /* run_tls.c */
+void figure_logins(const bench_options *options);  /* run_logins.c */
+void figure_hooks(const bench_options *options);   /* run_webhooks.c */
+void figure_before(const bench_options *options);  /* run_moderation.c */
+void figure_channel(const bench_options *options); /* run_channel.c */
+void channel_cost(const bench_options *options);   /* run_channel_cost.c */
 
 /* Stores at least this many new 1:1 messages. Only the stores of the cluster may be running (run_store.c). */
 void store_alone_fill(const cluster *c, uint64_t messages);
+/* The same for one slot of shard 0, in a cluster of two shards whose router is stopped. */
+void store_alone_fill_slot(const cluster *c, mesh_slot slot, uint64_t messages);
 
 /* Returns the deliveries per second in a group of 100, on a new cluster (run_many.c). */
 double group_delivery_rate(const bench_options *options, bool reads, double seconds);

@@ -2,22 +2,25 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "command/node/data.h"
 #include "mesh/clock.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/trickle.h"
 
 #define PAIRS 100
 #define PAUSE_MS 330 /* about 300 messages/s */
-#define LIMIT_US (120u * 1000000)
+#define LIMIT_US (1200u * 1000000)
+#define PROBE_PAUSE_MS 5 /* between the messages of the chat whose slot moves */
 
-static pid_t move(const cluster *c, unsigned slots)
+/* Starts to move slots to shard 1. `option` is --count or --slots. */
+static pid_t move(const cluster *c, const char *option, const char *value)
 {
-    char program[256], count[16];
+    char program[256];
     (void)snprintf(program, sizeof program, "%s/parley", c->options->build);
-    (void)snprintf(count, sizeof count, "%u", slots);
     (void)fflush(stdout);
     pid_t pid = fork();
     if (pid < 0) {
@@ -28,7 +31,7 @@ static pid_t move(const cluster *c, unsigned slots)
         if (freopen("/dev/null", "w", stdout) == NULL) {
             _exit(126);
         }
-        execl(program, program, "cluster", "move-slots", "--data", c->dir, "--to", "1", "--count", count, (char *)NULL);
+        execl(program, program, "cluster", "move-slots", "--data", c->dir, "--to", "1", option, value, (char *)NULL);
         _exit(127);
     }
     return pid;
@@ -67,7 +70,9 @@ void figure_slots_move(const bench_options *options)
     unsigned slots = options->quick ? 64 : 512;
     trickle_take_latency(t);
     uint64_t begun = mesh_clock_us();
-    run_until_moved(t, move(&c, slots));
+    char count[16];
+    (void)snprintf(count, sizeof count, "%u", slots);
+    run_until_moved(t, move(&c, "--count", count));
     double seconds = (double)(mesh_clock_us() - begun) / 1e6;
     result_put("slots_move_p99_before", before, "ms");
     result_put("slots_move_p99", trickle_latency(t, 99), "ms");
@@ -80,4 +85,91 @@ void figure_slots_move(const bench_options *options)
     trickle_destroy(&t);
     driver_destroy(&d);
     cluster_stop(&c);
+}
+
+/* Chooses a prefix for the driver's users, so that the chat of the first two is on shard 0. Returns its slot. */
+static mesh_slot choose_chat(const cluster *c, char *prefix, size_t size)
+{
+    char path[128];
+    (void)snprintf(path, sizeof path, "%s/cluster.conf", c->dir);
+    mesh_conf *conf = cmd_data_conf(path);
+    if (conf == NULL) {
+        exit(1);
+    }
+    mesh_slot slot = MESH_SLOTS;
+    for (unsigned n = 0; slot >= MESH_SLOTS / 2; n++) {
+        mesh_qid from, to, chat;
+        (void)snprintf(prefix, size, "p%u-", n);
+        (void)snprintf(from.s, sizeof from.s, "default/%s0", prefix);
+        (void)snprintf(to.s, sizeof to.s, "default/%s1", prefix);
+        mesh_id_direct(from.s, to.s, &chat);
+        slot = mesh_id_slot(mesh_conf_hash_key(conf), chat.s);
+    }
+    mesh_conf_destroy(&conf);
+    return slot;
+}
+
+static void fill_slot(cluster *c, mesh_slot slot, uint64_t messages)
+{
+    unsigned router = 0;
+    while (strcmp(c->nodes[router].role, "router") != 0) {
+        router++;
+    }
+    cluster_kill(c, router);
+    store_alone_fill_slot(c, slot, messages);
+    cluster_run(c, router);
+    cluster_progress progress = { 0 };
+    for (uint64_t begun = mesh_clock_us(); !cluster_is_healthy(c, &progress);) {
+        if (mesh_clock_us() - begun > LIMIT_US) {
+            fprintf(stderr, "bench: the cluster did not become healthy after the fill\n");
+            exit(1);
+        }
+    }
+}
+
+static double seconds_since(uint64_t us)
+{
+    return (double)(mesh_clock_us() - us) / 1e6;
+}
+
+/* Moves a slot with this many messages while one of its chats is in use. The pause is that chat's longest delay from
+ * sending to delivery, until a second after the move. */
+static void measure_pause(const bench_options *options, const char *name, uint64_t messages)
+{
+    const cluster_plan plan = { .edges = 1, .routers = 1, .shards = 2, .replicas = 1 };
+    char prefix[16], range[16];
+    cluster c;
+    cluster_start_as(&c, options, &plan);
+    mesh_slot slot = choose_chat(&c, prefix, sizeof prefix);
+    (void)snprintf(range, sizeof range, "%u-%u", (unsigned)slot, (unsigned)slot);
+    fill_slot(&c, slot, messages);
+    driver *d = cluster_driver(&c, prefix, 2);
+    driver_connect(d, 0, 2);
+    trickle *t = trickle_new(d, 1, PROBE_PAUSE_MS);
+    trickle_run(t, 1);
+    trickle_take_latency(t);
+    uint64_t begun = mesh_clock_us(), retries;
+    run_until_moved(t, move(&c, "--slots", range));
+    double copy_s = seconds_since(begun);
+    trickle_run(t, 1);
+    uint64_t sent = trickle_settle(t, &retries);
+    result_put(name, trickle_latency(t, 100), "ms");
+    while (cluster_counted(&c, "parley_store_slot_leaving") > 0 && mesh_clock_us() - begun < LIMIT_US) {
+        (void)usleep(100000);
+    }
+    printf("    %llu messages: moved after %.1f s, deleted after %.1f s; %llu sent meanwhile, p99 %.0f ms\n",
+           (unsigned long long)messages, copy_s, seconds_since(begun), (unsigned long long)sent,
+           trickle_latency(t, 99));
+    (void)fflush(stdout);
+    trickle_destroy(&t);
+    driver_destroy(&d);
+    cluster_stop(&c);
+}
+
+void figure_slot_pause(const bench_options *options)
+{
+    measure_pause(options, "slot_pause_300k", 300000);
+    if (!options->quick) {
+        measure_pause(options, "slot_pause_3m", 3000000);
+    }
 }

@@ -17,6 +17,7 @@
 #define LIMIT_MS 30000
 #define WARM_MS 2000
 #define FILL_PAUSE_MS 50 /* after a rejected message */
+#define SLOT_PAIRS 100   /* chats among which a fill of one slot divides its messages */
 #define FILL_RUN 16      /* consecutive messages per chat */
 
 typedef struct alone {
@@ -173,7 +174,7 @@ static void drive(alone *a, mesh_ms now, mesh_ms seconds_ms)
 
 static void drive_fill(alone *a, mesh_ms now)
 {
-    while (now >= a->paused_until && a->waiting < a->pairs && a->answered + a->waiting < a->fill) {
+    while (now >= a->paused_until && a->waiting < PAIRS_MAX && a->answered + a->waiting < a->fill) {
         put_send(a);
     }
     if (a->answered >= a->fill) {
@@ -216,8 +217,23 @@ static void name_all(alone *a)
     }
 }
 
-/* Runs for seconds_ms, or until `fill` messages are stored if that is not 0. The result is valid until the next run. */
-static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill)
+/* Names pairs whose chats are in the slot, and whose inboxes are on the first of two shards. */
+static void name_in_slot(alone *a, const mesh_hash_key *key, mesh_slot slot)
+{
+    for (unsigned i = 0, n = 0; i < a->pairs; n++) {
+        char *from = a->users[2 * i].s, *to = a->users[2 * i + 1].s;
+        (void)snprintf(from, sizeof a->users[0].s, "default/a%u", n);
+        (void)snprintf(to, sizeof a->users[0].s, "default/b%u", n);
+        if (mesh_id_slot(key, from) < MESH_SLOTS / 2 && mesh_id_slot(key, to) < MESH_SLOTS / 2) {
+            mesh_id_direct(from, to, &a->chats[i]);
+            i += mesh_id_slot(key, a->chats[i].s) == slot ? 1 : 0;
+        }
+    }
+}
+
+/* Runs for seconds_ms, or until `fill` messages are stored if that is not 0. The chats are in `slot`, unless that is
+ * MESH_SLOTS. The result is valid until the next run. */
+static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill, mesh_slot slot)
 {
     static const mesh_link_handler handler = { .message = on_message, .up = on_up, .down = on_down };
     static turning t;
@@ -230,7 +246,6 @@ static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, ui
     a->leader = MESH_NO_PEER;
     a->pairs = pairs < PAIRS_MAX ? pairs : PAIRS_MAX;
     a->window = c->options->window;
-    name_all(a);
     char path[128], keys[128];
     (void)snprintf(path, sizeof path, "%s/cluster.conf", c->dir);
     (void)snprintf(keys, sizeof keys, "%s/keys", c->dir);
@@ -238,13 +253,14 @@ static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, ui
     if (conf == NULL || mesh_link_setup(conf, keys) != MESH_OK) {
         die("cannot set up the link");
     }
+    slot < MESH_SLOTS ? name_in_slot(a, mesh_conf_hash_key(conf), slot) : name_all(a);
     a->out = mesh_out_new(mesh_conf_nodes(conf));
     a->loop = mesh_loop_new(turn, &t);
     if (mesh_link_new(a->loop, conf, mesh_conf_find(conf, "router1"), a->boot, &handler, a, &a->link) != MESH_OK) {
         die("cannot set up the link");
     }
     for (unsigned i = 0; i < c->n; i++) {
-        if (strcmp(c->nodes[i].role, "store") == 0) {
+        if (strcmp(c->nodes[i].role, "store") == 0 && c->nodes[i].shard == 0) {
             mesh_link_dial(a->link, mesh_conf_find(conf, c->nodes[i].name));
         }
     }
@@ -259,12 +275,17 @@ static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, ui
 
 void store_alone_fill(const cluster *c, uint64_t messages)
 {
-    (void)run(c, PAIRS_MAX, 0, messages);
+    (void)run(c, PAIRS_MAX, 0, messages, MESH_SLOTS);
+}
+
+void store_alone_fill_slot(const cluster *c, mesh_slot slot, uint64_t messages)
+{
+    (void)run(c, SLOT_PAIRS, 0, messages, slot);
 }
 
 static double measure(const cluster *c, mesh_ms seconds_ms)
 {
-    const alone *a = run(c, c->options->pairs, seconds_ms, 0);
+    const alone *a = run(c, c->options->pairs, seconds_ms, 0, MESH_SLOTS);
     printf("    %u replicas: %llu messages acked, %llu delivered\n", c->plan.replicas, (unsigned long long)a->answered,
            (unsigned long long)a->delivered);
     return (double)a->counted_from / ((double)a->counted_ms / 1e3);

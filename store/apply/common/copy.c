@@ -139,10 +139,12 @@ static void save(copy *c)
 /* ---- originals ---- */
 
 /* Returns true if the chat's own entry rows on this shard are up to date. They may be stale while the chat's slot is
- * moving away, because the new shard may have changed the entries. */
+ * moving away, because the new shard may have changed the entries. The same holds while the slot is arriving from a
+ * shard that still serves it. */
 static bool originals_are_current(const copy *c)
 {
-    return store_fsm_owns(c->fsm, c->slot) || c->fsm->slots[c->slot].state == STORE_SLOT_ARRIVING;
+    const store_slot *s = &c->fsm->slots[c->slot];
+    return store_fsm_owns(c->fsm, c->slot) || (s->state == STORE_SLOT_ARRIVING && !s->stale_copies);
 }
 
 static bool has_original(const copy *c)
@@ -297,7 +299,8 @@ mesh_err store_copy_read(store_fsm *fsm, mesh_arena *arena, const char *chat, ui
         store_key_entry(&key, c.slot, chat, seq);
         err = get(&c, &key, &mesh__entry__descriptor, &original);
     }
-    if (err == MESH_NOT_FOUND || (err == MESH_OK && !current)) {
+    bool stale = current && fsm->slots[c.slot].stale_copies;
+    if ((err == MESH_NOT_FOUND && !stale) || (err == MESH_OK && !current)) {
         err = load(&c);
         err = err == MESH_OK ? load_entry(&c, &copied) : err;
     }

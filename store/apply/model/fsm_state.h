@@ -128,6 +128,9 @@ typedef struct store_fsm {
     store_slot *slots; /* indexed by slot */
     /* True once any slot has started to move away. While it is false, store_slot_leaving skips its search. */
     bool any_slot_left;
+    bool journaling;        /* a slot is being copied while it is served; see store/apply/slot_journal.h */
+    mesh_slot journal_slot; /* that slot */
+    mesh_buf journal;       /* the journal records of the current log entry */
     /* For each slot that moved here, the `era` that its inboxes had on the previous shard. 0 means that this shard's
      * `era` applies. */
     uint64_t eras[MESH_SLOTS];

@@ -75,6 +75,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_SLOTS_LEFT, "slots_left_total", "Slots that moved to another shard"),
     COUNTER(STORE_M_SLOTS_CAME, "slots_came_total", "Slots that arrived from another shard"),
     GAUGE(STORE_M_SLOT_LEAVING, "slot_leaving", "1 while a slot is moving to another shard"),
+    COUNTER(STORE_M_SLOT_STEPS, "slot_steps_total", "Batches of a moving slot's rows that were sent or deleted"),
     COUNTER(STORE_M_REIGNS, "reigns_total", "Times this replica became the leader"),
     GAUGE(STORE_M_TERM, "term", "Raft term"),
     GAUGE(STORE_M_VOTERS, "voters", "Voters in the shard's Raft group"),

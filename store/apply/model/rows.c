@@ -32,6 +32,8 @@ struct store_rows {
     size_t n_dirty, cap_dirty;
     store_rows_watcher *watcher; /* may be NULL */
     void *watcher_arg;
+    store_rows_watcher *tracker; /* may be NULL */
+    void *tracker_arg;
 };
 
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max)
@@ -48,6 +50,19 @@ void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg)
 {
     rows->watcher = watcher;
     rows->watcher_arg = arg;
+}
+
+void store_rows_track(store_rows *rows, store_rows_watcher *tracker, void *arg)
+{
+    rows->tracker = tracker;
+    rows->tracker_arg = arg;
+}
+
+static void track(const store_rows *rows, const store_key *key)
+{
+    if (rows->tracker != NULL) {
+        rows->tracker(rows->tracker_arg, key);
+    }
 }
 
 static void row_free(row *r)
@@ -125,6 +140,7 @@ static void row_dirty(store_rows *rows, row *r)
 
 static void remember(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use)
 {
+    track(rows, key);
     if (use == STORE_ROW_ONLY) {
         return;
     }
@@ -173,6 +189,7 @@ void store_rows_pack(store_rows *rows, const store_key *key, const void *message
 
 void store_rows_delete(store_rows *rows, const store_key *key)
 {
+    track(rows, key);
     store_kv_batch_delete(rows->batch, store_key_slice(key));
 }
 

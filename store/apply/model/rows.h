@@ -19,6 +19,8 @@ void store_rows_destroy(store_rows **rows_p);
  * The watcher may read and write other rows. Only a slot move writes such rows with another function. */
 typedef void store_rows_watcher(void *arg, const store_key *key);
 void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg);
+/* From now on, every write and deletion calls `tracker`, which must not access rows. NULL ends the tracking. */
+void store_rows_track(store_rows *rows, store_rows_watcher *tracker, void *arg);
 
 /* Reads a row. `value` is valid until the next call. If `hot` is set, the row is cached. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */

@@ -3,21 +3,24 @@
  * An operator sends SlotMove to the leader of the shard that owns the slot. That leader, or its successor, drives the
  * remaining steps (store/slot_move.h). Each step is an entry in the log of the shard that it changes. Every step is
  * idempotent, and no other node has to keep state.
- *   1. SlotMove, on the old shard. From this entry on, the shard stops serving the slot: reads and writes fail
- *      with FAULT_UNAVAILABLE, and routers retry them. The slot's rows are frozen. Pending outbox items of its
- *      chats become 'w' rows of the slot, and the old shard stops delivering them.
- *   2. SlotRows, on the new shard. The slot's rows are sent through a router in key order, one part at a time.
- *      Each part carries the key after which it starts. If the previous part did not end there, nothing changes
- *      and the response gives the key to resume from. The last part also carries the era of the slot's inboxes
- *      (so that cursors stay valid), the slot's fence, and the highest ID that its chats can contain. The new
- *      shard serves the slot from the end of that log entry.
+ *   1. SlotMove, on the old shard. The shard keeps serving the slot, and records the keys that it changes in a
+ *      journal (store/apply/slot_journal.h).
+ *   2. SlotRows, on the new shard. The slot's rows are sent through a router in key order, one part at a time,
+ *      followed by the changes that the journal lists. Each part carries the key after which it starts. If the
+ *      previous part did not end there, nothing changes and the response gives the key to resume from.
+ *      When the new shard has caught up, a second SlotMove freezes the slot on the old shard: reads and writes fail
+ *      with FAULT_UNAVAILABLE, and routers retry them. Pending outbox items of its chats become 'w' rows of the slot,
+ *      and the old shard stops delivering them. Below STORE_GROUP_LEVEL_OPERATIONS, the first SlotMove does this.
+ *      The last part carries the remaining changes, the era of the slot's inboxes (so that cursors stay valid), the
+ *      slot's fence, and the highest ID that its chats can contain. The new shard serves the slot from the end of
+ *      that log entry.
  *   3. MapSet, on shard 0. The map assigns the slot to the new shard, and the ring's epoch is incremented. The old
  *      shard retries MapSet until its own ring shows the change. After that, the new shard resends it if the map
  *      ever assigns the slot elsewhere.
  *   4. SlotGone, on the old shard, once its own log contains that map. It is repeated until all rows are deleted.
  *      Entries that this shard's inboxes still reference are kept as copies (store/apply/common/copy.h).
  *   5. SlotOwed, on the new shard. The outbox takes over the 'w' rows. An inbox that already has one of these
- *      entries responds with DUP.
+ *      entries responds with DUP. Further SlotOwed entries remove the shard's copies of the slot's chat entries.
  *
  * Each slot numbers its moves. A message from an earlier move has a lower number and is ignored. */
 #ifndef STORE_SLOT_MOVE_STATE_H
@@ -31,7 +34,7 @@
 #define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_SLOT_OUTBOX_ITEMS 96 /* pending deliveries per row (table 'w') that moves with a slot */
-#define STORE_SLOT_GONE_ROWS 2000  /* maximum rows deleted by one SlotGone */
+#define STORE_SLOT_GONE_ROWS 2000  /* maximum rows deleted by one SlotGone, or copies checked by one SlotOwed */
 
 /* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. Applying a SlotMove reads all outbox rows
  * at once, which takes 10 to 20 ms for such a backlog. */
@@ -39,6 +42,7 @@
 #define STORE_SLOT_RETRY_MS 50 /* retry delay for a request whose slot is on another shard */
 /* The tables whose rows move with their slot, one letter each, in ascending order. */
 #define STORE_SLOT_TABLES "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz"
+#define STORE_SLOT_JOURNAL "~" /* the journal's table, which must sort after all of those */
 
 /* The state of a slot on this shard, according to the shard's own log:
  *   BY_MAP -> LEAVING -> GONE -> ARRIVING -> HELD -> LEAVING ...
@@ -56,7 +60,14 @@ typedef struct store_slot {
     uint32_t shard;  /* the new shard while leaving, the old shard while arriving */
     uint64_t move;   /* number of the last move known to this shard */
     uint64_t mapped; /* shard 0 only: the highest `move` of this slot that has been applied to the slot map */
-    mesh_buf after;  /* while arriving: the last key received */
+    mesh_buf after;  /* the last key received, deleted after leaving, or checked for stale_copies */
+    /* The slot is moving to `shard` with a journal. Until it is frozen, `state` and `move` keep their old values. */
+    bool online;
+    /* The slot is arriving or has arrived from a shard that kept serving it. The rows that arrive may be outdated, so
+     * this shard keeps using its copies of the slot's chat entries. It removes them after the slot has arrived. */
+    bool stale_copies;
+    uint64_t source_era;   /* while such a slot arrives: the era of the rows received; 0 while they are discarded */
+    uint64_t discard_from; /* they are deleted once this log index is applied; matters only within a log entry */
 } store_slot;
 
 #endif

@@ -316,16 +316,17 @@ static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Re
                                      Mesh__AppendResult *result)
 {
     store_user *user;
-    mesh_err err = store_users_get(fsm->users, to->user, &user);
-    if (err != MESH_OK) {
-        return err;
-    }
-    result->era = fsm->eras[user->slot];
-    if (!store_fsm_owns(fsm, user->slot)) {
+    mesh_slot slot = mesh_id_slot(fsm->hash_key, to->user);
+    result->era = fsm->eras[slot];
+    if (!store_fsm_owns(fsm, slot)) {
         /* This shard does not own the user, so the sender has a different slot map. The sender will retry. */
         result->state = MESH__APPEND_STATE__APPEND_REFUSED;
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
+    }
+    mesh_err err = store_users_get(fsm->users, to->user, &user);
+    if (err != MESH_OK) {
+        return err;
     }
     if (fsm->fences[user->slot] > epoch) {
         result->state = MESH__APPEND_STATE__APPEND_REFUSED;

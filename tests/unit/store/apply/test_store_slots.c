@@ -1,6 +1,8 @@
 /* Tests outgoing and incoming slot moves and the slot map of shard 0. Late, duplicate and invalid messages change
  * nothing. For complete moves, see tests/simulation/test_slot_move.c. */
+#include "mesh/version.h"
 #include "store/apply/model/slot_move_state.h"
+#include "store/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/slot_move.h"
 #include "tests/fixtures/store/store.h"
@@ -114,6 +116,10 @@ TEST(leaving_slot_rejects_requests)
     ASSERT_KIND(ask_move(r, slot, 1), DONE);
     ASSERT_KIND(ask_move(r, slot, 1), DONE); /* retry */
     ASSERT_FAULT(ask_move(r, slot + 1u, 1), FAULT_BUSY);
+    ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED); /* the copy has not caught up yet */
+    answer_taken(r, last_sent(r, MESH__MSG__BODY_SLOT_ROWS), false, (mesh_slice){ NULL, 0 });
+    ASSERT_KIND(ask_move(r, slot, 1), DONE);
+    ASSERT_FAULT(ask_move(r, slot + 1u, 1), FAULT_BUSY);
     Mesh__Msg *refused = fixture_hello(r, ann, "phone", 0, UINT64_MAX);
     ASSERT_FAULT(refused, FAULT_UNAVAILABLE);
     assert_int_equal(refused->fault->after_ms, STORE_SLOT_RETRY_MS);
@@ -140,6 +146,7 @@ TEST(placeholder_user_gets_full_rows_before_a_move)
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "zoe", "hi");
     ASSERT_KIND(fixture_append(r, &entry, 0, bob), APPENDED);
     assert_int_equal(fixture_rows(r, "i") + fixture_rows(r, "h"), 0);
+    r->core->fsm->level = STORE_GROUP_LEVEL_CHANNELS;
     ASSERT_KIND(ask_move(r, slot_of(r, fixture_qualify(r, bob)), 1), DONE);
     assert_int_equal(fixture_rows(r, "i"), 1);
     assert_int_equal(fixture_rows(r, "h"), 1);
@@ -155,6 +162,8 @@ TEST(outgoing_move_resumes_after_a_restart)
     mesh_slot slot = slot_of(r, fixture_qualify(r, ann));
     uint64_t era = fixture_hello(r, ann, "phone", 0, UINT64_MAX)->attached->era;
     ASSERT_KIND(ask_move(r, slot, 1), DONE);
+    assert_false(last_sent(r, MESH__MSG__BODY_SLOT_ROWS)->slot_rows->last);
+    answer_taken(r, last_sent(r, MESH__MSG__BODY_SLOT_ROWS), false, (mesh_slice){ NULL, 0 });
     for (int life = 0; life < 2; life++) {
         Mesh__Msg *request = last_sent(r, MESH__MSG__BODY_SLOT_ROWS);
         assert_non_null(request);

@@ -1,0 +1,179 @@
+/* Deletes the rows and copies that a slot move leaves behind. */
+#include "store/apply/slot_cleanup.h"
+
+#include "mesh/version.h"
+#include "store/apply/common/copy.h"
+#include "store/apply/common/names.h"
+#include "store/apply/model/metrics.h"
+#include "store/apply/slot_rows.h"
+#include "store/apply/user/inbox_legacy.h"
+#include "store/apply/user/inbox_row.h"
+#include "store/kv/omap.h"
+
+/* Limit on the bytes of chat entries that one SlotGone copies for the inboxes that still reference them. Danger: this
+ * value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+#define GONE_BYTES (256u * 1024)
+
+typedef struct gone { /* The work that one SlotGone message has done so far. */
+    size_t rows;      /* rows deleted */
+    size_t copied;    /* bytes of entries copied */
+    store_key last;   /* key of the last row deleted */
+} gone;
+
+/* Call before deleting a chat entry of a slot that has moved away. Saves a copy of the entry if inboxes on this
+ * shard still reference it. Returns true if a copy may have been written. */
+static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    ProtobufCMessage *entry;
+    const char *chat = store_key_numbered_id(key);
+    bool kept = store_fsm_has_legacy_inboxes(fsm) && store_inbox_legacy_keep_entry(fsm, store_key_slice(key), value);
+    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES || chat == NULL) {
+        return kept;
+    }
+    mesh_arena_reset(fsm->row_arena);
+    if (mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    /* Fill in the user names that the copy needs. The chat's member rows (table 'p') still exist here, because its
+     * entries (table 'm') are deleted first. */
+    store_names_fill_leaving(fsm, fsm->row_arena, chat, (Mesh__Entry *)entry);
+    store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), (const Mesh__Entry *)entry, 0);
+    return true;
+}
+
+/* Positions the iterator at its first key above `after`. */
+static void seek_after(store_kv_iter *it, const store_key *prefix, const mesh_buf *after)
+{
+    if (after->size == 0 || after->data[0] != prefix->data[0]) {
+        store_kv_iter_first(it);
+        return;
+    }
+    store_kv_iter_seek(it, mesh_buf_slice(after));
+    if (store_kv_iter_valid(it) && store_omap_compare(store_kv_iter_key(it), mesh_buf_slice(after)) == 0) {
+        store_kv_iter_next(it);
+    }
+}
+
+static bool may_delete_more(const gone *g)
+{
+    return g->rows < STORE_SLOT_GONE_ROWS && g->copied < GONE_BYTES;
+}
+
+/* Continues after the slot's last deleted key. Starting at its first key would step over the tombstones of all rows
+ * deleted so far. */
+static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
+{
+    store_key key;
+    store_key_slot_rows(&key, table, slot);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
+    for (seek_after(it, &key, &fsm->slots[slot].after); store_kv_iter_valid(it) && may_delete_more(g);
+         store_kv_iter_next(it)) {
+        mesh_slice value = store_kv_iter_value(it);
+        store_key_from(&key, store_kv_iter_key(it));
+        if (table == 'm' && fsm->slots[slot].state == STORE_SLOT_LEAVING && keep_entry(fsm, &key, value)) {
+            g->copied += value.size;
+        } else if (table == 'i') {
+            store_inbox_row_release(fsm, &key);
+        }
+        /* store_rows_remove hides the row from the rest of this log entry. Otherwise a second SlotGone in the same
+         * log entry would find the row and release its references twice. */
+        bool counted = table == 'i' && fsm->has_copies;
+        (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
+        g->rows++;
+        g->last = key;
+    }
+    mesh_err err = store_kv_iter_status(it);
+    store_kv_iter_destroy(&it);
+    return err;
+}
+
+/* Returns false on failure. */
+static bool delete_batch(store_fsm *fsm, mesh_slot slot, gone *g)
+{
+    const mesh_buf *after = &fsm->slots[slot].after;
+    for (const char *table = STORE_SLOT_TABLES STORE_SLOT_JOURNAL; *table != '\0' && may_delete_more(g); table++) {
+        bool finished = after->size > 0 && (uint8_t)*table < after->data[0];
+        if (!finished && delete_some(fsm, slot, *table, g) != MESH_OK) {
+            fsm->error = MESH_CORRUPT;
+            return false;
+        }
+    }
+    return true;
+}
+
+void store_apply_slot_gone(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    (void)answer;
+    mesh_slot slot = (mesh_slot)msg->slot_gone->slot;
+    store_slot *s = &fsm->slots[slot];
+    gone g = { 0 };
+    if (s->state != STORE_SLOT_LEAVING || s->move != msg->slot_gone->move ||
+        mesh_ring_shard(fsm->ring, slot) == fsm->shard) {
+        return;
+    }
+    if (!delete_batch(fsm, slot, &g)) {
+        return;
+    }
+    mesh_stats_add(fsm->stats, STORE_M_SLOT_STEPS, 1);
+    fsm->slots_changed = true;
+    /* Request a purge, which removes the deleted rows from the database files. If a user later deletes one of these
+     * messages, only the slot's new shard learns of it, so the text must not stay on this shard's disk. */
+    fsm->needs_purge = fsm->needs_purge || g.rows > 0;
+    if (g.rows == 0) {
+        s->state = STORE_SLOT_GONE;
+        s->online = false;
+        mesh_buf_clear(&s->after);
+        fsm->eras[slot] = 0;
+        store_slot_save(fsm, slot);
+        mesh_stats_add(fsm->stats, STORE_M_SLOTS_LEFT, 1);
+    } else if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
+        store_slot_set_after(s, store_key_slice(&g.last));
+        store_slot_save(fsm, slot);
+    }
+}
+
+void store_slot_cleanup_discard(store_fsm *fsm, mesh_slot slot, uint64_t era)
+{
+    store_slot *s = &fsm->slots[slot];
+    gone g = { 0 };
+    if (s->source_era != 0) {
+        /* Delete nothing yet, because iterators do not see the rows that this log entry has written. */
+        s->source_era = 0;
+        s->discard_from = fsm->applied + 1;
+        mesh_buf_clear(&s->after);
+    } else if (s->discard_from <= fsm->applied && delete_batch(fsm, slot, &g)) {
+        fsm->needs_purge = true;
+        mesh_buf_clear(&s->after);
+        if (g.rows > 0) {
+            store_slot_set_after(s, store_key_slice(&g.last));
+        } else {
+            s->source_era = era;
+        }
+    }
+    store_slot_save(fsm, slot);
+}
+
+void store_slot_cleanup_copies(store_fsm *fsm, mesh_slot slot)
+{
+    store_slot *s = &fsm->slots[slot];
+    store_key key;
+    store_key_slot_rows(&key, 'X', slot);
+    store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
+    seek_after(it, &key, &s->after);
+    for (size_t n = 0; store_kv_iter_valid(it) && n < STORE_SLOT_GONE_ROWS; n++, store_kv_iter_next(it)) {
+        store_key_from(&key, store_kv_iter_key(it));
+        const char *chat = store_key_numbered_id(&key);
+        if (chat != NULL) {
+            store_copy_strip(fsm, chat, store_key_number(store_key_slice(&key)));
+        }
+        store_slot_set_after(s, store_key_slice(&key));
+    }
+    if (!store_kv_iter_valid(it)) {
+        s->stale_copies = false;
+        mesh_buf_clear(&s->after);
+    }
+    fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;
+    store_kv_iter_destroy(&it);
+    store_slot_save(fsm, slot);
+}

@@ -1,0 +1,55 @@
+/* The journal of a slot that is copied to another shard while it is served (store/apply/model/slot_move_state.h).
+ *
+ * Each log entry adds one journal row for each of the slot's keys that it writes or deletes. The journal's table sorts
+ * after the slot's rows, and its keys ascend with the log index. One key therefore describes the progress of the whole
+ * copy, and any leader can resume from it. The journal holds no message text: the leader reads the current value of a
+ * key when it sends the change. The journal is deleted together with the slot's rows.
+ *
+ * An inbox row that was sent leaves a copy of its chat entry on the new shard (store/apply/common/copy.h). The entry
+ * can change without a write to the slot, for example if its chat is in another slot and the user has left that chat.
+ * The journal therefore also lists all edits, deletions, erasures and expiries that reach the old shard. */
+#ifndef STORE_SLOT_JOURNAL_H
+#define STORE_SLOT_JOURNAL_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* SlotRows.changes has the format of store/kv/kv_rows.h, in any order. Each key starts with one of these bytes. Danger:
+ * they are stored in log entries and journal rows. */
+typedef enum store_slot_change {
+    STORE_SLOT_CHANGE_PUT = 1,    /* the row's key follows */
+    STORE_SLOT_CHANGE_DELETE = 2, /* the row's key follows */
+    STORE_SLOT_CHANGE_COPY = 3,   /* the value is an Entry to merge into its copy, if there is one */
+    STORE_SLOT_CHANGE_JOBS = 4    /* the value is an Entry for store_erase_names_schedule */
+} store_slot_change;
+
+/* Starts to record the changes to the slot. The recording ends with the log entry that freezes the slot. */
+void store_slot_journal_start(store_fsm *fsm, mesh_slot slot);
+/* Call after store_slot_load. Continues the recording if a slot is being copied. */
+void store_slot_journal_resume(store_fsm *fsm);
+
+/* Call for each chat entry that another shard delivers. */
+void store_slot_journal_note_entry(store_fsm *fsm, const Mesh__Entry *entry);
+
+/* Writes the journal rows of the current log entry. Call it after the last write to a slot's rows. */
+void store_slot_journal_settle(store_fsm *fsm);
+
+typedef struct store_slot_journal_part {
+    size_t rows;    /* number of journal rows */
+    store_key upto; /* key of the last one; empty if there is none */
+    bool last;      /* the journal ends here */
+} store_slot_journal_part;
+
+/* Appends the changes that the journal lists above the key `after` to a part that already has `used` bytes, up to
+ * STORE_SLOT_PART. Describes the journal rows that they cover in *part, which must have no rows yet. Errors:
+ * MESH_CORRUPT. */
+MESH_MUST mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after,
+                                           size_t used, mesh_buf *changes, store_slot_journal_part *part);
+
+/* Takes the first change from *rest. Errors: MESH_AGAIN at the end; MESH_MALFORMED. */
+MESH_MUST mesh_err store_slot_journal_next_change(mesh_slice *rest, store_slot_change *change, mesh_slice *key,
+                                                  mesh_slice *value);
+
+/* Returns true if the part's changes are well formed and touch only rows of its slot. */
+bool store_slot_journal_is_valid(const Mesh__SlotRows *part);
+
+#endif
