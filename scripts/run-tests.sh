@@ -33,7 +33,7 @@ node_dirs=(live push http web client)
 slow_node_files=(web/page live/presence client/tabs web/navigation live/library web/people live/websocket_invalid web/panel
     live/versions web/presence live/websocket_blocked web/web http/webhooks web/login live/push web/push live/bad_disk
     web/degraded_browser http/media web/edits live/poll_any_edge web/onboarding live/library_shard_down web/avatars
-    web/screenshots web/reading_position web/local_notifications web/name_lookup web/files web/devices web/mobile web/long_chat)
+    web/text web/screenshots web/reading_position web/local_notifications web/name_lookup web/files web/devices web/mobile web/long_chat)
 cores=(edge_codec edge_core edge_http edge_delivery edge_request edge_response edge_request_invalid edge_jwt mesh_base
     mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc client_partial client_session)
 export FILE_SECONDS=${FILE_SECONDS:-480}

@@ -14,6 +14,7 @@ import { searchEmoji, withTone } from './emoji_search.js';
 const COLUMNS = 8; // as in text.css
 const RECENT_MAX = 2 * COLUMNS;
 const FOUND_MAX = 12 * COLUMNS;
+const COMMON_VERSION = 13.1; // supported browsers run on systems that have these emoji
 const HANDS = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿'];
 /** The categories by their number in the data. Number 2 holds components, such as hair styles. */
 const GROUPS = /** @type {const} */ ([
@@ -58,19 +59,23 @@ function use(entry) {
 }
 
 /**
- * Removes the emoji that are too new for the device's font. One emoji of each version is measured: a font that lacks it
- * draws a box or several parts, which differ in width from an old emoji.
+ * Removes the emoji that are too new for the device's font. Such a font draws a box or several parts, which differ in
+ * width from an old emoji, or it draws nothing.
  * @param {Emoji[]} all
  */
 function drawable(all) {
-  const canvas = document.createElement('canvas').getContext('2d');
+  const canvas = document.createElement('canvas').getContext('2d', { willReadFrequently: true });
   if (!canvas) return all;
-  canvas.font = `32px ${getComputedStyle(document.body).getPropertyValue('--emoji-font')}`;
-  const width = (/** @type {string} */ emoji) => canvas.measureText(emoji).width;
-  const samples = new Map(all.filter(({ group }) => group < 8).map(({ version, emoji }) => [version, emoji]));
-  const missing = [...samples].filter(([version, emoji]) => version > 12 && Math.abs(width(emoji) - width('😀')) > 1);
-  const limit = Math.min(...missing.map(([version]) => version));
-  return all.filter(({ version }) => version < limit);
+  const size = 16;
+  canvas.font = `${size}px ${getComputedStyle(document.body).getPropertyValue('--emoji-font')}`;
+  const { width } = canvas.measureText('😀');
+  return all.filter(({ emoji, version }) => {
+    if (version <= COMMON_VERSION) return true;
+    canvas.clearRect(0, 0, size, size);
+    canvas.fillText(emoji, 0, size);
+    const isDrawn = canvas.getImageData(0, 0, size, size).data.some(Boolean);
+    return isDrawn && Math.abs(canvas.measureText(emoji).width - width) < 1;
+  });
 }
 
 // ---- keyboard ----
