@@ -10,7 +10,8 @@ const shoot = (page, name) =>
 const newest = (page) => page.evaluate(async () => (await import('/app/model.js')).model.timeline.lines.at(-1));
 const downloads = (page) =>
   page.evaluate(() => performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname));
-const composerHas = (page, text) => until(`the composer has ${text}`, async () => (await page.inputValue('#text')) === text);
+const composerHas = (page, text) =>
+  until(`the composer has ${text}`, async () => (await page.inputValue('#text')) === text);
 
 test('plain text loads no library, and loses its surrounding blank lines', async () => {
   ({ page: ann } = await login('ann', 'Ann Lee', { viewport: { width: 1100, height: 800 } }));
@@ -25,16 +26,30 @@ test('plain text loads no library, and loses its surrounding blank lines', async
   await say(ann, '\n \nhello\n\nall\n\n');
   await bubble(bob, 'hello').waitFor();
   assert.equal((await newest(bob)).body, 'hello\n\nall');
-  assert.deepEqual((await downloads(ann)).filter((path) => /lib\/(markdown|emoji)/.test(path)), []);
+  assert.deepEqual(
+    (await downloads(ann)).filter((path) => /lib\/(markdown|emoji)/.test(path)),
+    [],
+  );
 });
 
 test('Markdown is formatted, and the stored body is unchanged', async () => {
-  const body = '**Plan** for *today*, ~~not~~ `x < 1`\n- milk\n- tea\n\n3. third\n> quoted\n```js\nif (a) b();\n```\nThanks';
+  const body =
+    '**Plan** for *today*, ~~not~~ `x < 1`\n- milk\n- tea\n\n3. third\n> quoted\n```js\nif (a) b();\n```\nThanks';
   await say(ann, body);
   for (const page of [ann, bob]) {
     await bubble(page, 'Plan').locator('strong').waitFor();
     const parts = bubble(page, 'Plan').locator('.body').locator('strong, em, s, code, li, blockquote');
-    assert.deepEqual(await parts.allTextContents(), ['Plan', 'today', 'not', 'x < 1', 'milk', 'tea', 'third', 'quoted', 'if (a) b();']);
+    assert.deepEqual(await parts.allTextContents(), [
+      'Plan',
+      'today',
+      'not',
+      'x < 1',
+      'milk',
+      'tea',
+      'third',
+      'quoted',
+      'if (a) b();',
+    ]);
   }
   assert.equal((await newest(bob)).body, body);
   await ann.locator('.chats .preview', { hasText: 'Plan for today, not x < 1' }).waitFor();
@@ -115,7 +130,11 @@ test('any emoji is a reaction, and the app shows who reacted', async () => {
 
 test('the libraries load from the offline cache after the connection is lost', async () => {
   const { page, context } = await login('cem', 'Cem', { serviceWorkers: 'allow' });
-  await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null), 60000);
+  await until(
+    'the worker controls the page',
+    () => page.evaluate(() => navigator.serviceWorker.controller !== null),
+    60000,
+  );
   await page.evaluate(async () => {
     const { client } = (await import('/app/model.js')).model;
     await client.request('chat.create', { clientMsgId: 'notes', name: 'Notes', members: ['ann'] });

@@ -57,7 +57,18 @@ test('HTML, images and text that only resembles markup stay as typed', () => {
 
 test('a link ends before punctuation, quotes and markers', () => {
   const url = 'https://example.org/plan';
-  const around = ['see #.', '请看#，明天见', '「#」を見て', '（#）。', 'he wrote “#”', '"#"', "'#'", '«#»', '(#)', '<#>'];
+  const around = [
+    'see #.',
+    '请看#，明天见',
+    '「#」を見て',
+    '（#）。',
+    'he wrote “#”',
+    '"#"',
+    "'#'",
+    '«#»',
+    '(#)',
+    '<#>',
+  ];
   for (const pattern of [...around, '#، شكرا', '**#**', '*#*', '_#_', '~~#~~', '**see #**, ok', '#👍', '#\u202egpj']) {
     const found = links(pattern.replace('#', url)).map(({ detail, children }) => [detail, ...children]);
     assert.deepEqual(found, [[url, url]], pattern);
@@ -79,7 +90,21 @@ test('a link shows its real address', () => {
 });
 
 test('the longest message parses quickly, whatever it repeats', () => {
-  for (const part of ['*a ', '_a ', '`a', '> ', '- a\n', '```a\n', 'a@', 'a.', '*', '\\*', '看a', ' _://', 'www.a.bc ']) {
+  for (const part of [
+    '*a ',
+    '_a ',
+    '`a',
+    '> ',
+    '- a\n',
+    '```a\n',
+    'a@',
+    'a.',
+    '*',
+    '\\*',
+    '看a',
+    ' _://',
+    'www.a.bc ',
+  ]) {
     const before = process.cpuUsage();
     parse(part.repeat(100000 / part.length));
     assert.ok(process.cpuUsage(before).user < 2e6, part);
@@ -91,20 +116,32 @@ test('surrounding blank lines are trimmed, and indentation is kept', () => {
 });
 
 test('mentions count after punctuation and in text without spaces', () => {
-  const names = Object.entries({ bob: 'bob', ann: 'Ann', lee: 'Ann Lee', wang: '王伟' }).map(([user, name]) => ({ user, name }));
+  const names = Object.entries({ bob: 'bob', ann: 'Ann', lee: 'Ann Lee', wang: '王伟' }).map(([user, name]) => ({
+    user,
+    name,
+  }));
   const users = (text) => [...mentionedUsers(text, names)].join();
   for (const text of ['(@bob)', '请@bob看一下', '“@Bob”', '**@bob**', '@bob.', 'و@bob', '@bob님'])
     assert.equal(users(text), 'bob', text);
   for (const text of ['a@bob.org', '@bobby', '@bob-2', '`@bob`', '```\n@bob\n```', 'https://example.org/@bob'])
     assert.equal(users(text), '', text);
   assert.equal(users('@ann/@bob @Ann Lee 请@王伟看'), 'ann,bob,lee,wang');
-  assert.deepEqual(['(@b', '请@', 'a@b', '@b c', 'https://a.org/@b'].map(begunMention), ['b', '', undefined, undefined, undefined]);
+  assert.deepEqual(['(@b', '请@', 'a@b', '@b c', 'https://a.org/@b'].map(begunMention), [
+    'b',
+    '',
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });
 
 test('emoji are found by name, description and keyword', () => {
   const all = JSON.parse(readFileSync(new URL('web/lib/emoji.json', build), 'utf8'));
   const first = (query) => searchEmoji(all, query)[0];
-  assert.deepEqual(['smile', ':tada:', 'Red heart', 'pizz'].map((query) => first(query).emoji), ['😄', '🎉', '❤️', '🍕']);
+  assert.deepEqual(
+    ['smile', ':tada:', 'Red heart', 'pizz'].map((query) => first(query).emoji),
+    ['😄', '🎉', '❤️', '🍕'],
+  );
   assert.equal(withTone(first('+1'), 3), '👍🏽');
   assert.equal(withTone(first('tada'), 3), '🎉');
   assert.deepEqual(searchEmoji(all, 'zzzzzz'), []);

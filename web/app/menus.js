@@ -95,7 +95,9 @@ function forward(message, at) {
   openMenu(
     { at, title: t.forwardTo },
     client.chats
-      .filter((to) => to.last && (to.kind === 'direct' || to.role !== 'none') && (!to.channel || isPermitted(to, 'post')))
+      .filter(
+        (to) => to.last && (to.kind === 'direct' || to.role !== 'none') && (!to.channel || isPermitted(to, 'post')),
+      )
       .map((to) => ({ label: model.fullTitleOf(to), run: () => ask(to) })),
   );
 }
@@ -163,7 +165,8 @@ async function showThread({ chat, seq, thread }, at) {
  * Returns the row of quick reactions.
  * @param {Message} message
  */
-const reactionItems = (message) => Object.entries(t.reactionNames).map(([label, words]) => ({
+const reactionItems = (message) =>
+  Object.entries(t.reactionNames).map(([label, words]) => ({
     label,
     words,
     isOn: hasReacted(message, label),
@@ -174,7 +177,8 @@ const reactionItems = (message) => Object.entries(t.reactionNames).map(([label, 
  * @param {Element} at
  * @param {Message} message
  */
-export const openReactionMenu = (at, message) => openMenu({ at }, [], [...reactionItems(message), moreReactionsItem(message, at)]);
+export const openReactionMenu = (at, message) =>
+  openMenu({ at }, [], [...reactionItems(message), moreReactionsItem(message, at)]);
 
 /** @param {Chat} chat */
 export const canReact = (chat) => chat.kind === 'direct' || chat.role !== 'none';

@@ -81,5 +81,6 @@ const insertEmoji = (e) =>
     replaceInComposer(0, emoji);
   });
 
-export const emojiButton = () => html`<button id="emoji" class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
+export const emojiButton =
+  () => html`<button id="emoji" class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
   aria-haspopup="dialog" @click=${insertEmoji}>${icon('smile')}</button>`;

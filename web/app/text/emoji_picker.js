@@ -253,7 +253,12 @@ export function createEmojiLibrary(data) {
           const { shortcodes = [], annotation } = entry;
           const name = shortcodes.find((code) => code.startsWith(typed)) ?? shortcodes[0];
           const emoji = withTone(entry, tone);
-          return { label: name ? `:${name}:` : annotation, text: `${emoji} `, picture: emoji, onTake: () => use(entry) };
+          return {
+            label: name ? `:${name}:` : annotation,
+            text: `${emoji} `,
+            picture: emoji,
+            onTake: () => use(entry),
+          };
         });
     },
   };

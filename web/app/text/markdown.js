@@ -32,7 +32,8 @@ function configureBlocks(md) {
   ruler.before(
     'paragraph',
     'unmarked_line',
-    (state, line, _end, silent) => silent && (state.parentType === 'blockquote' || state.sCount[line] < state.blkIndent),
+    (state, line, _end, silent) =>
+      silent && (state.parentType === 'blockquote' || state.sCount[line] < state.blkIndent),
     { alt },
   );
 }

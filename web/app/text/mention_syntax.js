@@ -9,7 +9,8 @@ export const EVERYBODY = 'all';
 const ADDRESS_END = /[\p{Script=Latin}\d_@]$/u;
 const NAME_GOES_ON = /^(?:[\p{L}\p{M}\p{N}_]|[.-][a-z\d])/iu;
 // In these scripts, the next word or a particle follows a name without a space.
-const UNSPACED = /^[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]/u;
+const UNSPACED =
+  /^[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]/u;
 const CODE_OR_URL = /```[\s\S]*?```|`[^`\n]+`|(?:https?:\/\/|\bwww\.)[!-~]+/gi;
 
 /**

@@ -78,7 +78,10 @@ export const activeSuggestionId = () => (offered.length > 0 ? `name-${chosen}` :
  * @param {Suggestion} one
  * @param {number} i
  */
-const option = (one, i) => html`<div role="option" id="name-${i}" aria-selected=${i === chosen} @click=${() => take(one)}><div
+const option = (
+  one,
+  i,
+) => html`<div role="option" id="name-${i}" aria-selected=${i === chosen} @click=${() => take(one)}><div
   class="suggested" aria-hidden="true">${one.picture}</div><bdi>${one.label}</bdi></div>`;
 
 const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // keep the focus in the composer
