@@ -450,7 +450,7 @@ export default {
   notifyHere: 'Notifications on this device',
   notAllowed: 'Notifications are blocked for this site. Allow them in your browser settings.',
   cannotNotify: 'This browser can’t show notifications for this site.',
-  offerNotifications: 'Get notified when a new message arrives?',
+  offerNotifications: 'Get notified about new messages?',
   turnOn: 'Turn on',
   notNow: 'No thanks',
   previews: 'Message previews',
