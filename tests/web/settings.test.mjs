@@ -131,6 +131,8 @@ test('the settings and the look', async (t) => {
     await page.fill('#my-name', '<b>Ann</b>');
     await page.keyboard.press('Enter');
     await screen.getByText('Saved.').waitFor();
+    await call(page, 'pinChat', chat); // updates the chat, whose last message has the old name
+    await page.locator('.chats .icon-pin').waitFor();
     assert.equal(await page.textContent('#me'), '<b>Ann</b>');
     await page.click('#settings-privacy');
     await page.click('[name=lastSeen][value=contacts]');

@@ -177,14 +177,18 @@ export class Model {
   }
   /** @param {Message} message */
   #learnNames({ sender, senderName, users = [], userNames = [], quote, forwarded }) {
-    this.names.learn(sender, senderName);
-    for (const [i, user] of users.entries()) this.names.learn(user, userNames[i]);
-    for (const other of [quote, forwarded]) this.names.learn(other?.sender, other?.senderName);
+    // A message carries the names of its time, which must not undo the user's own rename.
+    const learn = (user = '', name = '') =>
+      (user === this.me && this.names.isKnown(user)) || this.names.learn(user, name);
+    learn(sender, senderName);
+    for (const [i, user] of users.entries()) learn(user, userNames[i]);
+    for (const other of [quote, forwarded]) learn(other?.sender, other?.senderName);
   }
 
   /** @param {Message} message */
   #onMessage(message) {
     this.#learnNames(message);
+    if (this.client.connection.live) this.names.learn(message.sender, message.senderName);
     this.#updateRoles(message);
     if (message.chat === this.openId) {
       this.timeline.add(message, this.isFollowed);
