@@ -200,20 +200,32 @@ export function openMessageMenu(at, seq, how = {}) {
   openMenu(
     { at, ...how },
     [
-      canReply(chat) && { label: t.reply, run: () => reply(chat, message) },
-      { label: t.copyText, run: () => copy(message.body) },
-      { label: t.copyAddress, run: () => copyLink(chat.id, seq) },
-      isMine && !message.forwarded && isPermitted(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
+      canReply(chat) && { label: t.reply, icon: 'reply', run: () => reply(chat, message) },
+      { label: t.copyText, icon: 'copy', run: () => copy(message.body) },
+      { label: t.copyAddress, icon: 'link', run: () => copyLink(chat.id, seq) },
+      isMine &&
+        !message.forwarded &&
+        isPermitted(chat, 'post') && { label: t.edit, icon: 'pencil', run: () => edit(chat, message) },
       isPermitted(chat, 'pin') && {
         label: isPinned ? t.unpin : t.pin,
+        icon: isPinned ? 'pin-off' : 'pin',
         run: () => client.pin(chat.id, seq, !isPinned).catch(showError),
       },
-      { label: t.forward, run: () => forward(message, at) },
-      hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(showError) },
-      isMine && !chat.channel && { label: t.whoHasRead, run: () => showReaders(message, at).catch(showError) },
-      hasReactors(message) && { label: t.whoReacted, run: () => showReactors(message, at) },
-      !isMine && { label: t.report, run: () => report(message, at) },
-      canDelete && { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
+      { label: t.forward, icon: 'forward', run: () => forward(message, at) },
+      hasThread(message) && {
+        label: t.allReplies,
+        icon: 'messages-square',
+        run: () => showThread(message, at).catch(showError),
+      },
+      isMine &&
+        !chat.channel && {
+          label: t.whoHasRead,
+          icon: 'check-check',
+          run: () => showReaders(message, at).catch(showError),
+        },
+      hasReactors(message) && { label: t.whoReacted, icon: 'smile', run: () => showReactors(message, at) },
+      !isMine && { label: t.report, icon: 'flag', run: () => report(message, at) },
+      canDelete && { label: t.delete, icon: 'trash', run: () => remove(chat, message, at), isDanger: true },
     ],
     canReact(chat) ? [...reactionItems(message), moreReactionsItem(message, at)] : [],
   );
@@ -232,10 +244,10 @@ function markUnread({ id }) {
 export function muteItems({ id, mutedUntilMs }) {
   const mute = (/** @type {number} */ ms) => () =>
     model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch(showError);
-  if (mutedUntilMs > Date.now()) return [{ label: t.unmute, run: mute(0) }];
+  if (mutedUntilMs > Date.now()) return [{ label: t.unmute, icon: 'bell', run: mute(0) }];
   return [
-    { label: t.mute8, run: mute(8 * HOUR_MS) },
-    { label: t.mute, run: mute(FOR_EVER_MS) },
+    { label: t.mute8, icon: 'clock', run: mute(8 * HOUR_MS) },
+    { label: t.mute, icon: 'bell-off', run: mute(FOR_EVER_MS) },
   ];
 }
 
@@ -251,15 +263,25 @@ export function openChatMenu(chat, at, how = {}) {
     if (model.openId !== id) openChat(id);
     openSearch(true);
   };
-  if (chat.channel && chat.role === 'none') return openMenu({ at, ...how }, [{ label: t.search, run: search }]);
+  if (chat.channel && chat.role === 'none')
+    return openMenu({ at, ...how }, [{ label: t.search, icon: 'search', run: search }]);
   openMenu({ at, ...how }, [
-    { label: t.search, run: search },
-    { label: t.copyAddress, run: () => copyLink(id) },
-    { label: t.markUnread, run: () => markUnread(chat) },
-    { label: pinned ? t.unpin : t.pin, run: () => client.pinChat(id, !pinned).catch(showError) },
+    { label: t.search, icon: 'search', run: search },
+    { label: t.copyAddress, icon: 'link', run: () => copyLink(id) },
+    { label: t.markUnread, icon: 'message-square-dot', run: () => markUnread(chat) },
+    {
+      label: pinned ? t.unpin : t.pin,
+      icon: pinned ? 'pin-off' : 'pin',
+      run: () => client.pinChat(id, !pinned).catch(showError),
+    },
     ...muteItems(chat),
-    chat.kind === 'direct' && canSetRetention(chat) && { label: t.keepAsk, run: () => openRetentionMenu(chat, at) },
-    { label: archived ? t.unarchive : t.archive, run: () => client.archiveChat(id, !archived).catch(showError) },
+    chat.kind === 'direct' &&
+      canSetRetention(chat) && { label: t.keepAsk, icon: 'timer', run: () => openRetentionMenu(chat, at) },
+    {
+      label: archived ? t.unarchive : t.archive,
+      icon: 'archive',
+      run: () => client.archiveChat(id, !archived).catch(showError),
+    },
     ...peopleItems(chat, at),
   ]);
 }

@@ -54,7 +54,7 @@ export function postingRestriction(chat) {
   if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
     return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
   if (chat.channel && chat.role === 'none') return joinBar(chat);
-  if (chat.kind === 'group' && chat.role === 'none') 
+  if (chat.kind === 'group' && chat.role === 'none')
     return { words: t.notInGroup, actions: { [t.deleteChat]: async () => confirmDeleteChat(chat) } };
   if (!isPermitted(chat, 'post'))
     return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
@@ -88,7 +88,9 @@ function blockItem(user) {
   const isOn = model.client.me.blocked.includes(user);
   return {
     label: isOn ? t.unblock : t.blockName(nameOf(user)),
-    run: () => isOn ? model.client.block(user, false).catch(showError) : confirmBlock(user, () => model.client.block(user)),
+    icon: 'ban',
+    run: () =>
+      isOn ? model.client.block(user, false).catch(showError) : confirmBlock(user, () => model.client.block(user)),
     isDanger: !isOn,
   };
 }
@@ -116,10 +118,10 @@ function askContactName(user, at) {
 function contactItems(user, at) {
   const { client } = model;
   if (!Object.hasOwn(client.me.contacts, user))
-    return [{ label: t.addContact, run: () => client.addContact(user).catch(showError) }];
+    return [{ label: t.addContact, icon: 'user-plus', run: () => client.addContact(user).catch(showError) }];
   return [
-    { label: t.callThem, run: () => askContactName(user, at) },
-    { label: t.removeContact, run: () => client.removeContact(user).catch(showError) },
+    { label: t.callThem, icon: 'pencil', run: () => askContactName(user, at) },
+    { label: t.removeContact, icon: 'user-minus', run: () => client.removeContact(user).catch(showError) },
   ];
 }
 
@@ -133,20 +135,22 @@ export function openMember(chat, user, at) {
   const role = model.members.get(chat.id)?.get(user) ?? (chat.channel ? 'member' : undefined); // may not be loaded
   const make = (/** @type {Role} */ to) => () => client.setRole(chat.id, user, to).catch(showError);
   const isOwner = chat.role === 'owner';
-  const transfer = () => openConfirm({ title: t.ownerInstead(nameOf(user)), action: t.makeOwner, isDanger: true }, make('owner'));
+  const transfer = () =>
+    openConfirm({ title: t.ownerInstead(nameOf(user)), action: t.makeOwner, isDanger: true }, make('owner'));
   const remove = () =>
     openConfirm({ title: t.removeAsk(nameOf(user), model.titleOf(chat)), action: t.removeNow, isDanger: true }, () =>
       client.removeMembers(chat.id, [user]).then(() => forgetMember(chat.id, user), showError),
     );
   openMenu({ at, title: [nameOf(user), presenceText(model.presenceOf(user))].filter(Boolean).join(', ') }, [
-    { label: t.writeToThem, run: () => messageUser(user) },
+    { label: t.writeToThem, icon: 'message-square', run: () => messageUser(user) },
     ...contactItems(user, at),
-    isOwner && role === 'member' && { label: t.makeAdmin, run: make('admin') },
-    isOwner && role === 'admin' && { label: t.makeMember, run: make('member') },
-    isOwner && { label: t.makeOwnerAsk, run: transfer },
+    isOwner && role === 'member' && { label: t.makeAdmin, icon: 'shield', run: make('admin') },
+    isOwner && role === 'admin' && { label: t.makeMember, icon: 'shield-off', run: make('member') },
+    isOwner && { label: t.makeOwnerAsk, icon: 'crown', run: transfer },
     isAdminOrOwner(chat) &&
       role !== 'owner' && {
         label: chat.channel ? t.removeSubscriber : t.removeMember,
+        icon: 'user-x',
         run: remove,
         isDanger: true,
       },
@@ -180,13 +184,14 @@ export function confirmLeave(chat) {
  * @param {Element} at
  */
 export function peopleItems(chat, at) {
-  const leaves = { label: t.leaveAsk, run: () => confirmLeave(chat), isDanger: true };
+  const leaves = { label: t.leaveAsk, icon: 'log-out', run: () => confirmLeave(chat), isDanger: true };
   if (chat.kind === 'direct')
     return chat.peer === model.me ? [] : [...contactItems(chat.peer, at), blockItem(chat.peer), leaves];
-  if (chat.role === 'none') return [{ label: t.deleteChat, run: () => confirmDeleteChat(chat), isDanger: true }];
+  if (chat.role === 'none')
+    return [{ label: t.deleteChat, icon: 'trash', run: () => confirmDeleteChat(chat), isDanger: true }];
   const about = () => {
     if (model.openId !== chat.id) openChat(chat.id);
     openPanel('group');
   };
-  return [{ label: chat.channel ? t.aboutChannel : t.aboutGroup, run: about }, leaves];
+  return [{ label: chat.channel ? t.aboutChannel : t.aboutGroup, icon: 'info', run: about }, leaves];
 }

@@ -1,5 +1,6 @@
 // The shared popup for menus and prompts. It appears next to its anchor, or as a bottom sheet on a phone. It is a modal
 // <dialog>, which traps the focus, closes on Escape and then restores the focus.
+import { icon } from './icons.js';
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
 import { $, limitTo, presenceDot, matchesQuery } from './text.js';
@@ -74,9 +75,10 @@ const button = ({
   words,
   user,
   symbol,
+  icon: picture,
 }) => html`<button type="button" class=${isDanger ? 'danger' : ''}
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
-  data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? presenceDot(model.presenceOf(user)?.state) : ''}${symbol ?? label}</button>`;
+  data-user=${user ?? nothing} @click=${closeAnd(run)}>${picture ? icon(picture) : nothing}${user ? presenceDot(model.presenceOf(user)?.state) : ''}${symbol ?? label}</button>`;
 
 /**
  * Renders the search box of a long menu. Enter activates the first match.

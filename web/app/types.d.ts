@@ -102,6 +102,8 @@ export interface MenuItem {
   words?: string;
   /** Shown in place of the label, in the row of short items. */
   symbol?: unknown;
+  /** The name of an icon, shown before the label. */
+  icon?: string;
   /** Adds this user's presence dot. */
   user?: string;
 }

@@ -133,9 +133,10 @@ export function banItems({ id }, user, button) {
     }));
   const andDelete = { label: t.banAndDelete, run: ban({ deleteMessages: true }), isDanger: true };
   return [
-    { label: t.muteAsk, run: () => openMenu({ at: button, title: t.muteFor(name) }, periods(true)) },
+    { label: t.muteAsk, icon: 'bell-off', run: () => openMenu({ at: button, title: t.muteFor(name) }, periods(true)) },
     {
       label: t.banAsk,
+      icon: 'ban',
       run: () => openMenu({ at: button, title: t.banFor(name) }, [...periods(false), andDelete]),
       isDanger: true,
     },

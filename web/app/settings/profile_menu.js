@@ -96,10 +96,10 @@ export function leave(at, how = logOut) {
 /** @param {Element} at */
 const openProfileMenu = (at) =>
   openMenu({ at }, [
-    { label: t.yourStatusAsk, run: () => openStatus(at) },
-    { label: t.contacts, run: () => openContacts(at) },
-    { label: t.readAll, run: () => model.client.readAll().catch(showError) },
-    { label: t.logOut, run: () => leave(at) },
+    { label: t.yourStatusAsk, icon: 'smile', run: () => openStatus(at) },
+    { label: t.contacts, icon: 'users', run: () => openContacts(at) },
+    { label: t.readAll, icon: 'check-check', run: () => model.client.readAll().catch(showError) },
+    { label: t.logOut, icon: 'log-out', run: () => leave(at) },
   ]);
 
 /** Renders the sidebar header. */
