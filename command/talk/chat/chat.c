@@ -47,6 +47,7 @@ void talk_chat_destroy(talk_chat **chat_p)
     mesh_table_destroy(&chat->rooms);
     mesh_table_destroy(&chat->own);
     talk_presence_fini(chat);
+    talk_files_end(chat);
     free(chat->status);
     while (chat->pending) {
         talk_pending *next = chat->pending->next;
@@ -402,13 +403,8 @@ static bool opens(const talk_pending *ask)
            (ask->kind == TALK_PENDING_OPEN && ask->text[0]);
 }
 
-static void on_answer(void *arg, uint64_t id, const Client__Event *event)
+static void show_answer(talk_chat *chat, const talk_pending *ask, const Client__Event *event)
 {
-    talk_chat *chat = arg;
-    talk_pending *ask = take_ask(chat, id);
-    if (!ask) {
-        return;
-    }
     switch ((int)event->body_case) {
     case CLIENT__EVENT__BODY_ERROR: {
         if (ask->kind == TALK_PENDING_REFRESH) {
@@ -473,6 +469,22 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         talk_moderation_show(chat, event);
         break;
     }
+}
+
+static void on_answer(void *arg, uint64_t id, const Client__Event *event)
+{
+    talk_chat *chat = arg;
+    talk_pending *ask = take_ask(chat, id);
+    if (!ask) {
+        return;
+    }
+    if (ask->kind == TALK_PENDING_FILE) {
+        talk_files_on_answer(chat, event);
+    } else if (ask->kind == TALK_PENDING_USER) {
+        talk_users_on_answer(chat, ask->text, event);
+    } else {
+        show_answer(chat, ask, event);
+    }
     free(ask->text);
     free(ask);
 }
@@ -501,7 +513,7 @@ const client_handler *talk_chat_handler(void)
  * requests that change which chat is open. */
 static bool blocks_input(const talk_chat *chat, const talk_pending *ask, bool command)
 {
-    if (ask->kind == TALK_PENDING_REFRESH) {
+    if (ask->kind == TALK_PENDING_REFRESH || ask->kind == TALK_PENDING_USER) {
         return false;
     }
     if (ask->kind == TALK_PENDING_SEND) {
@@ -515,7 +527,7 @@ static bool blocks_input(const talk_chat *chat, const talk_pending *ask, bool co
 static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 {
     static const char open[] = "/open ", quit[] = "/quit";
-    bool free = chat->conf.tty && chat->greeted && chat->listed_once;
+    bool free = chat->conf.tty && chat->greeted && chat->listed_once && !chat->files;
     for (const talk_pending *ask = chat->pending; ask; ask = ask->next) {
         free = free && !opens(ask);
     }
@@ -525,9 +537,10 @@ static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line)
 {
-    bool busy = !chat->greeted || !chat->listed_once;
+    bool command = line.size > 0 && line.data[0] == '/';
+    bool busy = !chat->greeted || !chat->listed_once || (chat->files && (command || !chat->conf.tty));
     for (const talk_pending *ask = chat->pending; ask && !busy; ask = ask->next) {
-        busy = blocks_input(chat, ask, line.size > 0 && line.data[0] == '/');
+        busy = blocks_input(chat, ask, command);
     }
     return busy && !bypasses_wait(chat, line);
 }

@@ -8,6 +8,16 @@
 
 typedef struct talk_chat talk_chat;
 
+typedef struct talk_file_job { /* one upload or download */
+    bool upload;
+    const char *url;  /* signed URL; relative to the server if it starts with / */
+    const char *path; /* the file to upload, or the directory for the download */
+    const char *name; /* file name, without a directory */
+    const char *content_type;
+    uint64_t size;
+    bool write_once; /* see Link.write_once */
+} talk_file_job;
+
 typedef struct talk_chat_conf {
     bool tty;                                   /* interactive mode: input is already echoed on the screen */
     void (*print)(void *arg, const char *text); /* prints complete lines */
@@ -15,6 +25,10 @@ typedef struct talk_chat_conf {
     void (*stored)(void *arg, client_cursor cursor);
     /* Called with the attempt number of the next `hello` frame, so that the caller can save it. May be NULL. */
     void (*hello)(void *arg, uint64_t attempt);
+    /* Gets the size of a file for /send. Returns NULL, or the reason why the file cannot be sent. */
+    const char *(*measure)(const char *path, uint64_t *size);
+    /* Starts a transfer. The callee must call talk_chat_transferred later. The job is borrowed. */
+    void (*transfer)(void *arg, const talk_file_job *job);
     void *arg;
 } talk_chat_conf;
 
@@ -31,6 +45,8 @@ bool talk_chat_line(talk_chat *chat, const char *line);
 /* Returns true if `line`, the next input line with its newline, must not be processed yet. A line waits for pending
  * requests that it may depend on, such as one that creates a chat or changes a name. */
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);
+/* Reports the end of a transfer. `path` is the local file, and `error` is NULL on success. */
+void talk_chat_transferred(talk_chat *chat, const char *path, const char *error);
 /* Marks the user as active; call it after each key press. After TALK_CHAT_AWAY_MS without a key press, the user counts
  * as away and incoming messages are not marked as read. */
 void talk_chat_set_active(talk_chat *chat, mesh_ms now);

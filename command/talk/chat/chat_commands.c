@@ -239,6 +239,7 @@ static bool do_open(talk_chat *chat, char *rest)
         talk_chat_set_open(chat, "");
         snprintf(chat->open_peer, sizeof chat->open_peer, "%s", rest + 1);
         talk_presence_watch(chat);
+        talk_users_check(chat, (char *[]){ chat->open_peer }, 1);
         talk_chat_print(chat, "-- %s --", rest);
     } else if (mesh_id_valid(rest)) {
         /* The chat list does not contain this ID, but the chat may still exist. Request its history, and open the
@@ -327,6 +328,8 @@ static const struct {
     { "who", do_who, "/who                   list the members of the open chat", false },
     { "help", do_help, "/help [COMMAND]        show help; //text sends text that starts with /", false },
     { "quit", do_quit, "/quit                  exit", false },
+    { "send", talk_chat_do_send, "/send FILE             send a file", true },
+    { "save", talk_chat_do_save, "/save [#N] [DIR]       save the files of message N (default: the last one with a file)", true },
     { "add", talk_chat_do_add, "/add @u ...            add users to the open group", true },
     { "remove", talk_chat_do_remove, "/remove @u ...         remove users from the open group", true },
     { "leave", talk_chat_do_leave, "/leave                 leave the open chat", true },

@@ -44,6 +44,7 @@ static bool create_chat(talk_chat *chat, char *rest, bool channel)
         talk_chat_fail(chat, "usage: /%s NAME @user @user ...", channel ? "channel" : "new");
     } else if (talk_chat_users_valid(chat, users, n)) {
         char msg_id[33];
+        talk_users_check(chat, users, n);
         client_session_msg_id(chat->session, msg_id);
         Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
         create.client_msg_id = msg_id;
@@ -86,6 +87,7 @@ bool talk_chat_do_add(talk_chat *chat, char *rest)
     Client__ChatAdd add = CLIENT__CHAT_ADD__INIT;
     add.n_members = parse_members(chat, rest, users, "/add");
     if (add.n_members > 0) {
+        talk_users_check(chat, users, add.n_members);
         client_session_msg_id(chat->session, msg_id);
         add.chat = chat->open;
         add.client_msg_id = msg_id;

@@ -6,9 +6,7 @@
 #include "command/talk/chat/chat_priv.h"
 #include "mesh/num.h"
 
-/* Consumes a leading message number `#N` from *rest and returns N. Returns `last` if *rest has no such number. Returns
- * 0 after printing an error if no message is selected. */
-static uint64_t take_number(talk_chat *chat, char **rest, uint64_t last)
+uint64_t talk_chat_take_number(talk_chat *chat, char **rest, uint64_t last)
 {
     uint64_t seq = last;
     if ((*rest)[0] == '#') {
@@ -62,7 +60,7 @@ void talk_chat_mentions(const char *text, talk_mentions *out)
 bool talk_chat_do_reply(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
-    uint64_t seq = room ? take_number(chat, &rest, last_of_others(room)) : 0;
+    uint64_t seq = room ? talk_chat_take_number(chat, &rest, last_of_others(room)) : 0;
     if (seq > 0 && rest[0]) {
         talk_chat_send(chat, rest, seq);
     } else if (seq > 0) {
@@ -75,7 +73,7 @@ bool talk_chat_do_edit(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
     Client__MessageEdit edit = CLIENT__MESSAGE_EDIT__INIT;
-    edit.seq = room ? take_number(chat, &rest, room->last_own) : 0;
+    edit.seq = room ? talk_chat_take_number(chat, &rest, room->last_own) : 0;
     if (edit.seq > 0 && rest[0]) {
         char msg_id[33];
         talk_mentions mentions;
@@ -99,7 +97,7 @@ bool talk_chat_do_edit(talk_chat *chat, char *rest)
 bool talk_chat_do_delete(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
-    uint64_t seq = room ? take_number(chat, &rest, room->last_own) : 0;
+    uint64_t seq = room ? talk_chat_take_number(chat, &rest, room->last_own) : 0;
     bool for_me = strcmp(rest, "me") == 0;
     uint64_t id;
     if (seq > 0 && (for_me || !rest[0])) {
@@ -114,7 +112,7 @@ bool talk_chat_do_delete(talk_chat *chat, char *rest)
 bool talk_chat_do_react(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
-    uint64_t seq = room ? take_number(chat, &rest, last_of_others(room)) : 0;
+    uint64_t seq = room ? talk_chat_take_number(chat, &rest, last_of_others(room)) : 0;
     bool off = rest[0] == '-';
     uint64_t id;
     if (seq > 0 && rest[off]) {
@@ -129,7 +127,7 @@ bool talk_chat_do_react(talk_chat *chat, char *rest)
 bool talk_chat_do_pin(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
-    uint64_t seq = room ? take_number(chat, &rest, mesh_max(room->last_own, room->last_other)) : 0;
+    uint64_t seq = room ? talk_chat_take_number(chat, &rest, mesh_max(room->last_own, room->last_other)) : 0;
     bool off = strcmp(rest, "off") == 0;
     uint64_t id;
     if (seq > 0 && (off || !rest[0])) {
@@ -144,7 +142,7 @@ bool talk_chat_do_pin(talk_chat *chat, char *rest)
 bool talk_chat_do_forward(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
-    uint64_t seq = room ? take_number(chat, &rest, mesh_max(room->last_own, room->last_other)) : 0;
+    uint64_t seq = room ? talk_chat_take_number(chat, &rest, mesh_max(room->last_own, room->last_other)) : 0;
     if (seq == 0) {
         return true;
     }
@@ -175,7 +173,7 @@ bool talk_chat_do_report(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
     Client__Report report = CLIENT__REPORT__INIT;
-    report.seq = room ? take_number(chat, &rest, room->last_other) : 0;
+    report.seq = room ? talk_chat_take_number(chat, &rest, room->last_other) : 0;
     if (report.seq > 0) {
         report.chat = room->id;
         report.reason = rest;
@@ -191,7 +189,7 @@ bool talk_chat_do_seen(talk_chat *chat, char *rest)
 {
     talk_room *room = open_room(chat);
     Client__Who who = CLIENT__WHO__INIT;
-    who.seq = room ? take_number(chat, &rest, room->last_own) : 0;
+    who.seq = room ? talk_chat_take_number(chat, &rest, room->last_own) : 0;
     if (who.seq > 0) {
         who.chat = room->id;
         Client__Request r = CLIENT__REQUEST__INIT;

@@ -37,6 +37,7 @@ typedef struct talk_room { /* local state of one chat */
     uint64_t to_read;
     uint64_t read;                 /* seq of the last read receipt sent */
     uint64_t last_own, last_other; /* seqs of this user's last message and of the last one from others */
+    uint64_t last_file; /* seq of the last message with a file */
     Client__ChatState own;         /* the user's own state in the chat, without its strings */
 } talk_room;
 
@@ -76,6 +77,8 @@ typedef enum talk_pending_kind {
     TALK_PENDING_PEEK,
     TALK_PENDING_INVITES,
     TALK_PENDING_BANS,
+    TALK_PENDING_FILE, /* a step of /send or /save */
+    TALK_PENDING_USER, /* background check that a user exists */
     TALK_PENDING_CONFIRM /* on success, print the request's text as a confirmation */
 } talk_pending_kind;
 
@@ -87,6 +90,8 @@ typedef struct talk_pending { /* a pending request */
     char msg_id[33];
     char peer[MESH_USER_ID_MAX + 1];
 } talk_pending;
+
+typedef struct talk_files talk_files;
 
 struct talk_chat {
     talk_chat_conf conf;
@@ -131,6 +136,7 @@ struct talk_chat {
     mesh_table *rooms;                    /* chat ID -> talk_room */
     mesh_table *own;                      /* client_msg_ids of sent messages whose inbox entry has not arrived */
     talk_pending *pending;
+    talk_files *files; /* the /send or /save in progress, or NULL */
     char listed[TALK_CHAT_LISTED][MESH_ID_MAX + 1]; /* chat IDs in the order of the last list */
     size_t n_listed;
     size_t n_unavailable; /* number of unavailable chats in the last list */
@@ -165,6 +171,9 @@ void talk_chat_note(const talk_chat *chat, talk_room *room, const Client__Messag
 bool talk_chat_is_change(const Client__Message *m);
 
 /* chat_message.c. In all command handlers, `rest` is the input after the command name. */
+/* Consumes a leading message number `#N` from *rest and returns N. Returns `last` if *rest has no such number. Returns
+ * 0 after printing an error if no message is selected. */
+uint64_t talk_chat_take_number(talk_chat *chat, char **rest, uint64_t last);
 bool talk_chat_do_reply(talk_chat *chat, char *rest);
 bool talk_chat_do_edit(talk_chat *chat, char *rest);
 bool talk_chat_do_delete(talk_chat *chat, char *rest);
@@ -175,6 +184,16 @@ bool talk_chat_do_report(talk_chat *chat, char *rest);
 bool talk_chat_do_seen(talk_chat *chat, char *rest);
 void talk_chat_show_seen(talk_chat *chat, const Client__WhoList *list);
 void talk_chat_mentions(const char *text, talk_mentions *out);
+
+/* chat_files.c */
+bool talk_chat_do_send(talk_chat *chat, char *rest);
+bool talk_chat_do_save(talk_chat *chat, char *rest);
+void talk_files_on_answer(talk_chat *chat, const Client__Event *event);
+void talk_files_end(talk_chat *chat); /* frees chat->files */
+
+/* chat_users.c */
+void talk_users_check(talk_chat *chat, char **users, size_t n); /* prints a warning later for each unknown user */
+void talk_users_on_answer(talk_chat *chat, const char *user, const Client__Event *event);
 
 /* chat_unread.c */
 /* unread messages, as defined in docs/reference/derived-state.md */

@@ -243,6 +243,7 @@ void talk_chat_note(const talk_chat *chat, talk_room *room, const Client__Messag
     if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !m->deleted) {
         uint64_t *last = strcmp(m->sender, chat->user) == 0 ? &room->last_own : &room->last_other;
         *last = mesh_max(*last, m->seq);
+        room->last_file = mesh_max(room->last_file, m->n_attachments > 0 ? m->seq : 0);
     }
 }
 

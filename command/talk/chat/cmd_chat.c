@@ -12,6 +12,7 @@
 #include "command/talk/chat/chat.h"
 #include "command/talk/chat/identity.h"
 #include "command/talk/chat/json_mode.h"
+#include "command/talk/chat/transfer.h"
 #include "command/talk/term/draw.h"
 #include "command/talk/term/line_editor.h"
 #include "mesh/alloc.h"
@@ -35,6 +36,8 @@ typedef struct shell {
     talk_chat *chat;     /* set in text mode */
     talk_json_mode *bot; /* set with --json */
     client_session *session;
+    const client_url *url;
+    talk_transfer *transfer; /* the running upload or download, or NULL */
     mesh_buf in;
     bool watched; /* stdin can be polled: it is a terminal or a pipe, not a file */
     bool watching;
@@ -95,6 +98,12 @@ static void complete(void *arg, const char *text, mesh_buf *out, mesh_buf *choic
 {
     const shell *sh = arg;
     talk_chat_complete(sh->chat, text, out, choices);
+}
+
+static void transfer(void *arg, const talk_file_job *job)
+{
+    shell *sh = arg;
+    sh->transfer = talk_transfer_start(mesh_loop_uv(sh->loop), sh->url, job);
 }
 
 static void save_state(shell *sh)
@@ -172,7 +181,7 @@ static void end_input(shell *sh)
         }
         sh->ended = true;
         sh->end_at = mesh_clock_now().mono + sh->linger;
-        if (sh->edit && client_session_waiting(sh->session) > 0) {
+        if (sh->edit && (sh->transfer || client_session_waiting(sh->session) > 0)) {
             print(sh, "(waiting for the server to acknowledge pending requests; press Ctrl+C to exit now)\n");
         }
     }
@@ -340,6 +349,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (!sh->session) {
         return MESH_NEVER; /* There is nothing to do during startup and shutdown. */
     }
+    talk_transfer_poll(&sh->transfer, sh->chat);
     bool room = client_session_waiting(sh->session) < WAITING_MAX && !sh->eof && sh->in.size < line_max(sh);
     watch_input(sh, room);
     if (!sh->watched && room) {
@@ -352,6 +362,11 @@ static mesh_ms turn(void *arg, mesh_time now)
         set_prompt(sh);
         talk_chat_flush(sh->chat);
         next = talk_chat_turn(sh->chat, now.mono);
+    }
+    if (sh->transfer) { /* The timeouts after the end of input start when the transfer has ended. */
+        mesh_ms end_at = now.mono + (sh->ended ? 1 : END_WAIT_MS);
+        sh->end_at = end_at > sh->end_at ? end_at : sh->end_at;
+        next = mesh_earlier(next, now.mono + 1000);
     }
     if (finished(sh, now.mono)) {
         mesh_loop_stop(sh->loop);
@@ -373,7 +388,7 @@ static client_conn *begin(shell *sh, client_socket *cs, const client_url *url, c
     } else {
         sh->edit = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? talk_line_editor_new(complete, "/more", sh) : NULL;
         const talk_chat_conf chat = {
-            .tty = sh->edit != NULL, .print = print, .stored = stored, .hello = hello, .arg = sh
+            .tty = sh->edit != NULL, .print = print, .stored = stored, .hello = hello, .measure = talk_transfer_measure, .transfer = transfer, .arg = sh
         };
         sh->chat = talk_chat_new(&chat);
         conn = client_socket_open(cs, url, NULL, conf, talk_chat_handler(), sh->chat);
@@ -401,13 +416,17 @@ static bool report_outcome(const shell *sh, bool interactive)
     if (refused > 0) {
         cmd_args_fail("%u %s rejected", refused, refused == 1 ? "line was" : "lines were");
     }
-    return !sh->failed && unsent == 0 && waiting == 0 && refused == 0 &&
+    if (sh->transfer) {
+        cmd_args_fail("a file transfer was interrupted");
+    }
+    return !sh->failed && !sh->transfer && unsent == 0 && waiting == 0 && refused == 0 &&
            client_session_state(sh->session) != CLIENT_STOPPED && (!sh->eof || sh->ended);
 }
 
 static int talk(shell *sh, const client_url *url, const client_session_conf *conf)
 {
     client_socket *cs;
+    sh->url = url;
     sh->loop = mesh_loop_new(turn, sh);
     if (client_socket_new(mesh_loop_uv(sh->loop), 16, &cs) != MESH_OK) {
         mesh_loop_destroy(&sh->loop);
@@ -433,6 +452,7 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     }
     uv_close((uv_handle_t *)&sh->resumed, NULL);
     uv_close((uv_handle_t *)&sh->resized, NULL);
+    talk_transfer_destroy(&sh->transfer);
     client_socket_destroy(&cs);
     mesh_buf_fini(&sh->in);
     mesh_loop_destroy(&sh->loop);
