@@ -94,7 +94,7 @@ test('other users see a profile photo', async () => {
   await done(dan, eve);
 });
 
-test('a chat with an unknown ID opens immediately and suggests similar users', async () => {
+test('an empty chat with an unknown ID suggests similar users', async () => {
   const zoe = await login('zoe', 'Zoe Miller');
   const fay = await login('fay', 'Fay');
   const { page } = fay;
@@ -120,12 +120,6 @@ test('a chat with an unknown ID opens immediately and suggests similar users', a
   await say(page, 'hello, zeo');
   await bubble(page, 'hello, zeo').getByRole('img', { name: 'sent', exact: true }).waitFor();
   assert.equal(await doubt.count(), 0, 'sending a message dismisses the warning');
-
-  await page.fill('#new-who', 'zoe zoee');
-  await page.press('#new-who', 'Enter');
-  await page.locator('#popup .doubt', { hasText: 'No profile found for zoee.' }).waitFor();
-  await page.press('#popup input', 'Enter');
-  await page.locator('#about-group', { hasText: 'Fay, Zoe Miller, zoee' }).waitFor();
   await done(zoe, fay);
 });
 

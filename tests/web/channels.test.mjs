@@ -12,17 +12,17 @@ async function withClient(page, use, argument) {
 test('a subscriber joins by link, reads live in two tabs, posts in slow mode and is banned', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('bob', 'Bob')]);
   const [ann, bob] = people.map(({ page }) => page);
-  await ann.click('#new-form [type=submit]');
+  await ann.click('#new-menu');
   await pick(ann, 'New channel');
-  await ann.fill('#popup input', 'News');
-  await ann.press('#popup input', 'Enter');
+  await ann.fill('#pick-name', 'News');
+  await ann.press('#pick-name', 'Enter');
   await say(ann, 'first post');
   await ann.click('#about-group');
   await ann.click('#new-invite');
   await pick(ann, '1 day', '10 people');
 
   await bob.goto(await ann.inputValue('#invites input'));
-  await pick(bob, 'Join channel');
+  await bob.click('#confirm-yes');
   await bob.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();
   await bob.locator('#chat-detail', { hasText: '2 subscribers' }).waitFor();
   await bubble(bob, 'first post').hover();

@@ -73,6 +73,7 @@ for (const engine of ['Firefox', 'WebKit']) {
     const ann = `ann-${engine}`;
     const bob = real.client('bob');
     await bob.connect();
+    await bob.request('profile', { name: 'bob' });
     const page = await Browser.open(engine, real.port);
     t.after(async () => {
       await shoot(page, `${engine}-end`).catch(() => {});
@@ -84,6 +85,7 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.see(ONLINE, 'online');
 
     await page.type('#new-who', 'bob\n');
+    await page.see('#messages[role=log]');
     await page.type('#text', 'hello\n');
     await until('Bob receives the message', () => bob.told.includes('hello'));
     await bob.send({ to: ann, body: 'hi, ann' });
@@ -141,8 +143,11 @@ for (const engine of ['Firefox', 'WebKit']) {
     ];
     assert.deepEqual(await page.evaluate(bodies), all);
 
-    await page.type('#new-who', 'bob cat\n');
-    await page.type('#popup input', 'Friends\n');
+    await page.click('#new-menu');
+    await page.click('#popup .menu button:nth-of-type(2)');
+    await page.type('#pick-who', 'bob\n');
+    await page.see('#popup .chips li');
+    await page.type('#pick-name', 'Friends\n');
     await page.see('#chat-title', 'Friends');
     await page.type('#text', 'all here?\n');
     await until('Bob receives the message', () => bob.told.includes('all here?'));
@@ -154,6 +159,7 @@ for (const engine of ['Firefox', 'WebKit']) {
   test(`${engine}: tabs share one connection on plain HTTP`, { skip }, async (t) => {
     const bob = real.client('bob');
     await bob.connect();
+    await bob.request('profile', { name: 'bob' });
     const page = await Browser.open(engine, real.port);
     t.after(async () => {
       await page.close();
@@ -164,6 +170,7 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.see(ONLINE, 'online');
     assert.deepEqual(await page.evaluate(() => [isSecureContext, 'locks' in navigator]), [false, false]);
     await page.type('#new-who', 'bob\n');
+    await page.see('#messages[role=log]');
     await page.type('#text', 'one\n');
     await until('the message is sent', () => bob.told.includes('one'));
     const first = await page.tab();
@@ -189,7 +196,8 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.go(`http://127.0.0.1:${real.port}/#code=${code(`amr-${engine}`)}`);
     await page.see(ONLINE);
     assert.equal(await page.evaluate(() => getComputedStyle(document.body).direction), 'rtl');
-    await page.type('#new-who', 'bob\n');
+    await page.type('#new-who', 'unknown\n');
+    await page.click('#confirm-yes');
     await page.type('#text', 'مرحبا bob\n');
     await page.see('.bubble .body', 'مرحبا bob');
     await shoot(page, `${engine}-arabic`);

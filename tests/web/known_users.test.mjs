@@ -1,7 +1,7 @@
 // With `users = known`, only registered users can be messaged. The app rejects a message to any other ID and says why.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bodies, login, startChat } from './lib.mjs';
+import { bodies, enterPerson, login, pick, startChat } from './lib.mjs';
 
 process.env.PARLEY_CLUSTER_USERS = 'known'; // configures the server that lib.mjs starts
 
@@ -11,7 +11,7 @@ test('a message to a nonexistent user is rejected, and its text moves to the sug
   const notice = (words) => page.locator('#notice', { hasText: words }).waitFor();
   await startChat(page, 'zoe');
   await page.locator('#chat-title', { hasText: 'Zoe' }).waitFor();
-  await startChat(page, 'zeo');
+  await enterPerson(page, 'zeo');
   await page.locator('#chat-title', { hasText: 'zeo' }).waitFor();
   await page.locator('.doubt', { hasText: 'User zeo doesn’t exist. Did you mean:' }).waitFor();
   await page.fill('#text', 'hello');
@@ -27,11 +27,11 @@ test('a message to a nonexistent user is rejected, and its text moves to the sug
   await page.locator('.bubble .body', { hasText: 'hello again' }).waitFor();
   assert.deepEqual(await bodies(page), ['hello again']);
 
-  await page.fill('#new-who', 'zoe gus');
-  await page.press('#new-who', 'Enter');
-  await page.locator('#popup .doubt', { hasText: 'User gus doesn’t exist.' }).waitFor();
-  await page.press('#popup input', 'Enter');
-  await page.locator('#new-error', { hasText: 'User gus doesn’t exist.' }).waitFor();
+  await page.click('#new-menu');
+  await pick(page, 'New group');
+  await enterPerson(page, 'gus', '#pick-who');
+  await page.locator('#popup .problem', { hasText: 'User gus doesn’t exist.' }).waitFor();
+  assert.equal(await page.locator('#popup .chips li').count(), 0);
   assert.deepEqual(
     people.flatMap((one) => one.page.problems),
     [],

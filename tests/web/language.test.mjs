@@ -63,6 +63,9 @@ test('the Arabic UI is right-to-left and contains no English', async () => {
   }
   await page.fill('#new-who', 'cat');
   await page.press('#new-who', 'Enter');
+  await page.locator('#confirm-yes').waitFor();
+  assert.deepEqual(await foreign(page), [], 'the confirmation of an unknown ID');
+  await page.click('#confirm-yes');
   await page.locator('.doubt').waitFor();
   assert.deepEqual(await foreign(page), [], 'a doubt');
   assert.deepEqual([...ann.page.problems, ...page.problems], []);

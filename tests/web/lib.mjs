@@ -78,12 +78,29 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   return { context, page };
 }
 
+/**
+ * Opens the direct chat with a user ID, or creates a group with several, such as "bob cat". It skips the people picker,
+ * which new_chat.test.mjs covers, so the users need not have logged in.
+ */
 export async function startChat(page, who) {
-  await page.fill('#new-who', who);
-  await page.press('#new-who', 'Enter');
-  if (/[\s,]/.test(who)) await page.press('#popup input', 'Enter'); // accept the default group name
-  await until('the chat is open', async () => (await page.inputValue('#new-who')) === '');
+  await page.evaluate(
+    async (users) => {
+      const { model } = await import('/app/model.js');
+      const { lookUp } = await import('/app/people/directory.js');
+      if (users.length === 1) return (await import('/app/people.js')).openDirectChat(users[0]);
+      await Promise.all(users.map(lookUp));
+      const name = [model.me, ...users].map((user) => model.names.publicOf(user)).join(', ');
+      await (await import('/app/open.js')).createAndOpen(() => model.client.createGroup(name, users));
+    },
+    who.split(/[\s,]+/),
+  );
   await page.locator('#text').waitFor();
+}
+/** Types a text into a people picker and presses Enter. Waits until the picker has taken a suggestion. */
+export async function enterPerson(page, text, input = '#new-who') {
+  await page.fill(input, text);
+  await page.press(input, 'Enter');
+  await until('the input is empty', async () => (await page.inputValue(input)) === '');
 }
 export async function say(page, text) {
   await page.fill('#text', text);

@@ -271,6 +271,17 @@ test('a contact name overrides the display name, except in text that others see'
   assert.deepEqual([names.of('bob'), names.users], ['Bob', ['cat', 'bob']]);
 });
 
+test('people are found by any word of their name, ignoring case and accents', () => {
+  const names = new Names();
+  const all = { zoe: 'Zoë Müller-Øst', dan: 'Dan Smith', d2: 'Dana', al: 'Al Dan', ahmad: 'أَحمد علي', taro: '山田太郎' };
+  for (const [user, name] of Object.entries(all)) names.learn(user, name);
+  for (const text of ['ZOE', 'mull', 'ost', 'müller zo', '@zoe']) assert.deepEqual(findUsers(names, text), ['zoe'], text);
+  assert.deepEqual(findUsers(names, 'Dan'), ['dan', 'd2', 'al']);
+  assert.deepEqual(findUsers(names, 'Dan Smith'), ['dan']);
+  assert.deepEqual([findUsers(names, 'احمد'), findUsers(names, '太郎')], [['ahmad'], ['taro']]);
+  for (const text of ['mith', 'Dan Miller', '?']) assert.deepEqual(findUsers(names, text), [], text);
+});
+
 test('invisible and bidi control characters are stripped from names', () => {
   assert.equal(sanitizeName(' a\u202enn\u2066\u200b \t\u00ad b\u3164 '), 'ann b');
   assert.equal(sanitizeName('\u200d\u2800'), '');

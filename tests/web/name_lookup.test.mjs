@@ -13,7 +13,7 @@ const done = async (...people) => {
   for (const { context } of people) await context.close();
 };
 
-test('starting a chat with "Bob" suggests the user bob', async () => {
+test('an empty chat with "Bob" suggests the user bob', async () => {
   const people = await Promise.all([login('bob', 'Bob'), login('cyd', 'Cyd')]);
   const [{ page: bob }, { page: cyd }] = people;
   await startChat(cyd, 'Bob');
@@ -53,7 +53,7 @@ test('the draft moves to the suggested user even if it is saved while the new ch
   await done(...people);
 });
 
-test('a group can be created from display names, and users with the same name are disambiguated', async () => {
+test('users with the same name are disambiguated', async () => {
   const people = await Promise.all([
     login('ann', 'Ann Lee'),
     login('ben', 'Ben'),
@@ -66,18 +66,11 @@ test('a group can be created from display names, and users with the same name ar
     await say(page, 'hi');
   }
   await dee.locator('.chats .title', { hasText: /^Ben$/ }).waitFor();
-  await dee.fill('#new-who', 'Ann Lee, Ben');
-  await dee.press('#new-who', 'Enter');
-  await dee.locator('#popup h2', { hasText: 'New group with Ann Lee, Ben' }).waitFor();
-  assert.equal(await dee.locator('#popup .doubt').count(), 0);
-  await dee.press('#popup input', 'Enter');
-  await dee.locator('#chat-detail', { hasText: '3 members' }).waitFor();
   await startChat(ben2, 'dee');
   await say(ben2, 'hi');
   for (const id of ['ben', 'ben2']) await dee.locator('.chats .title', { hasText: `Ben (${id})` }).waitFor();
-  await dee.fill('#new-who', 'ann, ben, Ben');
-  await dee.press('#new-who', 'Enter');
-  await dee.locator('#new-error', { hasText: 'More than one user is named Ben.' }).waitFor();
+  await dee.fill('#new-who', 'Ben');
+  assert.deepEqual(await dee.locator('#people small').allTextContents(), ['ben', 'ben2']);
   await done(...people);
 });
 

@@ -1,22 +1,7 @@
 // Navigation: logging in, browser history, jumping to unread messages, links and keyboard use.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  base,
-  browser,
-  bubble,
-  choose,
-  chooseForChat,
-  confirm,
-  login,
-  numbered,
-  openChat,
-  say,
-  sayAll,
-  startChat,
-  token,
-  until,
-} from './lib.mjs';
+import { base, browser, bubble, choose, chooseForChat, confirm, enterPerson, login, numbered, openChat, pick, say, sayAll, startChat, token, until } from './lib.mjs';
 
 const title = (page) => page.locator('#chat-title').textContent();
 const isInView = (locator) =>
@@ -143,8 +128,10 @@ test('a chat whose creation was delayed does not interrupt typing in another cha
   await choose(page, 'hello, mia', 'Forward…', 'ned');
   await confirm(page);
   await until('the forward target opens offline', async () => (await title(page)) === 'ned');
-  await page.fill('#new-who', 'oto');
-  await page.press('#new-who', 'Enter');
+  await page.click('#new-menu');
+  await pick(page, 'New group');
+  await page.fill('#pick-name', 'oto');
+  await page.click('#pick-create');
   await page.locator('#notice', { hasText: 'The chat will be created' }).waitFor();
   await page.fill('#text', 'for ned');
   await context.setOffline(false);
@@ -297,13 +284,10 @@ test('the composer grows with its text, and the last message stays visible', asy
 test('a new group can be named, and consecutive messages show their sender once', async () => {
   const ike = await login('ike', 'Ike');
   const joy = await login('joy', 'Joy');
-  await ike.page.fill('#new-who', 'joy, kím');
-  await ike.page.press('#new-who', 'Enter');
-  await ike.page.getByText('“kím” isn’t a valid user ID.').waitFor();
-  await ike.page.fill('#new-who', '@joy, kim');
-  await ike.page.press('#new-who', 'Enter');
-  assert.equal(await ike.page.inputValue('#popup input'), 'Ike, Joy, kim');
-  await ike.page.keyboard.type('Trip');
+  await ike.page.click('#new-menu');
+  await pick(ike.page, 'New group');
+  for (const user of ['@joy', 'kim']) await enterPerson(ike.page, user, '#pick-who');
+  await ike.page.fill('#pick-name', 'Trip');
   await ike.page.keyboard.press('Enter');
   await until('the group is open', async () => (await title(ike.page)) === 'Trip');
   await say(ike.page, 'first');

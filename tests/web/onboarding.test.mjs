@@ -108,7 +108,7 @@ test('axe finds no violations in the light and dark themes', async () => {
     await say(page, 'I see');
     await bubble(page, 'I see').locator('.mark.sent, .mark.delivered, .mark.read').waitFor();
     await page.fill('#new-who', 'f');
-    await page.locator('#people li').waitFor();
+    await page.locator('#people li').first().waitFor();
     assert.deepEqual(await findings(page), [], 'a chat and user suggestions');
     await page.click('#chat-menu');
     assert.deepEqual(await findings(page), [], 'a menu');

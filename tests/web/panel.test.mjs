@@ -36,7 +36,7 @@ test('the group panel shows pinned messages, adds members, sets roles and permis
   await page.keyboard.press('Enter');
   await until('the input has the focus', async () => (await focused(page)) === 'add-who');
   await page.keyboard.type('sto'); // part of the display name of the user to add
-  for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
+  await page.keyboard.press('Enter');
   await page.locator('.chips li', { hasText: 'Bob Stone' }).waitFor();
   await page.keyboard.type('evw');
   await page.keyboard.press('Enter');

@@ -93,7 +93,7 @@ function literals(source) {
 }
 
 // Not UI text: the product name, key names, and API and header names.
-const NAMES = /^(parley|Enter|Escape|Tab|Home|End|Arrow\w+|Files|File|Bearer \0|PushManager|Menu)$/;
+const NAMES = /^(parley|Enter|Escape|Backspace|Tab|Home|End|Arrow\w+|Files|File|Bearer \0|PushManager|Menu)$/;
 const WORDS = /\p{L}{2}/u;
 /** Returns the human-readable text in a literal. */
 function readable(literal) {

@@ -32,7 +32,7 @@ export class Model {
 
   // ---- the open chat ----
   openId = '';
-  nobody = ''; // The user ID that was entered to start a chat, if no such user exists.
+  nobody = ''; // The unknown user ID whose placeholder chat is open.
   timeline = new Timeline();
   // Positions the unread divider: the number of messages that were already read, or deleted, when the chat was
   // opened. Infinity if there is no divider.

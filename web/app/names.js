@@ -93,21 +93,41 @@ export class Names {
   }
 }
 
+/** @type {Record<string, string>} Letters that Unicode does not decompose into a base letter and an accent. */
+const BASE_LETTERS = { ø: 'o', ł: 'l', đ: 'd', ı: 'i', ß: 'ss', æ: 'ae', œ: 'oe', ς: 'σ', ى: 'ي', ة: 'ه' };
+const UNSPACED = /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}]/u;
+
+/** Removes case and accents. */
+const fold = (/** @type {string} */ text) =>
+  text
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/\p{M}/gu, '')
+    .replace(/[^ -~]/g, (letter) => BASE_LETTERS[letter] ?? letter);
+const wordsOf = (/** @type {string} */ text) => text.split(/[^\p{L}\p{N}]+/u).filter(Boolean);
+
 /**
- * Returns the users whose ID, name or a word of the name starts with `text`. An exact ID match comes first.
+ * Returns the users for whom each word of `text` starts a word of their name or ID, ignoring case and accents. The
+ * order is: the exact ID, whole IDs or names, names that start with the text, and the rest.
  * @param {Names} names
  * @param {string} text
+ * @param {string[]} [users] The candidates.
  * @returns {string[]}
  */
-export function findUsers(names, text) {
-  const begin = text.replace(/^@/, '').toLowerCase();
+export function findUsers(names, text, users = names.users) {
+  const query = fold(text.replace(/^@/, ''));
+  const parts = wordsOf(query);
   const place = (/** @type {string} */ user) => {
-    if (user.toLowerCase() === begin) return 0;
-    const all = [user, names.of(user), names.publicOf(user)].map((name) => name.toLowerCase());
-    if (all.some((name) => name.startsWith(begin))) return 1;
-    return all.some((name) => name.split(' ').some((word) => word.startsWith(begin))) ? 2 : 3;
+    if (user === text) return 0;
+    const all = [user, names.of(user), names.publicOf(user)].map(fold);
+    if (all.includes(query)) return 1;
+    if (all.some((name) => name.startsWith(query))) return 2;
+    const words = all.flatMap(wordsOf);
+    const isFound = (/** @type {string} */ part) =>
+      words.some((word) => (UNSPACED.test(part) ? word.includes(part) : word.startsWith(part)));
+    return parts.length > 0 && parts.every(isFound) ? 3 : -1;
   };
-  const found = names.users.map((user) => ({ user, at: place(user), name: names.of(user) })).filter(({ at }) => at < 3);
+  const found = users.map((user) => ({ user, at: place(user), name: names.of(user) })).filter(({ at }) => at >= 0);
   return found.sort((a, b) => a.at - b.at || a.name.localeCompare(b.name)).map(({ user }) => user);
 }
 

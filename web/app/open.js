@@ -6,7 +6,7 @@ import { $, showToast } from './text.js';
 import { t } from './texts.js';
 
 /**
- * The state of a history entry. `nobody` is a nonexistent user ID, shown instead of a chat. `depth` is the number of
+ * The state of a history entry. `nobody` is an unknown user ID, shown instead of a chat. `depth` is the number of
  * Back steps to the chat list.
  * @typedef {{chat?: string, nobody?: string, panel?: import('./model.js').Panel, depth?: number}} Place
  */
@@ -48,7 +48,7 @@ export function openChat(id, at = 0) {
 }
 
 /**
- * Shows the placeholder chat for a user ID that does not exist.
+ * Shows the placeholder chat for an unknown user ID.
  * @param {string} user
  */
 export const openUnknownUser = (user) => go({ nobody: user }, (here().depth ?? 0) === 0);

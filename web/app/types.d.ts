@@ -34,7 +34,12 @@ export interface PeopleBoxOptions {
   list: string;
   label: string;
   placeholder: string;
-  title: string;
+  /** Shows the suggestions permanently below the input, as in a dialog. */
+  isInline?: boolean;
+  /** True for a text that the enclosing form handles on Enter. */
+  isOwnText?: (text: string) => boolean;
+  /** Called on Backspace in the empty input. */
+  removeLast?: () => void;
   take: (user: string) => void;
   isLeftOut: (user: string) => boolean;
 }

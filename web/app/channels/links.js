@@ -1,9 +1,12 @@
-// Opens invite links (#invite=SECRET) and links to open rooms (#room=ID), and builds the bar for joining a channel.
+// Opens invite links (#invite=SECRET), links to open rooms (#room=ID) and profile links (#user=ID), and builds the bar
+// for joining a channel.
+import { USER_ID } from '../form.js';
 import { model } from '../model.js';
 import { openChat } from '../open.js';
-import { openMenu } from '../popup.js';
+import { openProfileLink } from '../people/profile_link.js';
+import { openConfirm } from '../popup.js';
 import { canRead } from '../roles.js';
-import { $, showError, showToast } from '../text.js';
+import { showError, showToast } from '../text.js';
 import { t } from '../texts.js';
 
 /**
@@ -17,13 +20,20 @@ const home = () => `${location.origin}${location.pathname}`;
 export const linkTo = (target) =>
   `${home()}#${new URLSearchParams('invite' in target ? { invite: target.invite } : { room: target.chat })}`;
 
-/** @param {string} hash @returns {JoinTarget | undefined} */
-function targetOf(hash) {
-  const fields = new URLSearchParams(hash.slice(1));
-  const [invite, chat] = [fields.get('invite'), fields.get('room')];
+/**
+ * @param {string} url
+ * @returns {JoinTarget | {user: string} | undefined} Undefined unless the URL is one of this app's links.
+ */
+function targetOf(url) {
+  const [page, fragment] = url.trim().split('#');
+  if (page.split('?')[0] !== home()) return;
+  const fields = new URLSearchParams(fragment);
+  const [invite, chat, user] = [fields.get('invite'), fields.get('room'), fields.get('user')];
   if (invite) return { invite };
-  return chat ? { chat } : undefined;
+  if (chat) return { chat };
+  return user && USER_ID.test(user) ? { user } : undefined;
 }
+export const isAppLink = (/** @type {string} */ url) => targetOf(url) !== undefined;
 
 /** @type {Map<string, JoinTarget>} Chat ID -> the invite link with which the user is watching it. */
 const invitations = new Map();
@@ -54,30 +64,35 @@ async function openLink(target) {
   const known = model.client.chat(chat.id);
   if (known && (known.role !== 'none' || (known.channel && canRead(known)))) return openChat(chat.id);
   const size = chat.channel ? t.subscribers(chat.memberCount) : t.members(chat.memberCount);
-  openMenu({ at: $('new-who'), title: t.joinAsk(model.titleOf(chat), size) }, [
-    { label: chat.channel ? t.joinChannel : t.joinGroup, run: () => join(target) },
-    { label: t.cancel, run: () => {} },
-  ]);
+  const action = chat.channel ? t.joinChannel : t.joinGroup;
+  openConfirm({ title: t.joinAsk(model.titleOf(chat), size), action }, () => join(target));
+}
+
+/** @param {string} url */
+export function followLink(url) {
+  const target = targetOf(url);
+  if (!target) return;
+  if (model.wasOffline) showToast(t.linkOpensLater);
+  ('user' in target ? openProfileLink(target.user) : openLink(target)).catch(showLinkError);
 }
 
 function followAddress() {
-  const target = targetOf(location.hash);
-  if (!target) return;
+  const url = location.href;
+  if (!isAppLink(url)) return;
   // Remove the link from the address bar, so that the invite secret does not stay in the browser's history.
   history.replaceState(history.state, '', location.pathname);
-  openLink(target).catch(showLinkError);
+  followLink(url);
 }
 
 /**
- * Opens a clicked invite or room link in this tab instead of in a new one.
+ * Opens a clicked link in this tab instead of in a new one.
  * @param {MouseEvent} e
  */
 function followClick(e) {
-  const link = /** @type {Element} */ (e.target).closest?.('a');
-  const target = link?.href.startsWith(`${home()}#`) && targetOf(link.hash);
-  if (!target) return;
+  const url = /** @type {Element} */ (e.target).closest?.('a')?.href;
+  if (!url || !isAppLink(url)) return;
   e.preventDefault();
-  openLink(target).catch(showLinkError);
+  followLink(url);
 }
 
 /** Must be called after `connect()`. */

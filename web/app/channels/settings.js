@@ -1,11 +1,8 @@
-// Creates channels, and renders the info panel's settings for notifications, slow mode, open access and conversion.
+// Renders the info panel's settings for notifications, slow mode, open access and conversion.
 import { formatDuration } from '../format.js';
 import { html, live, nothing } from '../lit.js';
 import { model } from '../model.js';
-import { sanitizeName } from '../names.js';
-import { createAndOpen } from '../open.js';
-import { TITLE_MAX } from '../people.js';
-import { openMenu, openPrompt } from '../popup.js';
+import { openMenu } from '../popup.js';
 import { isAdminOrOwner, isSubscriber } from '../roles.js';
 import { showError } from '../text.js';
 import { t } from '../texts.js';
@@ -15,14 +12,6 @@ import { copyLink } from './moderation.js';
 /** @typedef {import('../../client/index.js').Chat} Chat */
 
 const SLOW_S = [0, 10, 30, 60, 300, 3600];
-
-/** @param {Element} at */
-export function askNewChannel(at) {
-  const create = (/** @type {string} */ name) =>
-    sanitizeName(name) && createAndOpen(() => model.client.createChannel(sanitizeName(name))).catch(showError);
-  const note = () => html`<p class="note">${t.channelHelp}</p>`;
-  openPrompt({ at, title: t.newChannel }, { label: t.channelName, action: t.begin, max: TITLE_MAX, note }, create);
-}
 
 /**
  * Renders a setting as a drop-down list.

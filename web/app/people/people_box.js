@@ -1,93 +1,171 @@
-// A combobox that suggests users by partial name or ID.
+// A combobox that suggests people by name or ID. Enter takes the highlighted suggestion. The last suggestion is the
+// typed text as a user ID, if no known user has that ID.
+import { USER_ID } from '../form.js';
+import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { model } from '../model.js';
-import { findUsers } from '../names.js';
-import { avatar } from '../text.js';
+import { $, avatar } from '../text.js';
 import { t } from '../texts.js';
-
-/** @typedef {import('../types.js').Callback} Callback */
+import { isKnown, lookUp, matches, search } from './directory.js';
 
 const OFFERED = 6;
+const OFFERED_INLINE = 30;
+const SEARCH_DELAY_MS = 250; // pause in typing after which the server is asked
 
 export class PeopleBox {
   text = '';
-  #at = -1; // index of the highlighted suggestion; -1 for none
+  /** An error or warning about the input. Typing clears it. */
+  problem = '';
+  #picked = ''; // the user that the arrow keys selected, who stays selected when more results arrive
   #isOpen = false;
+  #timer = 0;
+  /** @type {{text: string, done: Promise<void>, isDone: boolean} | null} The latest search on the server. */
+  #search = null;
   #o;
 
   /** @param {import('../types.js').PeopleBoxOptions} options */
   constructor(options) {
     this.#o = options;
+    if (options.isInline) this.#searchNow();
   }
 
-  get #offered() {
+  get #query() {
     const text = this.text.trim();
-    return this.#isOpen && text
-      ? findUsers(model.names, text)
-          .filter((user) => !this.#o.isLeftOut(user))
-          .slice(0, OFFERED)
-      : [];
+    return text.startsWith('@') && !isKnown(text) ? text.slice(1) : text; // an ID can start with @
   }
-  /** @returns {string | undefined} */
-  get chosen() {
-    return this.#offered[this.#at];
+  get #people() {
+    const found = matches(this.#query).filter((user) => !this.#o.isLeftOut(user));
+    return found.slice(0, this.#o.isInline ? OFFERED_INLINE : OFFERED);
+  }
+  get #offered() {
+    const query = this.#query;
+    if (!this.#o.isInline && !(this.#isOpen && query)) return [];
+    const isNewId = USER_ID.test(query) && !query.includes('://') && !isKnown(query);
+    return [...this.#people, ...(isNewId ? [query] : [])];
+  }
+  /** Returns the index of the highlighted suggestion, or -1. @param {string[]} offered */
+  #highlighted(offered) {
+    return Math.max(offered.indexOf(this.#picked), this.#query && offered.length > 0 ? 0 : -1);
   }
 
-  /**
-   * Closes the suggestion list.
-   * @param {string} [text] The new input value; unchanged if absent.
-   */
-  close(text = this.text) {
-    this.text = text;
-    this.#show(false);
-  }
-  /** @param {boolean} isOpen */
-  #show(isOpen, at = -1) {
-    this.#isOpen = isOpen;
-    this.#at = at;
+  /** Empties the input and closes the suggestions. */
+  clear() {
+    clearTimeout(this.#timer);
+    this.text = this.problem = this.#picked = '';
     model.changed();
   }
+  /** @param {string} words */
+  setProblem(words) {
+    this.problem = words;
+    model.changed();
+  }
+  /** @param {boolean} isOpen */
+  #show(isOpen) {
+    this.#isOpen = isOpen;
+    model.changed();
+  }
+
+  #searchNow() {
+    clearTimeout(this.#timer);
+    const text = this.#query;
+    if (this.#search?.text === text) return this.#search.done;
+    const now = { text, done: search(text), isDone: false };
+    this.#search = now;
+    return now.done.then(() => {
+      now.isDone = true;
+      model.changed();
+    });
+  }
+
   /** @param {string} user */
-  #take(user) {
-    this.close();
+  async #take(user) {
+    const { text } = this;
+    if (!isKnown(user)) await lookUp(user);
+    if (text !== this.text) return; // the user has typed on, or pressed Enter twice
+    this.clear();
     this.#o.take(user);
+  }
+
+  /** Takes the highlighted suggestion. If nobody matches yet, waits for the server first. */
+  async submit() {
+    const { text } = this;
+    if (this.#picked) return this.#take(this.#picked);
+    if (this.#people.length === 0) await this.#searchNow();
+    if (text !== this.text) return;
+    const user = this.#people[0] ?? (USER_ID.test(this.#query) ? this.#query : '');
+    if (user) await this.#take(user);
+    else this.setProblem(t.nobodyCalled(this.#query));
+  }
+  /** True if Enter has something to take. */
+  get hasInput() {
+    return Boolean(this.#query || this.#picked);
   }
 
   /** @param {KeyboardEvent} e */
   #pressed(e) {
     const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
-    const n = this.#offered.length;
-    if (e.key === 'Escape' && n > 0) {
-      e.stopPropagation(); // do not also close the enclosing panel
-      this.close();
+    const offered = this.#offered;
+    const n = offered.length;
+    if (e.isComposing) return;
+    if (e.key === 'Backspace' && !this.text && !e.repeat) this.#o.removeLast?.();
+    if (e.key === 'Enter' && this.hasInput && !this.#o.isOwnText?.(this.text)) {
+      e.preventDefault();
+      this.submit();
     }
-    if (!step || n === 0) return;
+    if (e.key === 'Escape' && n > 0 && !this.#o.isInline) {
+      e.stopPropagation(); // do not also close the enclosing panel
+      this.#picked = '';
+      this.#show(false);
+    }
+    if (!step) return;
     e.preventDefault();
-    this.#show(true, (Math.max(this.#at, step < 0 ? 0 : -1) + step + n) % n);
+    if (n > 0) {
+      const at = (Math.max(this.#highlighted(offered), step < 0 ? 0 : -1) + step + n) % n;
+      this.#picked = offered[at];
+      $(`${this.#o.list}-${at}`)?.scrollIntoView({ block: 'nearest' });
+    }
+    this.#show(true);
   }
 
-  /** @param {Callback} [typed] */
-  input(typed = () => {}) {
-    const { id, list, label, placeholder, title } = this.#o;
-    const change = (/** @type {Event} */ e) => {
-      this.text = /** @type {HTMLInputElement} */ (e.target).value;
-      this.#show(true);
-      typed();
-    };
-    return html`<input id=${id} role="combobox" aria-expanded=${this.#offered.length > 0} aria-controls=${list} aria-autocomplete="list"
-      aria-activedescendant=${this.#at < 0 ? nothing : `${list}-${this.#at}`} placeholder=${placeholder} title=${title} aria-label=${label}
-      autocomplete="off" spellcheck="false" autocapitalize="none" autocorrect="off" .value=${live(this.text)} @input=${change}
-      @keydown=${(/** @type {KeyboardEvent} */ e) => this.#pressed(e)} @focus=${() => this.#show(true)} @blur=${() => this.#show(false)}>`;
+  /** @param {Event} e */
+  #typed(e) {
+    this.clear();
+    this.text = /** @type {HTMLInputElement} */ (e.target).value;
+    this.#search = null;
+    // A pasted link can contain an invite secret, which is not a name to search for.
+    if (!this.text.includes('://')) this.#timer = window.setTimeout(() => this.#searchNow(), SEARCH_DELAY_MS);
+    this.#show(true);
   }
 
-  list() {
-    const { list } = this.#o;
-    const keepFocus = (/** @type {Event} */ e) => e.preventDefault();
-    const person = (
-      /** @type {string} */ user,
-      /** @type {number} */ i,
-    ) => html`<li role="option" id="${list}-${i}" data-user=${user} aria-selected=${i === this.#at}
-      @mousedown=${keepFocus} @click=${() => this.#take(user)}>${avatar({ id: user, name: model.names.of(user) })}<span><b>${model.names.of(user)}</b> ${user}</span></li>`;
-    return html`<ul id=${list} class="people" role="listbox" aria-label=${t.people} ?hidden=${this.#offered.length === 0}>${this.#offered.map(person)}</ul>`;
+  /**
+   * @param {string} user
+   * @param {number} i
+   * @param {boolean} isSelected
+   */
+  #option(user, i, isSelected) {
+    const name = model.names.of(user);
+    const isNewId = user === this.#query && !isKnown(user);
+    const content = isNewId
+      ? html`<div class="avatar other">${icon('at-sign')}</div><span>${t.useId(user)}</span>`
+      : html`${avatar({ id: user, name })}<span><b dir="auto">${name}</b> <small dir="auto">${user}</small></span>`;
+    return html`<li role="option" id="${this.#o.list}-${i}" data-user=${isNewId ? nothing : user} aria-selected=${isSelected}
+      @click=${() => this.#take(user)}>${content}</li>`;
+  }
+
+  /** Renders the input and its suggestions. */
+  view() {
+    const { id, list, label, placeholder, isInline } = this.#o;
+    const offered = this.#offered;
+    const at = this.#highlighted(offered);
+    const isEmpty = offered.length === 0 && !this.problem;
+    const isSearched = this.#search?.isDone && this.#query && (this.#isOpen || isInline);
+    const hint = isSearched ? t.nobodyCalled(this.#query) : isInline && !this.#query ? t.nameOrIdHelp : '';
+    return html`<input id=${id} role="combobox" aria-expanded=${offered.length > 0} aria-controls=${list} aria-autocomplete="list"
+      aria-activedescendant=${at < 0 ? nothing : `${list}-${at}`} placeholder=${placeholder} aria-label=${label}
+      autocomplete="off" spellcheck="false" autocapitalize="none" autocorrect="off" .value=${live(this.text)} @input=${(/** @type {Event} */ e) => this.#typed(e)}
+      @keydown=${(/** @type {KeyboardEvent} */ e) => this.#pressed(e)} @focus=${() => this.#show(true)} @blur=${() => this.#show(false)}>
+      <ul id=${list} class="people" role="listbox" aria-label=${t.people} ?hidden=${offered.length === 0}
+        @mousedown=${(/** @type {Event} */ e) => e.preventDefault()}>${offered.map((user, i) => this.#option(user, i, i === at))}</ul>
+      <p class="people hint" role="status">${isEmpty ? hint : ''}</p>`;
   }
 }

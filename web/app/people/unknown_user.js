@@ -1,61 +1,41 @@
-// Handles user IDs that may be typos. For an unknown ID the chat still opens, and a warning above the composer suggests
-// similar users. If the server reports that the user does not exist, the app shows a placeholder chat in which nothing
-// can be sent.
+// Handles user IDs that may be typos. A new chat with an unknown ID is only a placeholder on this page, until its first
+// message creates it on the server. A warning above the composer suggests similar users.
 import { moveDraft } from '../composer.js';
 import { icon } from '../icons.js';
-import { html, nothing } from '../lit.js';
+import { html, live, nothing } from '../lit.js';
 import { model } from '../model.js';
 import { similarUsers } from '../names.js';
 import { openChat } from '../open.js';
 import { openDirectChat } from '../people.js';
-import { avatar, showError } from '../text.js';
+import { avatar, showError, showToast } from '../text.js';
 import { t } from '../texts.js';
+import { lookUp, missing } from './directory.js';
 
 /** @typedef {import('../../client/index.js').Chat} Chat */
 
 const NEAR = 3; // maximum suggestions per ID
 
-/**
- * Returns true if the user is a contact or has a known display name.
- * @param {string} user
- */
-export const isKnown = (user) => model.names.isKnown(user) || Object.hasOwn(model.client.me.contacts, user);
-
 /** @type {Set<string>} IDs that were already looked up on the server. */
 const asked = new Set();
-/**
- * Looks up the lowercase form of the ID, because "Bob" may mean bob.
- * @param {string} user
- */
-async function lookUpLowercase(user) {
-  const id = user.toLowerCase();
-  if (id === user || asked.has(id) || isKnown(id)) return;
-  asked.add(id);
-  const { name } = await model.client.request('card', { user: id });
-  if (!name) return;
-  model.names.learn(id, name);
-  model.changed();
-}
 
 /**
  * Renders the warning with its "did you mean" suggestions.
- * @param {string} words
- * @param {string[]} users The unknown IDs.
- * @param {(wrong: string, right: string) => void} choose
+ * @param {string} user The unknown ID.
+ * @param {(user: string) => Promise<void>} choose
  */
-export function unknownUserWarning(words, users, choose) {
-  const offer = (/** @type {string} */ user) =>
-    similarUsers(model.names, user)
-      .filter((one) => one !== model.me)
-      .slice(0, NEAR)
-      .map(
-        (one) => html`<button class="plain" type="button"
-    data-user=${one} @click=${() => choose(user, one)}>${model.names.of(one)} (${one})</button>`,
-      );
-  const near = users.flatMap(offer);
-  // A lookup that fails while offline is removed from `asked`, so a later render retries it.
-  for (const user of users)
-    lookUpLowercase(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase()));
+function warning(user, choose) {
+  if (model.client.connection.live && !asked.has(user)) {
+    asked.add(user);
+    for (const id of new Set([user, user.toLowerCase()])) lookUp(id); // "Bob" may mean bob
+  }
+  const near = similarUsers(model.names, user)
+    .filter((one) => one !== model.me)
+    .slice(0, NEAR)
+    .map(
+      (one) => html`<button class="plain" type="button"
+    data-user=${one} @click=${() => choose(one).catch(showError)}>${model.names.of(one)} (${one})</button>`,
+    );
+  const words = missing.has(user) ? t.nobodyHasId(user) : t.neverSeen([user]);
   return html`<div class="doubt" role="status"><p>${words}${near.length > 0 ? ` ${t.didYouMean}` : nothing}</p>${near}</div>`;
 }
 
@@ -85,41 +65,68 @@ export function unknownPeerWarning(chat) {
     peer === model.me ||
     last?.kind === 'text' ||
     !isAsked ||
-    isKnown(peer) ||
+    model.names.isKnown(peer) ||
+    Object.hasOwn(model.client.me.contacts, peer) ||
     model.pending.length > 0
   )
     return nothing;
-  return unknownUserWarning(t.neverSeen([peer]), [peer], (_, right) => void turnFrom(chat, right).catch(showError));
+  return warning(peer, (right) => turnFrom(chat, right));
 }
 
-// ---- a user ID that does not exist ----
+// ---- the placeholder chat ----
 
-let text = ''; // the typed text, carried over if the user picks a suggestion
+let draft = { user: '', text: '' }; // the typed text, which moves on to the real chat
 
 /** @param {string} user */
 async function turnTo(user) {
   await openDirectChat(user);
   const chat = model.client.directWith(user);
-  if (chat && text) moveDraft({ text }, chat);
-  text = '';
+  if (chat) moveDraft(draft, chat);
+  draft.text = '';
 }
 
-/** Renders the placeholder chat. */
+/** @param {string} user */
+async function send(user) {
+  const from = draft;
+  const body = from.text.trim();
+  if (!body) return;
+  from.text = '';
+  model.changed();
+  try {
+    await model.client.send({ to: user, body });
+  } catch (error) {
+    from.text = [body, from.text].filter(Boolean).join('\n');
+    if (/** @type {Error} */ (error).name === 'no_such_user') showToast(t.nobodyHasId(user));
+    else showError(error);
+  }
+}
+
 export function unknownUserChat() {
   const user = model.nobody;
-  const words = t.nobodyHasId(user);
-  const refuse = (/** @type {Event} */ e) => {
+  if (draft.user !== user) draft = { user, text: '' };
+  if ((model.client.directWith(user)?.role ?? 'none') !== 'none')
+    queueMicrotask(() => model.nobody === user && turnTo(user).catch(showError));
+  const submit = (/** @type {Event} */ e) => {
     e.preventDefault();
-    showError({ name: 'no_such_user', message: words });
+    send(user);
   };
-  const pressed = (/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.shiftKey && !e.isComposing && refuse(e);
+  const pressed = (/** @type {KeyboardEvent} */ e) => {
+    const sends = e.ctrlKey || e.metaKey || !(e.shiftKey || matchMedia('(pointer: coarse)').matches);
+    if (e.key === 'Enter' && sends && !e.isComposing) submit(e);
+  };
+  const unsent = model.client.pending
+    .filter(({ type, fields, error }) => type === 'send' && fields.to === user && !error)
+    .map(
+      ({ fields }) => html`<div class="bubble mine"><div class="body" dir="auto">${fields.body}</div>
+        <div class="meta"><span class="mark sending" role="img" aria-label=${t.marks.sending}>${icon('clock')}</span></div></div>`,
+    );
   return html`<main id="conversation" class="conversation">
     <header class="bar"><button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>${icon('arrow-left')}</button>
       ${avatar({ id: user, name: user })}<div class="who"><h2 id="chat-title" dir="auto">${user}</h2></div></header>
-    <div id="messages" class="messages"></div>
-    ${unknownUserWarning(words, [user], (_, right) => void turnTo(right).catch(showError))}
-    <form id="composer" class="composer" @submit=${refuse}><textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} dir="auto"
-      .value=${text} @input=${(/** @type {Event} */ e) => (text = /** @type {HTMLTextAreaElement} */ (e.target).value)} @keydown=${pressed}></textarea>
+    <div id="messages" class="messages">${unsent}</div>
+    ${warning(user, turnTo)}
+    <form id="composer" class="composer" @submit=${submit}><textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} dir="auto"
+      .value=${live(draft.text)} @input=${(/** @type {Event} */ e) => (draft.text = /** @type {HTMLTextAreaElement} */ (e.target).value)} @keydown=${pressed}></textarea>
       <button type="submit" aria-label=${t.send}>${icon('send-horizontal')}</button></form>
   </main>`;
 }

@@ -80,8 +80,7 @@ export default {
   chatNotFound: 'هذه المحادثة غير موجودة، أو لا يمكنك الوصول إليها.',
   archivedChats: (n) => `المؤرشفة (${n})`,
   noChats: 'لا توجد محادثات بعد.',
-  noChatsHow:
-    'أدخل اسمًا أو معرّف مستخدم في الأعلى لبدء محادثة. لإنشاء مجموعة أدخل عدة معرّفات، مثل \u2068bob, cat\u2069.',
+  noChatsHow: 'أدخل اسمًا في الأعلى لبدء محادثة، أو استخدم الزر المجاور لإنشاء مجموعة.',
   wantsToTalk: 'طلب مراسلة',
   invites: 'دعوة إلى مجموعة',
   draft: 'مسودة:',
@@ -96,20 +95,23 @@ export default {
   newChat: 'المحادثة الجديدة',
 
   // ---- new chat ----
+  newAny: 'محادثة أو مجموعة أو قناة جديدة',
+  newDirect: 'محادثة جديدة',
+  newGroup: 'مجموعة جديدة',
+  optional: (label) => `${label} (اختياري)`,
+  useId: (id) => `استخدام «${id}» كمعرّف مستخدم`,
+  startAsk: (name) => `بدء محادثة مع ${name}؟`,
+  checkId: 'المعرّفات حساسة لحالة الأحرف. تُنشأ المحادثة عند إرسال أول رسالة.',
+  copyProfileLink: 'نسخ رابط ملفي الشخصي',
+  linkOpensLater: 'سيُفتح الرابط عند عودة الاتصال.',
   startWith: 'بدء محادثة مع',
   talkTo: 'محادثة جديدة…',
-  talkToHelp: 'اسم شخص أو معرّفه؛ عدة معرّفات تنشئ مجموعة',
   start: 'بدء المحادثة',
   searchAll: 'البحث في المحادثات والرسائل',
   people: 'أشخاص',
-  whom: 'من تقصد؟',
-  groupWith: (ids) => `إنشاء مجموعة مع ${list(ids)}`,
-  newGroupWith: (names) => `مجموعة جديدة مع ${list(names)}`,
   neverSeen: (ids) => `لم يُعثر على ملف شخصي: ${list(ids)}.`,
   didYouMean: 'هل تقصد:',
   nobodyHasId: (id) => `المستخدم ${id} غير موجود.`,
-  severalCalled: (name, ids) => `يوجد أكثر من مستخدم باسم ${name}. أدخل المعرّف بدلًا من الاسم: ${ids.join(' أو ')}.`,
-  noId: (text) => `«${text}» ليس معرّفًا صالحًا. استخدم فقط \u2068A-Z a-z 0-9\u2069 وعلامات الترقيم.`,
   groupName: 'اسم المجموعة',
   begin: 'إنشاء',
 
@@ -341,7 +343,6 @@ export default {
 
   // ---- channels, invite links and moderation ----
   newChannel: 'قناة جديدة',
-  newChatOrGroup: 'محادثة أو مجموعة جديدة',
   channelName: 'اسم القناة',
   channelHelp: 'تتسع القناة لأي عدد من المشتركين، والنشر فيها للمشرفين فقط افتراضيًا.',
   aChannel: 'قناة',

@@ -55,7 +55,7 @@ export default {
   chatNotFound: 'This chat doesn’t exist, or you don’t have access to it.',
   archivedChats: (/** @type {number} */ n) => `Archived (${n})`,
   noChats: 'No chats yet.',
-  noChatsHow: 'Enter a name or user ID above to start a chat. Enter several, like “bob, cat”, to create a group.',
+  noChatsHow: 'Enter a name above to start a chat, or use the button next to it to create a group.',
   wantsToTalk: 'Message request',
   invites: 'Group invitation',
   draft: 'Draft:',
@@ -70,21 +70,23 @@ export default {
   newChat: 'The new chat',
 
   // ---- new chat ----
+  newAny: 'New chat, group or channel',
+  newDirect: 'New chat',
+  newGroup: 'New group',
+  optional: (/** @type {string} */ label) => `${label} (optional)`,
+  useId: (/** @type {string} */ id) => `Use “${id}” as a user ID`,
+  startAsk: (/** @type {string} */ name) => `Start a chat with ${name}?`,
+  checkId: 'User IDs are case-sensitive. The chat is created when you send a message.',
+  copyProfileLink: 'Copy link to my profile',
+  linkOpensLater: 'The link will open when you’re back online.',
   startWith: 'Start a chat with',
   talkTo: 'New chat…',
-  talkToHelp: 'Enter a name or user ID, or several to create a group',
   start: 'Start chat',
   searchAll: 'Search chats and messages',
   people: 'People',
-  whom: 'Who do you mean?',
-  groupWith: (/** @type {string[]} */ ids) => `Create a group with ${ids.join(', ')}`,
-  newGroupWith: (/** @type {string[]} */ names) => `New group with ${names.join(', ')}`,
   neverSeen: (/** @type {string[]} */ ids) => `No profile found for ${ids.join(', ')}.`,
   didYouMean: 'Did you mean:',
   nobodyHasId: (/** @type {string} */ id) => `User ${id} doesn’t exist.`,
-  severalCalled: (/** @type {string} */ name, /** @type {string[]} */ ids) =>
-    `More than one user is named ${name}. Enter an ID instead: ${ids.join(' or ')}.`,
-  noId: (/** @type {string} */ text) => `“${text}” isn’t a valid user ID. Use only A-Z, a-z, 0-9 and punctuation.`,
   groupName: 'Group name',
   begin: 'Create',
 
@@ -323,7 +325,6 @@ export default {
 
   // ---- channels, invite links and moderation ----
   newChannel: 'New channel',
-  newChatOrGroup: 'New chat or group',
   channelName: 'Channel name',
   channelHelp: 'A channel can have any number of subscribers. By default, only admins can post.',
   aChannel: 'Channel',

@@ -1,0 +1,82 @@
+// Finds people: contacts, members of shared chats, exact user IDs, and the server's user search if it is enabled.
+// Every name that the server returns goes into `model.names`, so that all matching happens in one place.
+import { USER_ID } from '../form.js';
+import { model } from '../model.js';
+import { findUsers } from '../names.js';
+
+const GROUPS_MAX = 30; // the members of this many recent groups are searched
+const RESULTS_MAX = 20; // users per directory search
+const PREFIX_MAX = 64; // the server's limit, in code points
+const WAIT_MS = 3000; // how long a caller waits for the server
+
+/** @type {Set<string>} IDs that do not exist. The server reports this only if users must be registered. */
+export const missing = new Set();
+let hasDirectory = true; // until the server says otherwise
+/** @type {Promise<void> | null} */
+let loadingMembers = null;
+
+/** Returns everyone who has a name or shares a chat with the user. */
+function knownUsers() {
+  const users = new Set([model.me, ...model.names.users]);
+  for (const { peer, role } of model.client.chats) if (peer && role !== 'none') users.add(peer);
+  for (const [chat, members] of model.members)
+    if (model.client.chat(chat)?.kind === 'group') for (const user of members.keys()) users.add(user);
+  return users;
+}
+
+export const isKnown = (/** @type {string} */ user) => knownUsers().has(user);
+
+/** Returns the known users that match the text, best first. */
+export const matches = (/** @type {string} */ text) => findUsers(model.names, text, [...knownUsers()]);
+
+/** @param {Promise<unknown>[]} requests */
+const waitFor = (requests) => Promise.race([Promise.all(requests), new Promise((done) => setTimeout(done, WAIT_MS))]);
+
+/**
+ * Fetches the name of the user with exactly this ID. Never fails.
+ * @param {string} user
+ */
+export async function lookUp(user) {
+  if (!model.client.connection.live || !USER_ID.test(user) || model.names.isKnown(user)) return;
+  const request = model.client.request('card', { user }).then(
+    ({ name }) => {
+      missing.delete(user);
+      model.names.learn(user, name);
+    },
+    ({ name }) => name === 'no_such_user' && missing.add(user),
+  );
+  await waitFor([request.then(() => model.changed())]);
+}
+
+/** @param {string} text */
+async function searchDirectory(text) {
+  if (!hasDirectory) return;
+  const prefix = [...text].slice(0, PREFIX_MAX).join('');
+  try {
+    const { users = [] } = await model.client.request('user.search', { prefix, limit: RESULTS_MAX });
+    for (const { user, name } of users) model.names.learn(user, name);
+    model.changed();
+  } catch (error) {
+    if (/** @type {Error} */ (error).name === 'unsupported') hasDirectory = false;
+  }
+}
+
+async function loadRecentMembers() {
+  const groups = model.client.chats
+    .filter(({ kind, channel, role }) => kind === 'group' && !channel && role !== 'none')
+    .sort((a, b) => (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0));
+  // One request at a time leaves room for the user's own requests.
+  for (const { id } of groups.slice(0, GROUPS_MAX)) if (!model.members.has(id)) await model.loadMembers(id);
+}
+
+/**
+ * Asks the server for the people that the text may mean. Never fails.
+ * @param {string} text
+ */
+export async function search(text) {
+  if (!model.client.connection.live) return;
+  loadingMembers ??= loadRecentMembers().finally(() => (loadingMembers = null));
+  // "Bob" and "Bob Miller" may both mean the ID bob.
+  const ids = new Set([text, text.split(/\s/)[0].toLowerCase()]);
+  await waitFor([loadingMembers, ...(text ? [searchDirectory(text), ...[...ids].map(lookUp)] : [])]);
+}

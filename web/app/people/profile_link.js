@@ -1,0 +1,29 @@
+// Links to a user's profile (#user=ID). channels/links.js follows them together with invite links.
+import { copy } from '../menus.js';
+import { model } from '../model.js';
+import { openConfirm } from '../popup.js';
+import { messageUser } from '../people.js';
+import { showToast } from '../text.js';
+import { t } from '../texts.js';
+import { isKnown, lookUp } from './directory.js';
+import { startChat } from './new_chat.js';
+
+/** Copies the link with which others can start a chat with this user. */
+export async function copyProfileLink() {
+  showToast(t.linkCopied); // copy() replaces the toast if it fails
+  await copy(`${location.origin}${location.pathname}#${new URLSearchParams({ user: model.me })}`);
+}
+
+/**
+ * Opens the chat with the user. Asks first if it does not exist, because the other user sees a new chat.
+ * @param {string} user
+ */
+export async function openProfileLink(user) {
+  await model.client.live();
+  await lookUp(user);
+  if (!isKnown(user) || model.client.directWith(user)?.role === 'member') return startChat(user);
+  const name = model.names.of(user);
+  openConfirm({ title: t.startAsk(name === user ? user : t.withId(name, user)), action: t.start }, () =>
+    messageUser(user),
+  );
+}
