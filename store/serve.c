@@ -40,11 +40,16 @@ typedef struct serve {
     mesh_peer_levels levels;
 } serve;
 
-static atomic_bool lacks_space;
+static atomic_bool lacks_space, is_open;
 
 bool store_serve_lacks_space(void)
 {
     return atomic_load(&lacks_space);
+}
+
+bool store_serve_is_open(void)
+{
+    return atomic_load(&is_open);
 }
 
 /* ---- between link and core ---- */
@@ -172,7 +177,8 @@ static mesh_ms turn(void *arg, mesh_time now)
     bool more = (s->state != SERVE_FINISH || !s->alone) && mesh_link_receive(s->link, now);
     mesh_ms next = mesh_link_tick(s->link, now);
     next = mesh_earlier(next, store_database_turn(s->database, now));
-    atomic_store_explicit(&lacks_space, store_database_lacks_space(s->database), memory_order_relaxed);
+    atomic_store_explicit(&is_open, store_database_core(s->database) != NULL, memory_order_relaxed);
+    atomic_store_explicit(&lacks_space, store_database_lacks_space(s->database), memory_order_release);
     mesh_link_send(s->link, store_database_out(s->database), now);
     if (s->state == SERVE_GRACE) {
         next = mesh_earlier(next, s->grace_until);

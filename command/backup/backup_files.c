@@ -36,7 +36,9 @@ static int save(saver *s, const char *from, const char *name)
     if (s->failed) {
         return 0;
     }
-    mesh_err err = cmd_contents_copy(from, cmd_contents_path(to, "%s/%s", s->files->dir, name), hex);
+    /* Edges can write to media.dir. A link there must not put another user's file among the uploads. */
+    bool follow = strncmp(name, "media/", 6) != 0;
+    mesh_err err = cmd_contents_copy(from, follow, cmd_contents_path(to, "%s/%s", s->files->dir, name), hex);
     if (err == MESH_OK) {
         fprintf(s->list, "file %s %s\n", hex, name);
         s->saved++;
@@ -141,8 +143,8 @@ static int save_subdir(saver *s, const char *media, unsigned subdir)
     int last = 0;
     for (const struct dirent *entry; errno = 0, (entry = readdir(dir)) != NULL;) {
         const char *file = entry->d_name;
-        if (file[0] != '.' && strstr(file, EDGE_MEDIA_PART) == NULL && strstr(file, "..") == NULL &&
-            strchr(file, '\n') == NULL) {
+        if (strspn(file, "0123456789abcdef") >= EDGE_MEDIA_ID && strstr(file, EDGE_MEDIA_PART) == NULL &&
+            strstr(file, "..") == NULL && strchr(file, '\n') == NULL) {
             int error = save(s, cmd_contents_path(from, "%s/%02x/%s", media, subdir, file),
                              cmd_contents_path(name, "media/%02x/%s", subdir, file));
             last = error != 0 && error != ENOENT ? error : last;

@@ -24,7 +24,7 @@
 
 typedef struct restore_job {
     const char *data;
-    bool serve;           /* --serve */
+    bool cluster;         /* --cluster */
     store_backup *backup; /* all parts combined */
     char path[MESH_FILE_PATH], draft[MESH_FILE_PATH], home[MESH_FILE_PATH], keys[MESH_FILE_PATH];
     mesh_buf own, saved, text; /* the existing config, the backup's and the new one; NUL-terminated */
@@ -66,6 +66,15 @@ static bool read_text(const char *path, mesh_buf *text)
     return err == MESH_OK || failed(path);
 }
 
+static bool is_from_serve(const char *saved)
+{
+    char why[512];
+    mesh_conf *conf = mesh_conf_new();
+    bool one_process = mesh_conf_load(conf, saved, why, sizeof why) == MESH_OK && mesh_conf_one_process(conf);
+    mesh_conf_destroy(&conf);
+    return one_process;
+}
+
 /* Creates a data directory for `parley serve`. The backup must have a single shard. */
 static bool make_data(const restore_job *r)
 {
@@ -73,16 +82,19 @@ static bool make_data(const restore_job *r)
     cmd_data_plan plan = {
         .dir = r->data, .edges = 1, .routers = 1, .shards = 1, .replicas = 1, .port = 8080, .one_process = true
     };
-    if (r->backup->n_shards != 1) {
-        cmd_args_fail("%s has no cluster.conf, and `parley serve` has only one shard: run `parley init --shards %zu`",
-                      r->data, r->backup->n_shards);
+    plan.lenient = r->files.dir != NULL; /* the backup's settings decide which tokens are valid */
+    if (r->backup->n_shards != 1 || r->cluster) {
+        cmd_args_fail("%s has no cluster.conf: create one with `parley init --shards %zu`", r->data,
+                      r->backup->n_shards);
         return false;
     }
     if (cmd_data_create(&plan, why, sizeof why) != MESH_OK) {
         cmd_args_fail("%s", why);
         return false;
     }
-    printf("created %s for `parley serve`\n", r->data);
+    printf("created %s for `parley serve`%s\n", r->data,
+           r->files.dir != NULL ? "; to get the cluster's nodes instead, restore into a new directory with --cluster"
+                                : " with a new token.key; replace it with the old token.key if you still have it");
     return true;
 }
 
@@ -100,17 +112,17 @@ static void print_differences(const restore_job *r)
     }
 }
 
-/* Builds the new config in r->text. An existing config is extended; without one, the backup's is used. */
+/* Builds the new config in r->text. An existing config is extended. Without one, a cluster of one shard becomes a
+ * directory for `parley serve` unless --cluster is given, and any other backup keeps its config. */
 static bool draft_text(restore_job *r, bool has_conf)
 {
     char path[MESH_FILE_PATH], value[MESH_SETTING_MAX + 1];
-    if (!has_conf && (r->files.dir == NULL || r->serve)) {
-        if (!make_data(r)) {
-            return false;
-        }
-        has_conf = true;
-    }
     const char *saved = r->files.dir != NULL ? cmd_contents_path(path, "%s/" CMD_CONTENTS_CONF, r->files.dir) : NULL;
+    bool generated = !has_conf && (saved == NULL || (r->backup->n_shards == 1 && !r->cluster && !is_from_serve(saved)));
+    if (generated && !make_data(r)) {
+        return false;
+    }
+    has_conf = has_conf || generated;
     if (!read_text(has_conf ? r->path : NULL, &r->own) || !read_text(saved, &r->saved)) {
         return false;
     }
@@ -279,7 +291,7 @@ static void choose_paths(restore_job *r, const char *conf_path, const char *keys
 
 int cmd_restore_run(int argc, char **argv)
 {
-    const char *data = NULL, *conf_path = NULL, *keys = NULL, *keep_keys = NULL, *serve = NULL;
+    const char *data = NULL, *conf_path = NULL, *keys = NULL, *keep_keys = NULL, *new_keys = NULL, *cluster = NULL;
     const char *words[MESH_NODES_MAX];
     const cmd_option options[] = {
         { "data", "DIR", "data directory of the new cluster (required)", &data },
@@ -287,15 +299,19 @@ int cmd_restore_run(int argc, char **argv)
         { "keys", "DIR", "directory of the node keys (default: keys next to the config, or in the data directory)",
           &keys },
         { "keep-keys", NULL, "generate no node keys, because the other hosts still have theirs", &keep_keys },
-        { "serve", NULL, "set up a new DIR for `parley serve` instead of the backup's nodes", &serve },
+        { "new-keys", NULL, "generate the missing node keys even if this host still has some of the config's keys",
+          &new_keys },
+        { "cluster", NULL, "recreate the nodes of a one-shard cluster instead of setting up DIR for `parley serve`",
+          &cluster },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
         "parley restore BACKUP... --data DIR",
         "Restores the data, config, secrets and uploaded files of a backup, or of one partial backup per shard.\n"
         "The stores must be empty. If DIR has a config, its nodes are used, and it must have as many shards as the\n"
-        "backup. Missing node keys are generated. The first store of each shard receives the data, and the other\n"
-        "stores copy it when they start. All devices resync.",
+        "backup. Otherwise a backup of one shard is set up for `parley serve`, and a larger one keeps its nodes.\n"
+        "Lost node keys are generated. The first store of each shard receives the data, and the other stores copy\n"
+        "it when they start. All devices resync.",
         options,
         words,
         1,
@@ -309,13 +325,14 @@ int cmd_restore_run(int argc, char **argv)
     if (data == NULL || strlen(words[0]) > STORE_BACKUP_PATH - 64) {
         return cmd_args_fail("--data is missing or the backup path is too long (usage: %s)", args.usage);
     }
-    if (serve != NULL && conf_path != NULL) {
-        return cmd_args_fail("--serve creates the config in the data directory, so it cannot be used with --conf");
+    if (keep_keys != NULL && new_keys != NULL) {
+        return cmd_args_fail("--keep-keys and --new-keys cannot be used together");
     }
     mesh_log_setup("restore", MESH_ERROR);
-    restore_job r = { .data = data, .serve = serve != NULL };
+    restore_job r = { .data = data, .cluster = cluster != NULL };
     choose_paths(&r, conf_path, keys);
     r.files.keep_keys = keep_keys != NULL;
+    r.files.new_keys = new_keys != NULL;
     code = load(&r, words, n) ? run(&r, words[0], conf_path != NULL || access(r.path, F_OK) == 0) : 1;
     store_backup_destroy(&r.backup);
     mesh_buf_fini(&r.own);

@@ -130,7 +130,8 @@ void cmd_conf_text_merge(mesh_buf *text, const char *from)
         }
         int n = snprintf(name, sizeof name, "%.*s.%.*s", (int)strcspn(section, NAME_END), section,
                          (int)strcspn(line + INDENT, NAME_END), line + INDENT);
-        if (n < NAME_SIZE && strncmp(name, "node.", 5) != 0 && find((const char *)text->data, name) == NULL) {
+        bool is_placement = strncmp(name, "node.", 5) == 0 || strcmp(name, "edge.host") == 0;
+        if (n < NAME_SIZE && !is_placement && find((const char *)text->data, name) == NULL) {
             put_block(text, name, (mesh_slice){ (const uint8_t *)line, (size_t)(block_end(line) - line) });
         }
     }

@@ -51,9 +51,10 @@ static void close_quietly(int fd)
     errno = why;
 }
 
-static int open_regular(const char *path, struct stat *st)
+static int open_regular(const char *path, bool follow, struct stat *st)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* O_NONBLOCK, because opening a FIFO would block */
+    /* O_NONBLOCK, because opening a FIFO would block. */
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | (follow ? 0 : O_NOFOLLOW));
     if (fd >= 0 && (fstat(fd, st) != 0 || !S_ISREG(st->st_mode))) {
         (void)close(fd);
         errno = EINVAL;
@@ -85,7 +86,7 @@ static mesh_err pump(int in, FILE *out, char hex[STORE_BACKUP_HEX])
 bool cmd_contents_digest(const char *path, char hex[STORE_BACKUP_HEX])
 {
     struct stat st;
-    int fd = open_regular(path, &st);
+    int fd = open_regular(path, true, &st);
     if (fd < 0) {
         return false;
     }
@@ -110,11 +111,11 @@ static FILE *create(const char *path)
     return file;
 }
 
-mesh_err cmd_contents_copy(const char *from, const char *to, char hex[STORE_BACKUP_HEX])
+mesh_err cmd_contents_copy(const char *from, bool follow, const char *to, char hex[STORE_BACKUP_HEX])
 {
     char draft[MESH_FILE_PATH];
     struct stat st;
-    int in = open_regular(from, &st);
+    int in = open_regular(from, follow, &st);
     if (in < 0) {
         return MESH_NOT_FOUND;
     }

@@ -41,8 +41,9 @@ const char *cmd_contents_dir_of(const mesh_setting *setting);
 bool cmd_contents_digest(const char *path, char hex[STORE_BACKUP_HEX]);
 /* Copies a regular file with its modification time, on which the retention of uploads depends. Creates the parent
  * directories of `to` and replaces `to` atomically, but does not sync. Stores the digest in hex. Sets errno on error.
+ * Without `follow`, `from` must not be a symbolic link.
  * Errors: MESH_NOT_FOUND if `from` cannot be read for any reason; MESH_IO if `to` cannot be written. */
-MESH_MUST mesh_err cmd_contents_copy(const char *from, const char *to, char hex[STORE_BACKUP_HEX]);
+MESH_MUST mesh_err cmd_contents_copy(const char *from, bool follow, const char *to, char hex[STORE_BACKUP_HEX]);
 /* Syncs the file system that contains dir, which is much faster than syncing many small files. Returns false after
  * printing an error. */
 bool cmd_contents_sync(const char *dir);

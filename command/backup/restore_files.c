@@ -25,7 +25,7 @@ static bool failed(const char *path)
 static bool copy(const char *from, const char *to)
 {
     char hex[STORE_BACKUP_HEX];
-    mesh_err err = cmd_contents_copy(from, to, hex);
+    mesh_err err = cmd_contents_copy(from, true, to, hex);
     return err == MESH_OK || failed(err == MESH_NOT_FOUND ? from : to);
 }
 
@@ -174,8 +174,9 @@ static bool write_media(const cmd_restore_files *f, const mesh_conf *conf)
 /* ---- node keys ---- */
 
 /* Gives a node a key pair. Prefers the pair that the config names, then a secret key that is already in place, and
- * then a new pair. Increments *changed if the config's public key changes. */
-static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, size_t *changed)
+ * then a new pair. With `keep`, the config's public key stays in any case. Increments *lacking if the node has no
+ * secret key for it. */
+static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, bool keep, size_t *lacking)
 {
     char from[MESH_FILE_PATH], to[MESH_FILE_PATH], name[MESH_FILE_PATH], saved[41], key[41];
     cmd_contents_path(to, "%s/%s.key", f->keys, node->name);
@@ -188,7 +189,8 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, si
         strcmp(saved, node->public_key) == 0) {
         return place(from, to, false);
     }
-    if (f->keep_keys) {
+    ++*lacking;
+    if (keep) {
         return true;
     }
     if (!has_key && exists(to)) {
@@ -201,20 +203,39 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, si
     }
     cmd_conf_text_set(f->text, cmd_contents_path(name, "node.%s.public_key", node->name), key);
     printf("new key for %s: %s\n", node->name, to);
-    ++*changed;
     return true;
+}
+
+/* Returns true if the operator's config matches a secret key on this host. Its keys were then distributed and not lost,
+ * and new ones would lock out the other hosts. */
+static bool has_own_key(const cmd_restore_files *f, const mesh_conf *conf)
+{
+    char path[MESH_FILE_PATH], key[41];
+    for (size_t i = 0; f->own[0] != '\0' && i < mesh_conf_nodes(conf); i++) {
+        const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
+        if (mesh_link_public_key(cmd_contents_path(path, "%s/%s.key", f->keys, node->name), key) &&
+            strcmp(key, node->public_key) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool cmd_restore_files_write(const cmd_restore_files *f, const mesh_conf *conf)
 {
-    size_t changed = 0;
+    size_t lacking = 0;
+    bool keep = f->keep_keys || (!f->new_keys && has_own_key(f, conf));
     bool ok = f->dir == NULL || (write_settings(f, conf) && write_media(f, conf));
     for (size_t i = 0; ok && i < mesh_conf_nodes(conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
-        ok = node->public_key[0] == '\0' || write_key(f, node, &changed);
+        ok = node->public_key[0] == '\0' || write_key(f, node, keep, &lacking);
     }
-    if (ok && changed > 0) {
+    if (ok && lacking > 0 && !keep) {
         printf("copy each new key to its node's host, and the config to every host\n");
+    } else if (ok && lacking > 0 && !f->keep_keys) {
+        printf("%s lacks the keys of %zu nodes; if their hosts have lost them too, delete the restored stores and "
+               "restore with --new-keys\n",
+               f->keys, lacking);
     }
     return ok;
 }

@@ -14,6 +14,7 @@ typedef struct cmd_restore_files {
      * replaced. */
     bool same_cluster;
     bool keep_keys; /* do not generate node keys */
+    bool new_keys;  /* generate missing node keys even if `own` matches a key on this host */
     mesh_buf *text; /* the new config, NUL-terminated; receives the paths and the public keys */
 } cmd_restore_files;
 

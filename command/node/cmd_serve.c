@@ -112,7 +112,8 @@ static bool await_message(const char *dir, const mesh_conf *conf)
     mesh_err err = token ? client_probe(&url, token, START_MS, store_serve_lacks_space, why, sizeof why) : MESH_IO;
     free(token);
     if (err == MESH_CLOSED && store_serve_lacks_space() && !mesh_loop_stopping()) {
-        fputs("warning: the disk is full, so writes are rejected until space is freed\n", stderr);
+        fprintf(stderr, "warning: the disk is full, so %s until space is freed\n",
+                store_serve_is_open() ? "writes are rejected" : "the database cannot be opened and all requests fail");
         return true;
     }
     if (token && err != MESH_OK && !mesh_loop_stopping()) {
@@ -275,7 +276,7 @@ int cmd_serve_run(int argc, char **argv)
     program[n > 0 ? n : 0] = '\0';
     mesh_admin *admin_server;
     code = 1;
-    if (cmd_roles_admin(admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, &admin_server)) {
+    if (cmd_roles_admin(conf, admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, true, &admin_server)) {
         code = run_all(dir, conf, admin_server, n > 0 ? program : "parley");
     }
     mesh_admin_destroy(&admin_server);

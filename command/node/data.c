@@ -151,11 +151,14 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
-        /* The generated config enables stricter token checks than the built-in defaults, which stay lenient so that
+        /* The generated config is stricter than the built-in defaults, which stay lenient so that
          * existing installations keep working. */
-        mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
-                             "    token_audience = \"parley\"\n"
-                             "    token_require_app_claim = on\n");
+        if (!plan->lenient) {
+            mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
+                                 "    token_audience = \"parley\"\n"
+                                 "    token_require_app_claim = on\n"
+                                 "    auto_admin_port = off\n");
+        }
         if (plan->layout != NULL) {
             mesh_buf_printf(&text, "    host = \"%s\"\n    web_dir = \"/usr/share/parley/web\"\n",
                             cmd_layout_has_ipv6(plan->layout) ? "::" : "0.0.0.0");

@@ -4,6 +4,7 @@
 
 #include "command/node/args.h"
 #include "edge/serve.h"
+#include "mesh/log.h"
 #include "push/serve.h"
 #include "router/serve.h"
 #include "store/serve.h"
@@ -22,9 +23,15 @@ bool cmd_roles_set_store_path(mesh_conf *conf, const char *dir)
     return ok;
 }
 
-bool cmd_roles_admin(const char *at, size_t nodes, mesh_admin **admin_p)
+bool cmd_roles_admin(const mesh_conf *conf, const char *at, size_t nodes, bool edge, mesh_admin **admin_p)
 {
     *admin_p = NULL;
+    /* The edge also starts without the automatic port, because the operator did not ask for it. */
+    if (at[0] == '\0' && edge && mesh_conf_int(conf, "edge.auto_admin_port") != 0 &&
+        mesh_admin_new("127.0.0.1:0", nodes, admin_p) == MESH_OK) {
+        mesh_log(MESH_WARN, "admin_port_automatic", "url=%s next=%s", mesh_admin_url(*admin_p),
+                 "give the edge an admin port, or set edge.auto_admin_port = off");
+    }
     return at[0] == '\0' || mesh_admin_new(at, nodes, admin_p) == MESH_OK;
 }
 

@@ -43,7 +43,7 @@ static void text_verdict(const cmd_view *view, mesh_buf *out)
 {
     size_t n = cmd_view_problems(view);
     if (n == 0) {
-        mesh_buf_puts(out, "green: all nodes are up (parley doctor checks their settings, keys and hosts)\n");
+        mesh_buf_puts(out, "green: all nodes are up. Not checked: settings, keys and media; run `parley doctor`.\n");
     } else {
         mesh_buf_printf(out, "red: %zu problem%s\n", n, n == 1 ? "" : "s");
     }

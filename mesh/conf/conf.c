@@ -54,6 +54,9 @@ static const mesh_setting settings[] = {
         "TCP port on which edges serve WebSocket, HTTP, the web app, health checks and metrics. 0 picks a free port."),
     INT("edge.reuse_port", "1", 0, 1,
         "1 lets several edges on one host share edge.port (SO_REUSEPORT); 0 disables sharing."),
+    { "edge.auto_admin_port", MESH_SETTING_SWITCH, "on", 0, 0,
+      "If on, an edge without an admin port opens a random one on 127.0.0.1 and redirects /metrics to it. New "
+      "configurations turn this off." },
     PATH("edge.tls_cert", "",
          "PEM file with the TLS certificate chain that edges present to clients. Empty disables TLS."),
     PATH("edge.tls_key", "",

@@ -38,6 +38,7 @@ static const rule rules[] = {
     { "edge.host", EDGE, LOCAL },
     { "edge.port", EDGE, LOCAL },
     { "edge.reuse_port", EDGE, LOCAL },
+    { "edge.auto_admin_port", EDGE, LOCAL },
     { "edge.tls_", EDGE, LOCAL },
     { "edge.trusted_proxies", EDGE, LOCAL },
     { "edge.proxy_protocol", EDGE, LOCAL },

@@ -91,6 +91,7 @@ before(async () => {
   copyFileSync(at('first.key'), at('key.pem'));
   ca = readFileSync(at('root.pem'));
   server = await startServer({
+    args: ['--admin', 0],
     settings: { EDGE_TLS_CERT: at('cert.pem'), EDGE_TLS_KEY: at('key.pem'), EDGE_DRAIN_MS: 2000 },
   });
   port = server.port;

@@ -5,12 +5,13 @@ import { spawnSync } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import { createServer } from 'node:http';
+import { get } from 'node:https';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, parley, run, tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
-import { Gateway, apns, dir as pushDir } from '../push/lib.mjs';
+import { Gateway, apns, authority, dir as pushDir, fcm, subscription, web } from '../push/lib.mjs';
 
 const SIZE = { edges: 1, routers: 1, shards: 2, push: 1 };
 const top = tempDir('backup');
@@ -65,21 +66,29 @@ async function onWebhook(request, response) {
 }
 
 before(async () => {
-  gateway = await Gateway.open(async () => ({ status: 200 }));
+  gateway = await Gateway.open(async () => ({ status: 200, body: { access_token: 'granted', expires_in: 3600 } }));
   backend = createServer(onWebhook);
   await new Promise((done) => backend.listen(0, '127.0.0.1', done));
   cluster = await Cluster.make(SIZE);
-  // The uploads and the push credentials have absolute paths outside the data directory.
+  // The uploads, the certificate and the push credentials have absolute paths outside the data directory.
   fs.mkdirSync(at('host'));
-  for (const name of ['apns.p8', 'ca.pem']) fs.copyFileSync(join(pushDir, name), at('host', name));
+  for (const name of ['apns.p8', 'web.pem', 'ca.pem', 'localhost.pem', 'localhost.key'])
+    fs.copyFileSync(join(pushDir, name), at('host', name));
+  fs.copyFileSync(fcm(gateway).fcm_account_file, at('host', 'fcm.json'));
   const push = {
     ...apns(gateway),
-    allow: '127.0.0.0/8',
+    ...web(),
+    fcm_url: gateway.url,
+    fcm_account_file: at('host', 'fcm.json'),
+    web_key_file: at('host', 'web.pem'),
     apns_key_file: at('host', 'apns.p8'),
     ca_file: at('host', 'ca.pem'),
   };
   fs.writeFileSync(join(cluster.data, 'hook.key'), `whsec_${hookSecret.toString('base64')}\n`, { mode: 0o600 });
-  const conf = read(cluster.data, 'cluster.conf').replace('cluster\n', 'cluster\n    accounts = on\n');
+  const tls = `    tls_cert = "${at('host', 'localhost.pem')}"\n    tls_key = "${at('host', 'localhost.key')}"\n`;
+  const conf = read(cluster.data, 'cluster.conf')
+    .replace('cluster\n', 'cluster\n    accounts = on\n')
+    .replace(/^edge\n/m, `edge\n${tls}`);
   fs.writeFileSync(
     join(cluster.data, 'cluster.conf'),
     `${conf.replace(/^media\n( .*\n)*/m, '')}media
@@ -117,10 +126,13 @@ ${Object.entries(push)
     attachments: [attachment],
   }));
   uploaded = fs.statSync(fileOf(at('host', 'media'))).mtimeMs;
-  const phone = new Client(cluster, 'cat', { device: 'phone' });
-  await phone.start();
-  await phone.request('device.push', { platform: 'apns', token: 'ca71' });
-  phone.stop();
+  const targets = [{ platform: 'apns', token: 'ca71' }, { platform: 'fcm', token: 'ca72' }, subscription(gateway)];
+  for (const target of targets) {
+    const device = new Client(cluster, 'cat', { device: target.platform });
+    await device.start();
+    await device.request('device.push', target);
+    device.stop();
+  }
 });
 
 after(async () => {
@@ -135,6 +147,9 @@ test('a backup has the secrets in a private part, and reports nothing as missing
   const secrets = fs.readdirSync(at('whole', 'secrets'));
   for (const name of ['edge.token_key_file', 'edge.api_key_file', 'hook.app', 'push.apns_key_file', 'media.key'])
     assert.ok(secrets.includes(name), name);
+  for (const name of ['edge.tls_key', 'push.fcm_account_file', 'push.web_key_file'])
+    assert.ok(secrets.includes(name), name);
+  assert.deepEqual(fs.readdirSync(at('whole', 'files')).sort(), ['edge.tls_cert', 'push.ca_file']);
   for (const path of below(at('whole'))) assert.equal(fs.statSync(path).mode & 0o777, 0o600, path);
 });
 
@@ -147,6 +162,15 @@ test('options leave out the secrets and the uploads, and the backup says so', ()
   for (const path of below(at('bare'))) assert.ok(!secrets.some((one) => fs.readFileSync(path).includes(one)), path);
 });
 
+test('a link in the media directory does not put a secret among the uploads', () => {
+  const link = `${fileOf(at('host', 'media'))}.link`;
+  fs.symlinkSync(join(cluster.data, 'token.key'), link);
+  const text = backup('linked', '--no-secrets', '--shard', '0');
+  fs.rmSync(link);
+  assert.match(text, /^missing: some or all uploaded files/m);
+  assert.ok(!below(at('linked')).some((path) => path.endsWith('.link')));
+});
+
 test('files that this host lacks are listed as missing', () => {
   const operator = at('operator');
   fs.mkdirSync(join(operator, 'keys'), { recursive: true });
@@ -156,9 +180,12 @@ test('files that this host lacks are listed as missing', () => {
   for (const what of ['edge.token_key_file', 'edge.api_key_file', 'hook.app', '5 of 6 node keys'])
     assert.ok(text.includes(`missing: ${what}`), text);
   assert.deepEqual(fs.readdirSync(at('remote', 'secrets')).sort(), [
+    'edge.tls_key',
     'media.key',
     'node.operator',
     'push.apns_key_file',
+    'push.fcm_account_file',
+    'push.web_key_file',
   ]);
 });
 
@@ -215,7 +242,11 @@ test('a restore into an empty directory gives the same service', async () => {
   const pushed = run(parley, ['push', 'test', '--user', 'cat', '--data', cluster.data], { stdio: 'ignore' });
   assert.equal((await pushed.ended).code, 0);
   await until('the pending event arrives', () => webhook.texts.includes('pending'));
-  await until('the phone is notified', () => gateway.requests.some(({ path }) => path.endsWith('/ca71')));
+  for (const end of ['/ca71', '/messages:send', '/push/1'])
+    await until(`a notification is sent to ${end}`, () => gateway.requests.some(({ path }) => path.endsWith(end)));
+  const secure = { host: '127.0.0.1', port: cluster.port, path: '/healthz', ca: authority, agent: false };
+  const health = await new Promise((done, fail) => get(secure, done).on('error', fail));
+  assert.equal(health.resume().statusCode, 200);
   await Promise.all(cluster.names().map((name) => cluster.kill(name)));
 });
 
@@ -252,6 +283,16 @@ test("the cluster's own files are newer than the backup and are kept", () => {
   assert.equal(read(data, 'cluster.conf'), read(cluster.data, 'cluster.conf'));
 });
 
+test('a host that still has a key of its config does not replace the keys of other hosts', () => {
+  const data = at('one-host');
+  fs.mkdirSync(join(data, 'keys'), { recursive: true });
+  for (const name of ['cluster.conf', 'keys/store1.key']) fs.copyFileSync(join(cluster.data, name), join(data, name));
+  assert.match(succeeds('restore', at('bare'), '--data', data), /lacks the keys of 5 nodes/);
+  assert.equal(read(data, 'cluster.conf'), read(cluster.data, 'cluster.conf'));
+  for (const store of ['store1', 'store2']) fs.rmSync(join(data, store), { recursive: true });
+  assert.equal(succeeds('restore', at('bare'), '--data', data, '--new-keys').match(/^new key for /gm).length, 5);
+});
+
 test('the old config gets new node keys, and the loss of pending webhook events is announced', async () => {
   for (const name of ['keys', 'store1', 'store2']) fs.rmSync(join(cluster.data, name), { recursive: true });
   fs.writeFileSync(
@@ -271,11 +312,31 @@ test('parley serve gets its implicit media directory and its token key back', as
   const server = await startServer();
   try {
     assert.doesNotMatch(server.command('backup', '--to', at('serve')), /missing/);
-    for (const [name, ...words] of [['same'], ['other', '--serve']]) {
-      succeeds('restore', at('serve'), '--data', at(name), ...words);
-      for (const file of ['token.key', 'media/key']) assert.equal(read(at(name), file), read(server.data, file));
-    }
+    succeeds('restore', at('serve'), '--data', at('same'));
+    for (const file of ['token.key', 'media/key']) assert.equal(read(at('same'), file), read(server.data, file));
   } finally {
     await server.kill();
+  }
+});
+
+test('a cluster of one shard is restored for parley serve, or with --cluster as it was', async () => {
+  const small = await Cluster.make({ edges: 1, routers: 1 });
+  let server;
+  try {
+    const conf = read(small.data, 'cluster.conf')
+      .replace('token_audience = "parley"', 'token_audience = "shop parley"')
+      .replace(/^edge\n/m, 'edge\n    host = "127.0.0.2"\n');
+    fs.writeFileSync(join(small.data, 'cluster.conf'), conf);
+    small.start('store1');
+    succeeds('backup', '--data', small.data, '--to', at('small'));
+    succeeds('restore', at('small'), '--data', at('nodes'), '--cluster');
+    assert.equal(read(at('nodes'), 'cluster.conf'), conf);
+    assert.match(succeeds('restore', at('small'), '--data', at('single')), /^created .* for `parley serve`/m);
+    assert.match(read(at('single'), 'cluster.conf'), /token_audience = "shop parley"/);
+    assert.equal(read(at('single'), 'token.key'), read(small.data, 'token.key'));
+    server = await startServer({ data: at('single') }); // on 127.0.0.1, not on the address of the cluster
+  } finally {
+    await server?.kill();
+    await small.stop({ quiet: true });
   }
 });

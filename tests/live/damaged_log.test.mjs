@@ -10,6 +10,7 @@ import { startServer } from '../lib/server.mjs';
 
 let server, store, chat;
 let sent = 0;
+const wrap = []; // the command that runs the server
 
 const logFiles = () =>
   readdirSync(store)
@@ -57,7 +58,7 @@ function salvage() {
 }
 
 before(async () => {
-  server = await startServer({ ready: ({ output }) => output.includes('cluster status') });
+  server = await startServer({ wrap, ready: ({ output }) => output.includes('cluster status') });
   store = join(server.data, 'store1');
   await send(5);
 });
@@ -134,10 +135,10 @@ test('damage to an unapplied entry is rejected, and a torn tail makes devices re
   assert.equal((await catchUp(bob.cursor)).seen.resyncs, 0);
 });
 
-test('parley serve starts without disk space and serves reads', async () => {
+test('parley serve starts below the free space limit and serves reads', async () => {
   const messages = await countMessages();
   await server.restart({ STORE_FREE_MIN_MIB: 1048576 });
-  await server.logged('warning: the disk is full');
+  await server.logged('warning: the disk is full, so writes are rejected');
   await server.until('history is served', () =>
     countMessages().then(
       (n) => n === messages,
@@ -145,4 +146,13 @@ test('parley serve starts without disk space and serves reads', async () => {
     ),
   );
   assert.deepEqual(await server.kill('SIGTERM'), { code: 0, signal: null });
+});
+
+test('parley serve starts on a completely full disk, says that reads fail too, and resumes by itself', async () => {
+  wrap.push('sh', '-c', 'trap "" XFSZ; exec "$@"', 'sh', 'prlimit', '--fsize=0:');
+  await server.start();
+  await server.logged('warning: the disk is full, so the database cannot be opened and all requests fail');
+  await assert.rejects(countMessages(), { actual: 503 });
+  assert.equal(spawnSync('prlimit', ['--pid', `${server.child.pid}`, '--fsize=unlimited:']).status, 0);
+  await server.until('history is served', () => countMessages().catch(() => false));
 });

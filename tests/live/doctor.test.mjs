@@ -33,7 +33,7 @@ test('status prints its verdict first, and the version and commit of each node',
   const [, version, commit] = /^parley (\S+)(?: \(commit (\w+)\))?$/m.exec(execFileSync(parley, ['version']));
   const build = commit ? `${version}+${commit}` : version;
   const lines = command('cluster', 'status').stdout.split('\n');
-  assert.match(lines[0], /^green: /);
+  assert.match(lines[0], /^green: .*Not checked: settings, keys and media/);
   assert.equal(lines.find((line) => line.startsWith('edge1')).split(/ +/)[4], build);
   assert.equal(JSON.parse(command('cluster', 'status', '--json').stdout).nodes[0].commit, commit ?? '');
   assert.ok(command('status').stdout.includes(` version ${build}\n`));
