@@ -11,6 +11,9 @@
 #include "mesh/conf/conf.h"
 #include "mesh/file.h"
 
+/* Characters with a special meaning in a systemd unit. `parley install` rejects a data directory that has one. */
+#define CMD_BUNDLE_UNIT_SPECIALS " \"'\\%"
+
 typedef struct cmd_bundle {
     const char *dir;                             /* borrowed */
     mesh_conf *conf;                             /* its paths are as written in the file */

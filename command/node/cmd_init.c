@@ -36,8 +36,9 @@ static bool check_plan(const cmd_data_plan *plan)
                           MESH_SETTING_MAX);
             return false;
         }
-        if (plan->layout != NULL && plan->media[0] != '/') {
-            cmd_args_fail("with --hosts, --media must be the absolute path of a directory that all hosts share");
+        if (plan->layout != NULL && (plan->media[0] != '/' || strpbrk(plan->media, CMD_BUNDLE_UNIT_SPECIALS) != NULL)) {
+            cmd_args_fail("with --hosts, --media must be the absolute path of a directory that all hosts share, "
+                          "without spaces, quotes, \\ or %%");
             return false;
         }
     }

@@ -165,7 +165,7 @@ static bool check_data_dir(const installation *in, mesh_role role)
 {
     const char *dir = data_dir(in, role);
     size_t n = strlen(STATE);
-    if (dir[0] != '\0' && (dir[0] != '/' || strpbrk(dir, " \"'\\%") != NULL)) {
+    if (dir[0] != '\0' && (dir[0] != '/' || strpbrk(dir, CMD_BUNDLE_UNIT_SPECIALS) != NULL)) {
         cmd_args_fail("%s must be an absolute path without spaces, quotes, \\ or %%, not '%s'", data_setting(role),
                       dir);
         return false;

@@ -26,7 +26,7 @@ typedef struct cmd_data_plan {
     bool one_process;         /* nodes communicate over inproc and need no keys */
     const char *media;        /* value of media.dir, or NULL */
     const cmd_layout *layout; /* hosts of the nodes; NULL if all run on this host */
-    bool lenient; /* leave out the settings that are stricter than the built-in defaults */
+    bool lenient;             /* leave out the settings that are stricter than the built-in defaults */
 } cmd_data_plan;
 
 /* Returns "dir/name". The caller frees it. */

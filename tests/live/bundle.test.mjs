@@ -112,6 +112,7 @@ test('an unusable host list is rejected before anything is written', () => {
     [/at least 3 zones, but --hosts has 2/, 'a@x,b@x,c@y'],
     [/a would hold two replicas of shard 0/, 'a,b,c', '--replicas', '5'],
     [/--media must be the absolute path/, 'a,b,c', '--media', 'media'],
+    [/without spaces/, 'a,b,c', '--media', '/mnt/my files'],
   ])
     fails(pattern, 'init', '--data', data, '--hosts', ...words);
   assert.ok(!existsSync(data));
