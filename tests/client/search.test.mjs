@@ -19,6 +19,12 @@ test('all query words must match as prefixes, in any order', () => {
   assert.deepEqual(find('?!'), []);
 });
 
+test('file names are searched, also in a message without text', () => {
+  const search = new Search();
+  search.put({ chat: 'c', seq: 1, attachments: [{ name: 'budget_2027.pdf' }, {}] });
+  assert.deepEqual(search.find('2027 budg'), [{ chat: 'c', seq: 1 }]);
+});
+
 test('search ignores case, accents and character width', () => {
   const find = searchIn('Crème BRÛLÉE', 'Straße', 'ΟΔΟΣ', 'ｆｕｌｌ width', 'Ёлка', 'İstanbul');
   assert.deepEqual(find('creme brul'), [1]);

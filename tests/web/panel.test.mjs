@@ -212,8 +212,6 @@ test('search finds messages in all chats or in one, beyond the loaded range, and
       .evaluate((node) => node.getBoundingClientRect().top > 0 && node.getBoundingClientRect().bottom < innerHeight)
       .catch(() => false);
   await until('the message is visible', isInView);
-  await page.click('#find-older');
-  await page.getByText('Searched the entire chat.').waitFor();
 
   await page.getByLabel('All chats', { exact: true }).check();
   await page.fill('#find', 'eva notes');
@@ -227,7 +225,7 @@ test('search finds messages in all chats or in one, beyond the loaded range, and
   // The search finds this message because it is the chat's last message in the chat list.
   await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor();
   await small.page.fill('#find', 'crème');
-  await small.page.getByText('No results on this device.').waitFor(); // this device has not loaded any history
+  await small.page.locator('.found', { hasText: 'Crème' }).waitFor(); // only the server has this message
   await openSmall(small.page, 'fox');
   await small.page.click('#chat-menu');
   await pick(small.page, 'Search');

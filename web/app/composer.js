@@ -6,6 +6,7 @@ import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles }
 import { icon } from './icons.js';
 import { html, live, nothing } from './lit.js';
 import { model } from './model.js';
+import { isWide, openPanel } from './open.js';
 import { postingRestriction } from './people.js';
 import { isNearEnd } from './scroll.js';
 import { $, showError, showToast } from './text.js';
@@ -19,6 +20,7 @@ import {
   suggestionList,
   updateSuggestions,
 } from './text/suggestions.js';
+import { replyInThread } from './threads/thread_composer.js';
 import { t } from './texts.js';
 import { senderLabel, textOf } from './format.js';
 
@@ -33,7 +35,10 @@ const SAVE_MS = 500; // debounce delay for saving a draft
 const FOUND_MS = 1000;
 const TEXT_MAX = 100000; // maximum characters in a message
 
-const focus = () => $('text').focus();
+function focus() {
+  if (model.panel && !isWide()) openPanel(''); // on a phone, the panel covers the composer
+  $('text').focus();
+}
 
 // ---- drafts ----
 
@@ -136,7 +141,9 @@ export function moveDraft(from, to) {
  * @param {Chat} chat
  * @param {Message} message
  */
-export function reply(chat, { seq }) {
+export function reply(chat, message) {
+  const { seq } = message;
+  if (model.thread.find(seq)) return replyInThread(message);
   model.edits.delete(chat.id);
   write(chat, { replyTo: seq });
   focus();
@@ -164,7 +171,7 @@ function cancel(chat) {
 function saveEdit(chat, { seq, text }) {
   model.edits.delete(chat.id);
   model.changed();
-  if (text === model.timeline.find(seq)?.body) return;
+  if (text === model.find(seq)?.body) return;
   model.client.edit(chat.id, seq, text, mentionsIn(chat, text)).catch((error) => {
     showError(error);
     if (!model.edits.has(chat.id)) model.edits.set(chat.id, { seq, text, isChanged: true }); // keep the user's text
@@ -180,7 +187,7 @@ function banner(chat) {
   const editing = model.edits.get(chat.id);
   const { replyTo } = model.drafts.get(chat);
   if (!editing && !replyTo) return nothing;
-  const about = model.timeline.find(editing?.seq ?? replyTo);
+  const about = model.find(editing?.seq ?? replyTo);
   const what = editing ? t.editMessage : about ? t.replyTo(senderLabel(model.names, model.me, about.sender)) : t.reply;
   return html`<div id="about" class="about">
     <div class="quote"><div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div>
@@ -254,6 +261,10 @@ const lastOwn = () =>
 // the button sends.
 const isPhone = () => matchMedia('(pointer: coarse)').matches;
 
+/** @param {KeyboardEvent} e */
+export const isSendKey = (e) =>
+  e.key === 'Enter' && e.keyCode !== IME_KEY_CODE && (e.ctrlKey || e.metaKey || !(e.shiftKey || isPhone()));
+
 /**
  * @param {Chat} chat
  * @param {KeyboardEvent} e
@@ -264,7 +275,7 @@ function pressed(chat, e) {
   if (endsWord || handleSuggestionKey(e)) return;
   if (own) edit(chat, own);
   else if (e.key === 'Escape' && $('about')) cancel(chat);
-  else if (e.key === 'Enter' && (e.ctrlKey || e.metaKey || !(e.shiftKey || isPhone()))) submit(chat);
+  else if (isSendKey(e)) submit(chat);
   else return;
   e.preventDefault();
 }

@@ -28,6 +28,7 @@ import { startPresence } from './presence.js';
 import { newChatForm } from './people/new_chat.js';
 import { $, toastText } from './text.js';
 import { startRichText } from './text/rich_text.js';
+import { startThreads } from './threads/thread.js';
 import { direction, language, t } from './texts.js';
 
 const IDLE_MS = 5 * 60000; // the user counts as idle after this long without input
@@ -114,6 +115,7 @@ async function start(login) {
   startNotifications();
   startFiles();
   startDrafts();
+  startThreads();
   startModeration();
   startSubscribers();
   startUnread();

@@ -2,6 +2,7 @@
 import { truncate } from '../client/text.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/search.js';
+import { openThread } from './threads/thread.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
 import { model } from './model.js';
 import { urlOf } from './navigation/address.js';
@@ -9,10 +10,10 @@ import { openChat } from './open.js';
 import { peopleItems, postingRestriction } from './people.js';
 import { openConfirm, openList, openMenu, openPrompt } from './popup.js';
 import { isAdminOrOwner, isPermitted } from './roles.js';
-import { $, showError, showToast, withSender } from './text.js';
+import { $, showError, showToast } from './text.js';
 import { hasReactors, moreReactionsItem, showReactors } from './text/reactions.js';
 import { t } from './texts.js';
-import { senderLabel, describe, errorMessage, textOf } from './format.js';
+import { errorMessage, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -142,25 +143,6 @@ async function showReaders({ chat, seq }, at) {
   openList({ at, title: t.whoHasRead }, hasMore ? [...lines, '…'] : lines);
 }
 
-/** @param {Message} message */
-const hasThread = ({ thread, replies, seq }) =>
-  Boolean(thread || replies) || model.timeline.lines.some((one) => one.thread === seq);
-
-/**
- * Shows a thread: its root message and all direct and indirect replies.
- * @param {Message} message
- * @param {Element} at
- */
-async function showThread({ chat, seq, thread }, at) {
-  const { messages } = await model.client.history(chat, { thread: thread || seq });
-  openList(
-    { at, title: t.replies },
-    messages.map((one) =>
-      withSender(senderLabel(model.names, model.me, one.sender), describe(one, model.names, model.me)),
-    ),
-  );
-}
-
 /**
  * Returns the row of quick reactions.
  * @param {Message} message
@@ -192,10 +174,11 @@ export const canReply = (chat) => !postingRestriction(chat);
  */
 export function openMessageMenu(at, seq, how = {}) {
   const { chat, client, me } = model;
-  const message = model.timeline.find(seq);
+  const message = model.find(seq);
   if (!chat || message?.kind !== 'text' || message.deleted) return;
   const isMine = message.sender === me;
   const canDelete = !chat.channel || isMine || isAdminOrOwner(chat); // a channel has no "delete for me"
+  const hasThread = Boolean(message.thread || message.replies);
   const isPinned = chat.pinnedMessages.includes(seq);
   openMenu(
     { at, ...how },
@@ -212,11 +195,7 @@ export function openMessageMenu(at, seq, how = {}) {
         run: () => client.pin(chat.id, seq, !isPinned).catch(showError),
       },
       { label: t.forward, icon: 'forward', run: () => forward(message, at) },
-      hasThread(message) && {
-        label: t.allReplies,
-        icon: 'messages-square',
-        run: () => showThread(message, at).catch(showError),
-      },
+      !model.thread.find(seq) && (hasThread || canReply(chat)) && { label: hasThread ? t.allReplies : t.replyInThread, icon: 'message-square-text', run: () => openThread(message) },
       isMine &&
         !chat.channel && {
           label: t.whoHasRead,

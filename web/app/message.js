@@ -12,6 +12,7 @@ import { hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue } from './text.js';
 import { reactionChips } from './text/reactions.js';
 import { richText } from './text/rich_text.js';
+import { threadLink } from './threads/thread.js';
 import { t } from './texts.js';
 import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize, textOf } from './format.js';
 
@@ -58,7 +59,7 @@ function markOf({ othersReadSeq, othersDeliveredSeq, channel }, seq) {
  * @param {import('../client/index.js').Quote} quote
  */
 const quotedText = ({ seq = 0, body, deleted }) =>
-  textOf({ body, deleted, ...(!body && !deleted && model.timeline.find(seq)) }) || '…';
+  textOf({ body, deleted, ...(!body && !deleted && model.find(seq)) }) || '…';
 
 /** @param {import('../client/index.js').Quote} quote */
 const quoted = ({
@@ -117,19 +118,21 @@ const bubble = ({
   text,
   attachments,
   reactions: below,
+  link,
   time,
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${forwarded}${quote}${text}${attachments}${below}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${forwarded}${quote}${text}${attachments}${below}${link}<div
   class="meta">${time}${tick(mark)}</div>${after}</div>`;
 
 /**
  * @param {Chat} chat
  * @param {Message} message
  * @param {boolean} isNext
+ * @param {number} root The first message of the thread, if the row is in the thread panel; otherwise 0.
  */
-function stored(chat, message, isNext) {
+function stored(chat, message, isNext, root) {
   const { me, names } = model;
   const { seq, sender, deleted, forwarded, quote, editedMs, tsMs = 0 } = message;
   const isMine = sender === me;
@@ -139,7 +142,8 @@ function stored(chat, message, isNext) {
   const time = editedMs ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine ? markOf(chat, seq) : '';
   const withMark = mark ? `${time}${MARK_SPACE}` : time;
-  const isTextLast = !message.attachments?.length && !message.reactions?.length;
+  const link = !root && message.replies ? threadLink(message) : undefined;
+  const isTextLast = !message.attachments?.length && !message.reactions?.length && !link;
   const from =
     !isMine &&
     !isNext &&
@@ -150,7 +154,8 @@ function stored(chat, message, isNext) {
       classes,
       seq,
       sender: from || undefined,
-      text: body(String(seq), textOf(message), { time: withMark }),
+      text: body(String(seq), textOf(message), { time: link ? '' : withMark }),
+      link,
       time,
       mark,
     });
@@ -161,7 +166,7 @@ function stored(chat, message, isNext) {
     mark,
     sender: from || undefined,
     forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(call(forwarded.sender ?? ''))}</div>`,
-    quote: quote && quoted(quote),
+    quote: quote && quote.seq !== root ? quoted(quote) : undefined,
     text: body(String(seq), message.body ?? '', {
       author: isAction ? `${names.publicOf(sender)} ` : '',
       time: isTextLast ? withMark : '',
@@ -169,6 +174,7 @@ function stored(chat, message, isNext) {
     }),
     attachments: message.attachments && attachments(message.attachments, { chat: chat.id, seq }),
     reactions: message.reactions?.length ? reactionChips(message) : undefined,
+    link,
     after: hoverBar(chat, message),
   });
 }
@@ -201,15 +207,18 @@ function drop(item) {
   else model.discard(item.id).catch(showError);
 }
 
-/** @param {Pending} item */
-function waiting(item) {
+/**
+ * @param {Pending} item
+ * @param {number} root
+ */
+function waiting(item, root) {
   const { id, fields, atMs, error, delay } = item;
   const problem = error ?? delay;
   const upload = uploadOf(item);
   const files = upload
     ? upload.files.map(({ name, size, type, picture }) => ({ ref: '', name, size, contentType: type, ...picture }))
     : fields.attachments;
-  const replied = fields.replyTo && model.timeline.find(fields.replyTo);
+  const replied = fields.replyTo && fields.replyTo !== root ? model.find(fields.replyTo) : undefined;
   const time = problem ? `${formatTime(atMs)} ${errorMessage(problem)}` : formatTime(atMs);
   const again =
     !fields.forward &&
@@ -231,8 +240,9 @@ function waiting(item) {
 /**
  * @param {Chat} chat
  * @param {import('./lines.js').Line} line
+ * @param {number} root
  */
-function draw(chat, line) {
+function draw(chat, line, root) {
   switch (line.type) {
     case 'day':
       return html`<div class="day"><span>${formatDay(line.ms)}</span></div>`;
@@ -243,9 +253,9 @@ function draw(chat, line) {
     case 'readBy':
       return html`<div class="read-by">${t.readBy(line.count)}</div>`;
     case 'pending':
-      return waiting(line.item);
+      return waiting(line.item, root);
     default:
-      return stored(chat, line.message, line.isNext);
+      return stored(chat, line.message, line.isNext, root);
   }
 }
 
@@ -303,8 +313,17 @@ export function messageList(chat) {
     me,
     readBy: hasRead ? readBy.count : 0,
   });
+  return messageRows(chat, all);
+}
+
+/**
+ * @param {Chat} chat
+ * @param {import('./lines.js').Line[]} all
+ * @param {number} [root] The first message of the thread, for the rows of the thread panel.
+ */
+export function messageRows(chat, all, root = 0) {
   const buttons = hoverBarKey(chat);
   const look = (/** @type {import('./lines.js').Line} */ line) =>
-    guard([buttons, ...rowDeps(chat, line)], () => draw(chat, line));
+    guard([buttons, root, ...rowDeps(chat, line)], () => draw(chat, line, root));
   return repeat(all, (/** @type {import('./lines.js').Line} */ { key }) => key, look);
 }

@@ -12,7 +12,7 @@ import { PAGE, Timeline } from './timeline.js';
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */
 /** @typedef {import('../client/index.js').Role} Role */
-/** @typedef {'' | 'group' | 'search'} Panel */
+/** @typedef {'' | 'group' | 'search' | `thread-${number}`} Panel */
 
 const LOADS_MAX = 20; // maximum pages to load to reach the first unread message
 const PRESENCE_STALE_MS = 60000; // presence is treated as unknown after this long offline
@@ -34,6 +34,7 @@ export class Model {
   openId = '';
   nobody = ''; // The unknown user ID whose placeholder chat is open.
   timeline = new Timeline();
+  thread = new Timeline(); // the messages of the open thread; threads/thread.js loads them
   // Positions the unread divider: the number of messages that were already read, or deleted, when the chat was
   // opened. Infinity if there is no divider.
   seen = Infinity;
@@ -94,6 +95,10 @@ export class Model {
   }
   get chat() {
     return this.openId ? this.client.chat(this.openId) : undefined;
+  }
+  /** Returns a loaded message of the open chat or of its open thread. */
+  find(/** @type {number} */ seq) {
+    return this.timeline.find(seq) ?? this.thread.find(seq);
   }
 
   // ---- change notification ----

@@ -1,5 +1,6 @@
-// The side panel, which shows group info (group.js) or search (search.js). On a phone it replaces the chat.
+// The side panel, which shows group info (group.js), search or a thread (threads/). On a phone it replaces the chat.
 import { searchPanel } from './threads/search.js';
+import { openRoot, threadPanel } from './threads/thread.js';
 import { groupInfo } from './group.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
@@ -25,5 +26,6 @@ export function panel() {
   if (name === 'search') return frame(t.search, searchPanel());
   if (name === 'group' && chat?.kind === 'group')
     return frame(chat.channel ? t.aboutChannel : t.aboutGroup, groupInfo(chat));
+  if (chat && openRoot()) return frame(t.thread, threadPanel(chat));
   return nothing;
 }

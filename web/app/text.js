@@ -8,7 +8,7 @@ import { errorMessage } from './format.js';
 
 /**
  * Element types by ID. Every other ID is a plain HTMLElement.
- * @typedef {Record<'popup' | 'viewer', HTMLDialogElement> & Record<'text' | 'token', HTMLTextAreaElement>
+ * @typedef {Record<'popup' | 'viewer', HTMLDialogElement> & Record<'text' | 'thread-text' | 'token', HTMLTextAreaElement>
  *   & Record<'user' | 'name' | 'password', HTMLInputElement>} Elements
  */
 
@@ -19,6 +19,10 @@ import { errorMessage } from './format.js';
  */
 export const $ = (id) =>
   /** @type {Id extends keyof Elements ? Elements[Id] : HTMLElement} */ (document.getElementById(id));
+
+/** Returns the ID of the textarea in use: that of the open thread while it has the focus, or else that of the chat. */
+export const composerId = () => (document.activeElement?.id === 'thread-text' ? 'thread-text' : 'text');
+export const composerBox = () => $(composerId());
 
 /**
  * Renders "sender: text". The name is isolated, so that its direction does not affect the text.

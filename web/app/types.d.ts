@@ -69,6 +69,8 @@ export interface BubbleParts {
   quote?: Content;
   attachments?: Content;
   reactions?: Content;
+  /** The reply count of a thread's first message. */
+  link?: Content;
   mark?: 'sending' | 'sent' | 'delivered' | 'read' | '';
   after?: Content;
 }

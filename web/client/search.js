@@ -77,10 +77,11 @@ export class Search {
   }
 
   /**
-   * Adds a message or replaces its text. A message without a body is removed.
-   * @param {{chat: string, seq: number, tsMs?: number, body?: string}} message
+   * Adds a message or replaces its text, which includes its file names. A message without text is removed.
+   * @param {{chat: string, seq: number, tsMs?: number, body?: string, attachments?: {name?: string}[]}} message
    */
-  put({ chat, seq, tsMs = 0, body = '' }) {
+  put({ chat, seq, tsMs = 0, body = '', attachments = [] }) {
+    for (const { name } of attachments) if (name) body += `\n${name}`;
     const key = `${chat} ${seq}`;
     const old = this.#places.get(key);
     if (old) old.isOld = true;

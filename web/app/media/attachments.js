@@ -1,11 +1,12 @@
-// Renders message attachments: images with their space reserved before they load, and other files as a row. A click
-// opens images, audio and video in the viewer and downloads any other file. File content is never executed.
+// Renders message attachments: images and albums with their space reserved before they load, audio and video players,
+// and other files as a row. A click opens an image in the viewer and downloads a file. File content is never executed.
 import { icon } from '../icons.js';
-import { html, nothing, render } from '../lit.js';
+import { html, nothing, repeat } from '../lit.js';
 import { model } from '../model.js';
 import { localPreviews } from './files.js';
 import { sanitizeName } from '../names.js';
-import { $, showError } from '../text.js';
+import { showError, showToast } from '../text.js';
+import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
 import { formatSize } from '../format.js';
 
@@ -19,16 +20,34 @@ const RETRY_MS = 5000; // first retry delay for an image; doubles on each failur
 const RETRY_MAX_MS = 300000; // upper limit of the retry delay
 
 /**
- * Refs of downloaded images that this browser cannot decode, such as HEIC. They are shown as plain files.
+ * Refs of downloaded files that this browser cannot decode, such as HEIC. They are shown as plain files.
  * @type {Set<string>}
  */
 const unreadable = new Set();
 
 // True if the file is stored by parley rather than in the application's own storage.
 const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:');
-const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
+export const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
   contentType.startsWith('image/') && !contentType.startsWith('image/svg') && !unreadable.has(ref);
-const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|audio)\//.test(file.contentType ?? '');
+const isPlayable = (/** @type {Attachment} */ { contentType = '', ref }) =>
+  /^(video|audio)\//.test(contentType) && isOwn(ref) && !unreadable.has(ref);
+const isVideo = (/** @type {Attachment} */ file) => isPlayable(file) && Boolean(file.contentType?.startsWith('video/'));
+/** Returns true if the viewer can show the file. */
+export const isViewable = (/** @type {Attachment} */ file) => isOwn(file.ref) && (isPicture(file) || isVideo(file));
+
+/**
+ * Pairs each file of a message with its thumbnail, and sanitizes its name.
+ * @param {Attachment[]} files
+ */
+export const withThumbnails = (files) =>
+  files.flatMap((file, i) =>
+    file.preview && i > 0
+      ? []
+      : {
+          file: { ...file, name: sanitizeName(file.name ?? '') },
+          small: files[i + 1]?.preview ? files[i + 1] : undefined,
+        },
+  );
 
 /**
  * @param {Attachment} file
@@ -70,19 +89,56 @@ function picture(file, shown, at) {
 }
 
 /**
+ * Renders an audio or video player. It gets its URL when it is scrolled into view.
  * @param {File} file
- * @param {Attachment | undefined} small The thumbnail.
+ * @param {{chat: string, seq: number}} at
+ */
+function player(file, at) {
+  const { ref, width, height } = file;
+  const name = file.name || t.file;
+  /** @type {(verb: string, sign: unknown, run: () => Promise<unknown>) => unknown} */
+  const button = (verb, sign, run) =>
+    html`<button class="quiet" type="button" title=${verb} aria-label="${verb} ${name}" @click=${() => run().catch(showError)}>${sign}</button>`;
+  const element = isVideo(file)
+    ? html`<video controls playsinline preload="metadata" aria-label=${name} .style=${`aspect-ratio: ${width && height ? `${width} / ${height}` : '16 / 9'}`}
+      data-ref=${ref} data-chat=${at.chat} data-at=${at.seq} @play=${pauseOthers}></video>`
+    : html`<audio controls preload="metadata" aria-label=${name} data-ref=${ref} data-chat=${at.chat} data-at=${at.seq} @play=${pauseOthers}></audio>`;
+  return html`<div class="player">${element}<div class="caption"><span class="name" dir="auto">${name}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>${
+    isVideo(file) ? button(t.open, icon('maximize-2'), () => view(file, at)) : nothing
+  }${button(t.save, icon('download'), () => save(file, at))}</div></div>`;
+}
+
+/** @param {Event} e */
+function pauseOthers({ target }) {
+  for (const other of document.querySelectorAll('audio, video'))
+    if (other !== target) /** @type {HTMLMediaElement} */ (other).pause();
+}
+
+/** @typedef {{file: File, small?: Attachment}} Pair A file and its thumbnail. */
+
+/**
+ * Returns true if the file is shown as an image. Until its message is sent, that needs a local copy.
+ * @param {Pair} pair
+ * @param {{chat: string, seq: number}} [at]
+ */
+const isInline = ({ file, small }, at) =>
+  isPicture(file) && isPicture(small ?? file) && Boolean(at || file.address || localPreviews.has(file.ref));
+
+/**
+ * @param {Pair} pair
  * @param {{chat: string, seq: number}} [at] The message; absent while it is still being sent.
  */
-function one(file, small, at) {
-  if (/^https?:\/\//i.test(file.ref)) return externalFile(file);
-  // Until the message is sent, its image can only be shown from a local copy.
-  const isHere = at || file.address || localPreviews.has(file.ref);
-  const inside = isPicture(file) && isPicture(small ?? file) && isHere ? picture(file, small ?? file, at) : row(file);
+function one(pair, at) {
+  const { file, small } = pair;
+  if (isExternal(file)) return externalFile(file);
+  if (at && isPlayable(file)) return player(file, at);
+  const inside = isInline(pair, at) ? picture(file, small ?? file, at) : row(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
-  const verb = isShown(file) ? t.open : t.save;
-  return html`<button class="attachment" type="button" title="${verb} ${file.name ?? ''}" @click=${() => open(file, at, small)}><span class="said">${verb} </span>${inside}</button>`;
+  const [verb, run] = isPicture(file) ? [t.open, view] : [t.save, save];
+  return html`<button class="attachment" type="button" title="${verb} ${file.name ?? ''}" @click=${() => run(file, at).catch(showError)}><span class="said">${verb} </span>${inside}</button>`;
 }
+
+const isExternal = (/** @type {Attachment} */ { ref }) => /^https?:\/\//i.test(ref);
 
 /**
  * Renders a link to a file in the application's own storage. Only same-origin images are shown inline.
@@ -104,17 +160,25 @@ function externalFile(file) {
 export const attachmentDeps = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;
 
 /**
+ * Renders the files of a message. Two or more images form an album, which comes first.
  * @param {Attachment[]} files
  * @param {{chat: string, seq: number}} [at]
  */
-export const attachments = (files, at) =>
-  files.map((file, i) =>
-    file.preview && i > 0
-      ? nothing
-      : one({ ...file, name: sanitizeName(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at),
-  );
+export function attachments(files, at) {
+  const all = withThumbnails(files);
+  const images = all.filter((pair) => isInline(pair, at) && !isExternal(pair.file));
+  const album = images.length > 1 ? images : [];
+  // Keyed by ref, because an element loads its file only once.
+  const list = (/** @type {Pair[]} */ pairs) =>
+    repeat(
+      pairs,
+      ({ file }, i) => `${i} ${file.ref}`,
+      (pair) => one(pair, at),
+    );
+  return html`${album.length > 0 ? html`<div class="album rest-${album.length % 3}">${list(album)}</div>` : nothing}${list(all.filter((pair) => !album.includes(pair)))}`;
+}
 
-// ---- lazy loading of images ----
+// ---- lazy loading ----
 
 /**
  * Checks whether the URL can be downloaded, to tell a decoding error from a network error.
@@ -126,38 +190,59 @@ const isDownloadable = (url) =>
     () => false,
   );
 
+/** @typedef {HTMLImageElement | HTMLMediaElement} Loadable */
+
 /** @type {Map<string, number>} Ref -> next retry delay in ms. */
 const retryDelays = new Map();
 /**
- * Handles a failed image: marks it as undecodable, or retries with exponential backoff.
- * @param {HTMLImageElement} img
+ * Handles a failed file: marks it as undecodable, or retries with exponential backoff.
+ * @param {Loadable} element
  * @param {string} ref
  * @param {string} [url] The URL that failed to display.
  */
-async function onImageError(img, ref, url) {
-  img.onerror = null;
-  img.src = EMPTY;
-  if (url && (await isDownloadable(url))) {
+async function onError(element, ref, url) {
+  const isCutOff = 'error' in element && element.error?.code === MediaError.MEDIA_ERR_NETWORK;
+  element.onerror = null;
+  if (element instanceof HTMLImageElement) element.src = EMPTY;
+  if (url && !isCutOff && (await isDownloadable(url))) {
     unreadable.add(ref);
     return model.changed();
   }
   const pause = retryDelays.get(ref) ?? RETRY_MS;
   retryDelays.set(ref, Math.min(2 * pause, RETRY_MAX_MS));
-  setTimeout(() => img.isConnected && watcher.observe(img), pause);
+  setTimeout(() => element.isConnected && watcher.observe(element), pause);
 }
 
-/** @param {HTMLImageElement} img */
-async function load(img) {
-  const { chat = '', at, ref = '' } = img.dataset;
+/**
+ * Continues playback from a new URL, because a signed URL can expire while its player is on the page.
+ * @param {HTMLMediaElement} element
+ * @param {string} url
+ */
+function setSource(element, url) {
+  const { currentTime, paused } = element;
+  element.src = url;
+  if (currentTime) element.currentTime = currentTime;
+  if (!paused) element.play().catch(() => {}); // a failure also raises the element's error event
+}
+
+/**
+ * @param {Loadable} element
+ * @param {string} [failed] The URL that a player just failed to load.
+ */
+async function load(element, failed) {
+  const { chat = '', at, ref = '' } = element.dataset;
   try {
     const url = await model.client.fileUrl(chat, Number(at), ref);
-    if (img.dataset.ref !== ref) return;
-    img.onerror = () => onImageError(img, ref, url);
-    img.src = url;
+    if (element.dataset.ref !== ref) return;
+    if (url === failed) return onError(element, ref, url);
+    const isImage = element instanceof HTMLImageElement;
+    element.onerror = () => (isImage ? onError(element, ref, url) : load(element, url));
+    if (isImage) element.src = url;
+    else setSource(element, url);
   } catch (error) {
     const isGone = /** @type {Error} */ (error).name === 'not_found';
-    if (isGone) img.classList.add('gone');
-    else onImageError(img, ref);
+    if (isGone) element.classList.add('gone');
+    else onError(element, ref);
   }
 }
 
@@ -166,67 +251,41 @@ const watcher = new IntersectionObserver(
     for (const { target, isIntersecting } of entries) {
       if (!isIntersecting) continue;
       watcher.unobserve(target);
-      load(/** @type {HTMLImageElement} */ (target));
+      load(/** @type {Loadable} */ (target));
     }
   },
   { rootMargin: NEAR },
 );
 
-/** Starts lazy loading for new images. Call it after each render. */
+/** Starts lazy loading for new images and players. Call it after each render. */
 export function observeImages() {
-  for (const img of document.querySelectorAll('img[data-ref]:not([data-watched])')) {
-    img.setAttribute('data-watched', '');
-    watcher.observe(img);
+  for (const element of document.querySelectorAll(':is(img, audio, video)[data-ref]:not([data-watched])')) {
+    element.setAttribute('data-watched', '');
+    watcher.observe(element);
   }
 }
 
-// ---- full-screen viewer ----
+// ---- opening files ----
 
 /**
- * @param {string} url
- * @param {string} name
+ * Downloads the file.
+ * @param {Attachment} file
+ * @param {{chat: string, seq: number}} at
  */
-function save(url, name) {
-  const link = Object.assign(document.createElement('a'), {
-    href: url,
-    download: name,
-    target: '_blank',
-    rel: 'noopener',
-  });
-  link.click();
+export async function save({ ref, name = '' }, { chat, seq }) {
+  const href = await model.client.fileUrl(chat, seq, ref);
+  Object.assign(document.createElement('a'), { href, download: name, target: '_blank', rel: 'noopener' }).click();
 }
+
+/** @type {OnDemand<typeof import('./viewer.js')>} */
+const viewer = new OnDemand((query) => importModule('../media/viewer.js', query));
 
 /**
  * @param {Attachment} file
- * @param {{chat: string, seq: number}} at
- * @param {Attachment} [small] The thumbnail, shown if the browser cannot decode the original.
+ * @param {{seq: number}} at
  */
-async function open(file, { chat, seq }, small) {
-  const { name = '', contentType = '' } = file;
-  try {
-    const url = await model.client.fileUrl(chat, seq, file.ref);
-    if (!isShown(file)) return save(url, name);
-    const showSmall = async (/** @type {Event} */ e) => {
-      if (small) /** @type {HTMLImageElement} */ (e.target).src = await model.client.fileUrl(chat, seq, small.ref);
-    };
-    const inside = isPicture(file)
-      ? html`<img @error=${{ handleEvent: showSmall, once: true }} src=${url} alt=${name || t.picture} width=${file.width ?? nothing} height=${file.height ?? nothing}>`
-      : contentType.startsWith('video/')
-        ? html`<video src=${url} controls autoplay></video>`
-        : html`<audio src=${url} controls autoplay></audio>`;
-    const viewer = $('viewer');
-    const close = () => viewer.close();
-    render(
-      html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? formatSize(file.size) : ''}</span>
-      <button class="plain" type="button" @click=${() => save(url, name)}>${t.save}</button>
-      <button class="quiet" type="button" aria-label=${t.close} @click=${close}>${icon('x')}</button></header>
-      <div class="file" @click=${(/** @type {Event} */ e) => e.target === e.currentTarget && close()}>${inside}</div>`,
-      viewer,
-    );
-    viewer.setAttribute('aria-label', name || t.file);
-    viewer.onclose = () => render(nothing, viewer); // stops playback
-    viewer.showModal();
-  } catch (error) {
-    showError(error);
-  }
+async function view({ ref }, { seq }) {
+  const loaded = await viewer.load();
+  if (loaded) loaded.openViewer(seq, ref);
+  else showToast(t.fileNotShown);
 }

@@ -1,10 +1,10 @@
 // Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
 // created in pictures.js, and received files are rendered by attachments.js.
 import { icon } from '../icons.js';
-import { html, nothing } from '../lit.js';
+import { html, live, nothing } from '../lit.js';
 import { model } from '../model.js';
 import { sanitizeName } from '../names.js';
-import { prepareImage } from './pictures.js';
+import { prepareImage, privateCopy } from './pictures.js';
 import { hasStorage } from '../storage.js';
 import { $, showToast } from '../text.js';
 import { t } from '../texts.js';
@@ -14,15 +14,17 @@ import { errorMessage, formatSize } from '../format.js';
 /** @typedef {import('../../client/index.js').Pending} Pending */
 /**
  * A selected file. `address` is the data URL of its preview. `stored` is set if the file is already uploaded, and holds
- * its attachment followed by that of its thumbnail, if any.
+ * its attachment followed by that of its thumbnail, if any. `copy` is a photo without its location, or null if the
+ * location cannot be removed. It is sent instead of `file` unless `isOriginal` is set.
  * @typedef {{file: File | null, name: string, size: number, type: string, picture:
- *   Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[]}} Chosen
+ *   Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[], copy?: Blob | null,
+ *   isOriginal?: boolean}} Chosen
  */
 /** @typedef {{item: Pending, files: Chosen[], sent: number, size: number, control: AbortController}} Upload */
 
 const FILES_MAX = 10; // attachments per message, including thumbnails
 
-/** @type {Map<string, Chosen[]>} Selected files by chat ID. */
+/** @type {Map<string, Chosen[]>} Selected files by chat ID, or by the key of a thread's composer. */
 const chosen = new Map();
 /** @type {Upload[]} */
 let uploads = [];
@@ -42,6 +44,12 @@ export function uploadsEnabled() {
 
 /** @param {string} chat */
 export const filesFor = (chat) => chosen.get(chat) ?? [];
+
+/** Returns the key under which the files for a thread's composer are selected, in place of a chat ID. */
+export const threadKey = (/** @type {string} */ chat, /** @type {number} */ root) => `${chat}\n${root}`;
+/** Returns the ID of one of the composer's elements. Those of a thread's composer have a prefix. */
+const idIn = (/** @type {string} */ key, /** @type {string} */ id) => (key.includes('\n') ? `thread-${id}` : id);
+const focusComposer = (/** @type {string} */ key) => $(idIn(key, 'text'))?.focus();
 
 // ---- file selection ----
 
@@ -66,6 +74,27 @@ function validate(file) {
   if (file.size > limits.fileBytes)
     return t.fileTooBig(sanitizeName(file.name), formatSize(file.size), formatSize(limits.fileBytes));
   return file.size === 0 ? t.fileEmpty(sanitizeName(file.name)) : '';
+}
+
+const isPhoto = (/** @type {File} */ file) => /^image\/(?!svg)/.test(typeOf(file));
+
+/**
+ * Returns the photo without its location, or null if there is no such copy that the server accepts.
+ * @param {File} file
+ */
+async function usableCopy(file) {
+  const copy = await privateCopy(file);
+  return copy && isAllowedType(copy.type) && copy.size <= limits.fileBytes ? copy : null;
+}
+
+/**
+ * Returns the bytes to upload for a selected file, with their name, type and size.
+ * @param {Chosen} one
+ */
+function outgoing({ file, name, size, type, copy, isOriginal }) {
+  if (!copy || isOriginal) return { file, name, size, type };
+  const renamed = copy.type === type ? name : `${name.replace(/\.\w+$/, '')}.${copy.type.split('/')[1]}`;
+  return { file: copy, name: renamed, size: copy.size, type: copy.type };
 }
 
 /** Returns a promise while selected files are still being read, and null otherwise. */
@@ -99,13 +128,15 @@ async function readFiles(chat, all) {
   for (const file of good.slice(0, room)) {
     const picture = await prepareImage(file);
     const address = picture?.address ?? '';
+    const copy = isPhoto(file) ? await usableCopy(file) : undefined;
+    const isOriginal = filesFor(chat).some((one) => one.isOriginal);
     chosen.set(chat, [
       ...filesFor(chat),
-      { file, name: sanitizeName(file.name), size: file.size, type: typeOf(file), picture, address },
+      { file, name: sanitizeName(file.name), size: file.size, type: typeOf(file), picture, address, copy, isOriginal },
     ]);
     model.changed();
   }
-  $('text')?.focus();
+  focusComposer(chat);
 }
 /**
  * @param {string} chat
@@ -117,7 +148,7 @@ function removeFile(chat, one) {
     filesFor(chat).filter((other) => other !== one),
   );
   model.changed();
-  $('text')?.focus();
+  focusComposer(chat);
 }
 
 /**
@@ -127,12 +158,19 @@ function removeFile(chat, one) {
 export function chosenFiles({ chat }) {
   const files = filesFor(chat);
   if (files.length === 0) return nothing;
-  return html`<ul id="chosen" class="chosen" aria-label=${t.filesToSend}>${files.map(
+  const setOriginal = (/** @type {Event} */ e) => {
+    for (const one of files) one.isOriginal = /** @type {HTMLInputElement} */ (e.target).checked;
+    model.changed();
+  };
+  const choice = html`<label class="as-file"><input id=${idIn(chat, 'as-file')} type="checkbox"
+    .checked=${live(files.some(({ isOriginal }) => isOriginal))} @change=${setOriginal}>${t.sendAsFile}</label>`;
+  return html`<ul id=${idIn(chat, 'chosen')} class="chosen" aria-label=${t.filesToSend}>${files.map(
     (one) => html`<li>
     ${one.address ? html`<img src=${one.address} alt="">` : html`${icon('file')}`}
-    <span class="name" dir="auto">${one.name}</span> <span class="size">${formatSize(one.size)}</span>
+    <span class="name" dir="auto">${one.name}</span> <span class="size">${formatSize(outgoing(one).size)}</span>
+    ${one.copy === null ? html`<span class="warning">${t.keepsLocation}</span>` : nothing}
     <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => removeFile(chat, one)}>${icon('x')}</button></li>`,
-  )}</ul>`;
+  )}</ul>${files.some(({ copy }) => copy) ? choice : nothing}`;
 }
 
 /** @param {string} chat */
@@ -144,8 +182,8 @@ export function attachButton(chat) {
     // Clearing the input lets the user select the same file again.
     addFiles(chat, input.files ?? []).finally(() => (input.value = ''));
   };
-  return html`<button id="attach" class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $('file').click()}>${icon('paperclip')}</button>
-    <input id="file" type="file" multiple hidden accept=${types} @change=${given}>`;
+  return html`<button id=${idIn(chat, 'attach')} class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $(idIn(chat, 'file')).click()}>${icon('paperclip')}</button>
+    <input id=${idIn(chat, 'file')} type="file" multiple hidden accept=${types} @change=${given}>`;
 }
 
 // ---- paste and drop ----
@@ -166,26 +204,32 @@ export function onPaste(chat, e) {
 /** @param {DragEvent} e */
 const hasFiles = (e) => Boolean(e.dataTransfer?.types.includes('Files'));
 const canDrop = () => Boolean($('composer')) && uploadsEnabled();
-/** @param {boolean} on */
-const showDrop = (on) => $('conversation')?.classList.toggle('dropping', on);
+/** Returns the composer of the thread that the pointer is over, if any. */
+const threadUnder = (/** @type {Event} */ { target }) =>
+  target instanceof Element ? target.closest('.thread')?.querySelector('form') : undefined;
+/** @param {DragEvent | null} e Null hides the drop area. */
+function showDrop(e) {
+  const area = e && (threadUnder(e)?.closest('.thread') ?? $('conversation'));
+  for (const one of document.querySelectorAll('[data-drop]')) one.classList.toggle('dropping', one === area);
+}
 
 export function startFiles() {
   addEventListener('dragover', (e) => {
     if (!hasFiles(e)) return;
     e.preventDefault(); // otherwise the browser navigates to a file dropped outside the target
     if (e.dataTransfer) e.dataTransfer.dropEffect = canDrop() ? 'copy' : 'none';
-    showDrop(canDrop());
+    showDrop(canDrop() ? e : null);
   });
-  addEventListener('dragleave', (e) => e.relatedTarget || showDrop(false));
+  addEventListener('dragleave', (e) => e.relatedTarget || showDrop(null));
   addEventListener('drop', (e) => {
     if (!hasFiles(e)) return;
     e.preventDefault();
-    showDrop(false);
+    showDrop(null);
     const items = [...(e.dataTransfer?.items ?? [])].filter(
       (item) => item.kind === 'file' && !item.webkitGetAsEntry()?.isDirectory,
     );
     const files = items.map((item) => item.getAsFile()).filter((file) => file !== null);
-    if (canDrop() && files.length > 0) addFiles(model.openId, files);
+    if (canDrop() && files.length > 0) addFiles(threadUnder(e)?.dataset.key ?? model.openId, files);
   });
   addEventListener('beforeunload', (e) => {
     const waiting = hasStorage ? 0 : countSends(model.client.pending);
@@ -220,17 +264,18 @@ export const uploadOf = ({ id }) => uploads.find(({ item }) => item.id === id);
  * Uploads the files selected for the chat, and then sends the message with them.
  * @param {string} id
  * @param {import('../../client/index.js').NewMessage & {chat: string}} fields
+ * @param {string} [key] The composer that holds the files.
  */
-export function sendFiles(id, fields) {
-  const files = filesFor(fields.chat);
-  chosen.delete(fields.chat);
+export function sendFiles(id, fields, key = fields.chat) {
+  const files = filesFor(key);
+  chosen.delete(key);
   const item = { id, type: 'send', fields, atMs: Date.now() };
   /** @type {Upload} */
   const upload = {
     item,
     files,
     sent: 0,
-    size: files.reduce((sum, { size }) => sum + size, 0),
+    size: files.reduce((sum, one) => sum + outgoing(one).size, 0),
     control: new AbortController(),
   };
   uploads.push(upload);
@@ -248,7 +293,9 @@ async function run(upload) {
   let room = FILES_MAX - files.length;
   model.changed();
   try {
-    for (const { file, name, size, type, picture, address, stored: [known, knownSmall] = [] } of files) {
+    for (const one of files) {
+      const { file, name, size, type } = outgoing(one);
+      const { picture, address, stored: [known, knownSmall] = [] } = one;
       const onProgress = ({ sent = 0 }) => {
         upload.sent = before + sent;
         model.changed();
@@ -256,7 +303,7 @@ async function run(upload) {
       const { width, height, small } = picture ?? {};
       const stored =
         known ??
-        (await model.client.upload({ chat }, /** @type {File} */ (file), {
+        (await model.client.upload({ chat }, /** @type {Blob} */ (file), {
           name,
           contentType: type,
           signal,

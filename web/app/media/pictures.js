@@ -1,5 +1,6 @@
 // Client-side image resizing: thumbnails for sent images, so that recipients need not download the original, and square
 // avatars.
+import { withoutLocation } from './location.js';
 import { t } from '../texts.js';
 
 /**
@@ -148,4 +149,24 @@ export async function prepareImage(file) {
   bitmap.close();
   const shown = small ?? file;
   return { width, height, ...(small && { small }), address: await dataUrlOf(shown) };
+}
+
+const PHOTO_QUALITY = 0.92;
+
+/**
+ * Returns a copy of the photo without its location. Formats that location.js does not handle are encoded again.
+ * @param {File} file
+ * @returns {Promise<Blob | null>} Null if the browser cannot decode the photo either.
+ */
+export async function privateCopy(file) {
+  try {
+    const parts = withoutLocation(new Uint8Array(await file.arrayBuffer()));
+    if (parts) return new Blob(parts, { type: file.type });
+    return await read(file, (bitmap) => {
+      const size = [bitmap.width, bitmap.height];
+      return encode(cropAndScale(bitmap, size, size), PHOTO_QUALITY);
+    });
+  } catch {
+    return null;
+  }
 }

@@ -2,7 +2,7 @@
 // load on first use.
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
-import { $, showToast } from '../text.js';
+import { composerBox, showToast } from '../text.js';
 import { t } from '../texts.js';
 import { importModule, OnDemand } from './on_demand.js';
 
@@ -21,7 +21,7 @@ export const emojiLibrary = new OnDemand(async (query) => {
 
 /** Returns true if the cursor is inside code, where a name stays as typed. */
 function isInCode() {
-  const { value, selectionStart } = $('text');
+  const { value, selectionStart } = composerBox();
   return (value.slice(0, selectionStart).match(/`+/g)?.length ?? 0) % 2 === 1;
 }
 
@@ -41,7 +41,7 @@ export function begunShortcode(text) {
  * @param {string} text
  */
 export function replaceInComposer(length, text) {
-  const box = $('text');
+  const box = composerBox();
   box.setRangeText(text, box.selectionStart - length, box.selectionEnd, 'end');
   box.dispatchEvent(new Event('input'));
 }
@@ -52,7 +52,7 @@ export function replaceInComposer(length, text) {
  */
 export async function expandShortcode(e) {
   if (!(e instanceof InputEvent) || e.inputType !== 'insertText' || !e.data?.endsWith(':') || isInCode()) return;
-  const box = $('text');
+  const box = composerBox();
   const before = box.value.slice(0, box.selectionStart);
   const name = FINISHED.exec(before)?.[1];
   const emoji = name && (await emojiLibrary.load())?.takeByName(name);
@@ -74,13 +74,15 @@ export async function pickEmoji(at, onPick) {
 }
 
 /** @param {Event} e */
-const insertEmoji = (e) =>
-  pickEmoji(/** @type {Element} */ (e.currentTarget), (emoji) => {
-    if (!$('text')) return;
-    $('text').focus();
+function insertEmoji(e) {
+  const button = /** @type {Element} */ (e.currentTarget);
+  const box = button.closest('form')?.querySelector('textarea');
+  pickEmoji(button, (emoji) => {
+    if (!box?.isConnected) return;
+    box.focus();
     replaceInComposer(0, emoji);
   });
+}
 
-export const emojiButton =
-  () => html`<button id="emoji" class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
+export const emojiButton = (id = 'emoji') => html`<button id=${id} class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
   aria-haspopup="dialog" @click=${insertEmoji}>${icon('smile')}</button>`;

@@ -1,7 +1,7 @@
 // The suggestion list above the composer: members after an @, and emoji after a colon.
-import { html } from '../lit.js';
+import { html, nothing } from '../lit.js';
 import { model } from '../model.js';
-import { $ } from '../text.js';
+import { composerBox, composerId } from '../text.js';
 import { t } from '../texts.js';
 import { begunShortcode, emojiLibrary, replaceInComposer } from './emoji.js';
 import { begunMention } from './mention_syntax.js';
@@ -19,7 +19,7 @@ let chosen = 0;
 let begun = ''; // the text that a suggestion replaces, including its @ or colon
 
 function beforeCursor() {
-  const { value, selectionStart } = $('text');
+  const { value, selectionStart } = composerBox();
   return value.slice(Math.max(0, selectionStart - LOOK_BACK), selectionStart);
 }
 
@@ -38,9 +38,9 @@ function offer(chat) {
 export function updateSuggestions(chat) {
   offer(chat);
   const again = (/** @type {unknown} */ isLoaded) =>
-    isLoaded && model.openId === chat.id && document.activeElement === $('text') && offer(chat);
+    isLoaded && model.openId === chat.id && document.activeElement === composerBox() && offer(chat);
   if (begun.startsWith(':') && !emojiLibrary.value) emojiLibrary.load().then(again);
-  if ($('text').value.includes('@')) loadMembers(chat).then(again);
+  if (composerBox().value.includes('@')) loadMembers(chat).then(again);
 }
 
 export function closeSuggestions() {
@@ -85,5 +85,6 @@ const option = (
   class="suggested" aria-hidden="true">${one.picture}</div><bdi>${one.label}</bdi></div>`;
 
 const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // keep the focus in the composer
-export const suggestionList = () => html`<div class="suggestions"><div id="names" class="names" role="listbox"
+/** Renders the list if the textarea with this ID is the one in use. */
+export const suggestionList = (id = 'text') => composerId() !== id ? nothing : html`<div class="suggestions"><div id="names" class="names" role="listbox"
   aria-label=${begun.startsWith(':') ? t.emoji : t.peopleToMention} ?hidden=${offered.length === 0} @mousedown=${keepFocus}>${offered.map(option)}</div></div>`;

@@ -19,6 +19,7 @@ const PEOPLE = { one: 'شخص واحد', two: 'شخصان', few: 'أشخاص', m
 const SECONDS = { one: 'ثانية واحدة', two: 'ثانيتين', few: 'ثوانٍ', many: 'ثانية', other: 'ثانية' };
 const DAYS = { one: 'يوم واحد', two: 'يومين', few: 'أيام', many: 'يومًا', other: 'يوم' };
 const CHARACTERS = { one: 'حرف واحد', two: 'حرفين', few: 'أحرف', many: 'حرفًا', other: 'حرف' };
+const REPLIES = { one: 'رد واحد', two: 'ردّان', few: 'ردود', many: 'ردًا', other: 'رد' };
 const FILES = { one: 'ملف واحد', two: 'ملفان', few: 'ملفات', many: 'ملفًا', other: 'ملف' };
 
 const and = (/** @type {string[]} */ names) => names.join(' و');
@@ -166,6 +167,11 @@ export default {
   forwardAsk: (chat) => `هل تريد التحويل إلى ${chat}؟`,
   forwardNow: 'تحويل',
   allReplies: 'عرض سلسلة الردود',
+  thread: 'سلسلة الردود',
+  replyInThread: 'الرد في السلسلة',
+  replyCount: (n) => (n === 0 ? 'لا ردود بعد' : count(n, REPLIES)),
+  earlierReplies: 'عرض الردود الأقدم',
+  repliesLater: 'ستُحمَّل بقية الردود عند عودة الاتصال.',
   replies: 'الردود',
   whoHasRead: 'مؤشرات القراءة',
   report: 'إبلاغ…',
@@ -213,6 +219,12 @@ export default {
   picture: 'صورة',
   open: 'فتح',
   filesToSend: 'المرفقات',
+  sendAsFile: 'إرسال كملف (مع بيانات الموقع)',
+  keepsLocation: 'يُرسل كملف مع بيانات الموقع إن وُجدت',
+  fileNotShown: 'يتعذر عرض هذا الملف الآن.',
+  previousFile: 'السابق',
+  nextFile: 'التالي',
+  position: (n, total) => `${n} من ${total}`,
   sendFiles: 'إرفاق ملفات',
   dropHere: 'أفلت الملفات هنا لإرفاقها',
   leaveOut: (name) => `إزالة ${name}`,
@@ -412,13 +424,13 @@ export default {
   inThis: 'هذه المحادثة',
   found: 'النتائج',
   more: 'عرض المزيد',
-  lookedSince: (day) => `تم البحث في الرسائل منذ ${day}.`,
-  lookedAll: 'تم البحث في المحادثة كلها.',
   looking: 'جارٍ البحث…',
   lookOlder: 'البحث في الرسائل الأقدم',
   findsWords: 'اكتب كلمة أو أحرفها الأولى بأي لغة.',
   nothingHere: 'لا توجد نتائج في هذه المحادثة.',
-  nothingOnDevice: 'لا توجد نتائج على هذا الجهاز. للبحث في الرسائل الأقدم ابحث داخل محادثة.',
+  noResults: 'لا توجد نتائج.',
+  nothingYet: 'لا توجد نتائج في الرسائل الحديثة.',
+  searchedDevice: 'شمل البحث رسائل هذا الجهاز فقط، وسيُستكمل عند عودة الاتصال.',
   foundCount: (n, orMore) => (n === 0 ? 'لا رسائل' : `${count(n, MESSAGES)}${orMore ? ' أو أكثر' : ''}`),
 
   // ---- profile and settings ----

@@ -1,13 +1,15 @@
-// The search panel: finds chats by name and messages by text, in all chats or in the open one. It searches the recent
-// messages on the device. Within one chat, the user can also search older messages on the server.
+// The search panel: finds chats by name, and messages by text and file name, in all chats or in the open one. Results
+// from the device appear at once, also offline. The server's results are merged in when the user stops typing.
 import { marks } from '../../client/index.js';
 import { truncate } from '../../client/text.js';
+import { icon } from '../icons.js';
 import { guard, html, live, nothing, repeat } from '../lit.js';
 import { model } from '../model.js';
+import { sanitizeName } from '../names.js';
 import { openChat, openPanel } from '../open.js';
 import { avatarOf, matchesQuery, withSender } from '../text.js';
 import { t } from '../texts.js';
-import { senderLabel, formatDay, errorMessage, formatTimestamp } from '../format.js';
+import { senderLabel, errorMessage, formatTimestamp } from '../format.js';
 
 /** @typedef {import('../../client/index.js').Message} Message */
 
@@ -16,6 +18,8 @@ const CHATS = 5;
 const BEFORE = 40; // characters of a snippet before the first match
 const SHOWN = 160; // total characters of a snippet
 const LOOKED = 1000; // only this many characters of each chat's last message are searched
+const TYPING_MS = 250; // the server is asked after this pause in typing
+const REQUESTS_MAX = 10; // requests to the server for one page of results
 
 let words = '';
 let isHere = false; // search only the open chat
@@ -26,11 +30,12 @@ let found = [];
 let foundChats = [];
 let foundFor = ''; // key of the query that the results belong to
 let problem = '';
-/** Progress of the search through older messages on the server. `before` is 0 until the first request. */
-let older = { isBusy: false, before: 0, beforeMs: 0, hasMore: true };
+/** Progress of the search on the server. `after` is its cursor, and `count` the number of its results so far. */
+let remote = { isBusy: false, isDone: true, isOffline: false, after: '', count: 0 };
+let timer = 0;
 
 const scope = () => (isHere ? model.openId : '');
-const wanted = () => `${limit} ${scope()} ${words.trim()}`;
+const wanted = () => `${scope()} ${words.trim()}`;
 
 // Searches the last message of each chat. This gives results on a new device, which has stored no other messages
 // yet.
@@ -43,57 +48,88 @@ const lastOnes = () =>
     return isFound ? [last] : [];
   });
 
+/**
+ * Adds results, newest first. They replace earlier versions of the same messages.
+ * @param {Message[]} messages
+ */
+function merge(messages) {
+  for (const { sender = '', senderName } of messages)
+    if (!model.names.isKnown(sender)) model.names.learn(sender, senderName);
+  const all = new Map([...found, ...messages].map((one) => [`${one.chat} ${one.seq}`, one]));
+  found = [...all.values()].sort((a, b) => (b.tsMs ?? 0) - (a.tsMs ?? 0) || b.seq - a.seq);
+}
+
+/** @param {boolean} isFirst True to replace the results of the previous query. */
+async function searchDevice(isFirst) {
+  const mine = remote;
+  const options = { limit: limit + 1, ...(scope() && { chat: scope() }) };
+  const messages = words.trim() ? await model.client.search(words, options).catch(() => []) : [];
+  if (mine !== remote) return;
+  if (isFirst) found = [];
+  merge([...lastOnes(), ...messages]);
+  model.changed();
+}
+
+/** Continues the search on the server until it has filled the page. A response can be empty although more follow. */
+async function searchServer() {
+  const mine = remote;
+  Object.assign(mine, { isBusy: true, isOffline: false });
+  problem = '';
+  try {
+    for (let i = 0; i < REQUESTS_MAX && !mine.isDone && mine.count < limit; i++) {
+      mine.isOffline = !model.client.connection.live;
+      if (mine.isOffline) break;
+      const options = { limit: PAGE, ...(scope() && { chat: scope() }), ...(mine.after && { after: mine.after }) };
+      const { messages, next = '' } = await model.client.searchServer(words.trim(), options);
+      if (mine !== remote) return;
+      Object.assign(mine, { after: next, isDone: !next, count: mine.count + messages.length });
+      merge(messages);
+      model.changed();
+    }
+  } catch (error) {
+    if (mine !== remote) return;
+    mine.isOffline = /** @type {Error} */ (error).name === 'offline' && !model.client.connection.live;
+    if (!mine.isOffline) problem = errorMessage(/** @type {Error} */ (error));
+  }
+  mine.isBusy = false;
+  model.changed();
+}
+
+/** Starts a new search if the words or the scope have changed. */
 async function search() {
-  const key = wanted();
-  if (key === foundFor) return;
-  foundFor = key;
-  older = { isBusy: false, before: 0, beforeMs: 0, hasMore: true };
+  if (wanted() === foundFor) return;
+  foundFor = wanted();
+  const hasWords = /[^\s\p{P}\p{C}]/u.test(words);
+  const mine = { isBusy: hasWords, isDone: !hasWords, isOffline: false, after: '', count: 0 };
+  remote = mine;
+  limit = PAGE;
   problem = '';
   foundChats = isHere
     ? []
     : model.client.chats.filter((chat) => matchesQuery(model.titleOf(chat), words)).slice(0, CHATS);
-  try {
-    const messages = words.trim() ? await model.client.search(words, { limit, ...(scope() && { chat: scope() }) }) : [];
-    const known = new Set(messages.map(({ chat, seq }) => `${chat} ${seq}`));
-    const others = messages.length < limit ? lastOnes().filter(({ chat, seq }) => !known.has(`${chat} ${seq}`)) : [];
-    if (key === wanted())
-      found = [...messages, ...others].sort((a, b) => (b.tsMs ?? 0) - (a.tsMs ?? 0)).slice(0, limit);
-  } catch (error) {
-    problem = errorMessage(/** @type {Error} */ (error));
-  }
-  model.changed();
+  clearTimeout(timer);
+  await searchDevice(true);
+  if (hasWords && mine === remote) timer = window.setTimeout(searchServer, TYPING_MS);
 }
 
-async function searchOlder() {
-  const key = wanted();
-  older = { ...older, isBusy: true };
-  problem = '';
-  model.changed();
-  try {
-    const { messages, ...rest } = await model.client.searchOlder(words, scope(), older.before || undefined);
-    if (key !== wanted()) return;
-    const known = new Set(found.map(({ seq }) => seq));
-    found = [...found, ...messages.filter(({ seq }) => !known.has(seq))];
-    older = { isBusy: false, ...rest };
-  } catch (error) {
-    if (key !== wanted()) return;
-    problem = errorMessage(/** @type {Error} */ (error));
-    older = { ...older, isBusy: false };
-  }
-  model.changed();
+function showMore() {
+  if (remote.isBusy) return;
+  if (found.length >= limit) limit += PAGE;
+  searchDevice(false);
+  searchServer();
 }
 
-/** @param {{words?: string, isHere?: boolean, limit?: number}} change */
+/** @param {{words?: string, isHere?: boolean}} change */
 function setQuery(change) {
   words = change.words ?? words;
   isHere = change.isHere ?? isHere;
-  limit = change.limit ?? PAGE;
   model.changed();
   search();
 }
 
 /** @param {boolean} inChat True to search only the open chat. */
 export function openSearch(inChat) {
+  foundFor = ''; // there may be new messages since the last search
   setQuery({ isHere: inChat });
   openPanel('search');
 }
@@ -119,14 +155,19 @@ function marked(text) {
 }
 
 /** @param {Message} message */
-function result({ chat: id, seq, sender, tsMs = 0, body = '' }) {
+function result({ chat: id, seq, sender, tsMs = 0, body = '', attachments = [] }) {
   const chat = model.client.chat(id);
   if (!chat) return nothing;
   const who = senderLabel(model.names, model.me, sender);
   const title = isHere ? who : model.fullTitleOf(chat);
   const isPlain = isHere || (chat.kind === 'direct' && sender !== model.me);
+  const files = attachments
+    .map(({ name = '', preview }) => (preview ? '' : sanitizeName(name)))
+    .filter((name) => marks(name, words).length > 0)
+    .map((name) => html`<span class="found-file">${icon('paperclip')} <bdi>${marked(name)}</bdi></span>`);
+  const text = body ? marked(body) : files.shift();
   return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(id, seq)}><span class="top"><b dir="auto">${title}</b> <time>${formatTimestamp(tsMs)}</time></span><span
-    class="text" dir="auto">${isPlain ? marked(body) : withSender(who, marked(body))}</span></button></li>`;
+    class="text" dir="auto">${isPlain ? text : withSender(who, text)}</span>${files}</button></li>`;
 }
 
 /** @param {import('../../client/index.js').Chat} chat */
@@ -135,20 +176,21 @@ const chatFound = (
 ) => html`<li><button type="button" class="found chat" @click=${() => openChat(chat.id)}>${avatarOf(chat)}<b
   dir="auto">${marked(model.titleOf(chat))}</b></button></li>`;
 
+const hasMore = () => found.length > limit || !(remote.isDone || remote.isOffline);
+
 function rest() {
-  if (!words.trim() || (found.length === 0 && !isHere)) return nothing;
-  if (found.length >= limit && !older.beforeMs)
-    return html`<button id="find-more" class="plain wide" type="button" @click=${() => setQuery({ limit: limit + PAGE })}>${t.more}</button>`;
-  if (!isHere) return nothing;
-  const upTo = older.beforeMs ? t.lookedSince(formatDay(older.beforeMs)) : '';
-  return html`<p class="note">${older.hasMore ? upTo : t.lookedAll}</p><button id="find-older" class="plain wide" type="button" ?hidden=${!older.hasMore} ?disabled=${older.isBusy}
-    @click=${searchOlder}>${older.isBusy ? t.looking : t.lookOlder}</button>`;
+  if (remote.isOffline && found.length <= limit) return html`<p class="note">${t.searchedDevice}</p>`;
+  if (!hasMore() || (remote.isBusy && !remote.after)) return nothing;
+  return html`<button id="find-more" class="plain wide" type="button" aria-disabled=${remote.isBusy} @click=${showMore}>${
+    remote.isBusy ? t.looking : found.length >= limit ? t.more : t.lookOlder
+  }</button>`;
 }
 
 function count() {
   if (!words.trim()) return t.findsWords;
-  if (found.length + foundChats.length === 0) return isHere ? t.nothingHere : t.nothingOnDevice;
-  return t.foundCount(found.length, found.length >= limit);
+  if (remote.isBusy) return t.looking;
+  if (found.length + foundChats.length === 0) return hasMore() ? t.nothingYet : isHere ? t.nothingHere : t.noResults;
+  return t.foundCount(Math.min(found.length, limit), hasMore());
 }
 
 /**
@@ -164,6 +206,7 @@ export function searchPanel() {
   const { chat } = model;
   if (!chat && isHere) setQuery({ isHere: false });
   search(); // Search again if the open chat, and with it the search scope, has changed.
+  if (remote.isOffline && model.client.connection.live) searchServer();
   const drawn = (/** @type {Message} */ message) =>
     guard([message, words, isHere, model.names.version], () => result(message));
   const choice = (/** @type {boolean} */ here, /** @type {string} */ label) =>
@@ -174,5 +217,5 @@ export function searchPanel() {
       <fieldset ?hidden=${!chat}><legend class="said">${t.where}</legend>${choice(false, t.inAll)}${choice(true, t.inThis)}</fieldset>
       <p id="find-count" class="note" role="status">${count()}</p><p class="problem" role="alert">${problem}</p>
     </form>
-    <div class="inside"><ul class="results" aria-label=${t.found}>${foundChats.map(chatFound)}${repeat(found, ({ chat: id, seq }) => `${id} ${seq}`, drawn)}</ul>${rest()}</div>`;
+    <div class="inside"><ul class="results" aria-label=${t.found}>${foundChats.map(chatFound)}${repeat(found.slice(0, limit), ({ chat: id, seq }) => `${id} ${seq}`, drawn)}</ul>${rest()}</div>`;
 }

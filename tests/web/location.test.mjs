@@ -1,0 +1,52 @@
+// Removing the location from photos, on files that are assembled here. media.test.mjs checks that browsers decode the result.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { withoutLocation } from '../../web/app/media/location.js';
+import { exif, jpegSegment, PLACE, pngChunk, webpChunk } from './photos.mjs';
+
+const join = (...parts) => Buffer.concat(parts.map((part) => Buffer.from(part, 'latin1')));
+function clean(bytes) {
+  const parts = withoutLocation(new Uint8Array(bytes));
+  return parts && Buffer.concat(parts);
+}
+
+const profile = jpegSegment(0xe2, 'ICC_PROFILE\0colors');
+const scan = join(jpegSegment(0xda, 'scan'), 'a\xff\0b\xff\xd1c');
+const jpeg = join(
+  '\xff\xd8',
+  jpegSegment(0xe1, join('Exif\0\0', exif(6))),
+  jpegSegment(0xe1, `http://ns.adobe.com/xap/1.0/\0${PLACE}`),
+  jpegSegment(0xe2, `MPF\0${PLACE}`),
+  profile,
+  scan,
+  jpegSegment(0xfe, PLACE),
+  scan,
+  `\xff\xff\xd9an appended video ${PLACE}`,
+);
+const png = (...chunks) => join('\x89PNG\r\n\x1a\n', pngChunk('IHDR', 'h'), ...chunks, pngChunk('IEND', ''));
+function webp(flags, ...chunks) {
+  const file = join('RIFF....WEBP', webpChunk('VP8X', Buffer.of(flags, 0)), webpChunk('VP8 ', 'odd'), ...chunks);
+  file.writeUInt32LE(file.length - 8, 4);
+  return file;
+}
+
+test('a JPEG keeps only its image data, color profile and orientation', () => {
+  const orientation = 'Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0';
+  assert.deepEqual(clean(jpeg), join('\xff\xd8', jpegSegment(0xe1, orientation), profile, scan, scan, '\xff\xd9'));
+});
+
+test('PNG and WebP lose their Exif and text chunks', () => {
+  const data = pngChunk('IDAT', 'pixels');
+  assert.deepEqual(clean(png(pngChunk('eXIf', exif(1)), data, pngChunk('iTXt', PLACE))), png(data));
+  assert.deepEqual(clean(webp(0x1c, webpChunk('EXIF', exif(1)), webpChunk('XMP ', PLACE))), webp(0x10));
+});
+
+test('other formats, and rotated PNG and WebP files, must be encoded again', () => {
+  for (const file of [join('\0\0\0\x18ftypheic'), exif(1), png(pngChunk('eXIf', exif(6))), webp(8, webpChunk('EXIF', exif(6)))])
+    assert.equal(clean(file), null);
+});
+
+test('a truncated file never keeps its location', () => {
+  for (const file of [jpeg, png(pngChunk('eXIf', exif(1))), webp(8, webpChunk('EXIF', exif(1)), webpChunk('XMP ', PLACE))])
+    for (let length = 0; length <= file.length; length++) assert.ok(!clean(file.subarray(0, length))?.includes(PLACE));
+});

@@ -1,0 +1,182 @@
+// The full-screen viewer. It steps through the photos and videos of a chat with buttons, arrow keys or a swipe.
+import { formatSize, formatTimestamp, senderLabel } from '../format.js';
+import { icon } from '../icons.js';
+import { html, nothing, render, repeat } from '../lit.js';
+import { model } from '../model.js';
+import { isWide } from '../open.js';
+import { $, showError } from '../text.js';
+import { direction, t } from '../texts.js';
+import { isPicture, isViewable, save, withThumbnails } from './attachments.js';
+
+/** @typedef {import('../../client/index.js').Message} Message */
+/** @typedef {ReturnType<typeof itemsOf>[number]} Item */
+/** @typedef {-1 | 1} Step */
+
+const PAGE = 200; // messages per history request
+const PAGES_MAX = 10; // pages that one step reads to find the next photo
+const SWIPE_PX = 50;
+const FORWARD = direction === 'rtl' ? -1 : 1; // the step that leads to the right
+
+/** @param {Message[]} messages */
+const itemsOf = (messages) =>
+  messages.flatMap((message) =>
+    withThumbnails((message.kind === 'text' && !message.deleted && message.attachments) || [])
+      .filter(({ file }) => isViewable(file))
+      .map((one, i, all) => ({ ...one, message, position: all.length > 1 ? t.position(i + 1, all.length) : '' })),
+  );
+
+class Viewer {
+  url = '';
+  /** @type {{ref: string} | undefined} The file at `url`: the original or its thumbnail. */
+  shown;
+  hasFailed = false;
+  isBusy = false;
+  isClosed = false;
+
+  /**
+   * @param {import('../timeline.js').Timeline} timeline The loaded messages that contain the file.
+   * @param {number} seq
+   * @param {string} ref
+   */
+  constructor({ lines, first, last, atStart, atEnd }, seq, ref) {
+    this.items = itemsOf(lines);
+    this.item = /** @type {Item} */ (this.items.find(({ message, file }) => message.seq === seq && file.ref === ref));
+    /** The seq beyond which history is still unread, for each direction; 0 if there is no more. */
+    this.edges = { [-1]: atStart ? 0 : first, 1: atEnd ? 0 : last };
+  }
+
+  /** @param {Step} step */
+  neighbor(step) {
+    return this.items[this.items.indexOf(this.item) + step];
+  }
+
+  /**
+   * Reads history until it finds a photo or video in this direction.
+   * @param {Step} step
+   */
+  async extend(step) {
+    for (let i = 0; i < PAGES_MAX && this.edges[step] && !this.neighbor(step) && !this.isClosed; i++) {
+      const where = { [step < 0 ? 'before' : 'after']: this.edges[step], limit: PAGE, messagesOnly: true };
+      const { messages, hasMore } = await model.client.history(this.item.message.chat, where);
+      this.items = step < 0 ? [...itemsOf(messages), ...this.items] : [...this.items, ...itemsOf(messages)];
+      this.edges[step] = (hasMore && messages.at(step < 0 ? 0 : -1)?.seq) || 0;
+    }
+  }
+
+  /** @param {Step} step */
+  async go(step) {
+    if (this.isBusy) return;
+    if (!this.neighbor(step)) {
+      this.isBusy = true;
+      await this.extend(step).catch(() => {}); // the button stays enabled, so the user can try again
+      this.isBusy = false;
+    }
+    if (this.neighbor(step)) this.show(this.neighbor(step));
+    else this.draw();
+  }
+
+  /**
+   * @param {Item} item
+   * @param {{ref: string}} [file] The file to display.
+   */
+  async show(item, file = item.file) {
+    Object.assign(this, { item, url: '', hasFailed: false });
+    this.draw();
+    const url = await model.client.fileUrl(item.message.chat, item.message.seq, file.ref).catch(() => '');
+    if (item !== this.item) return;
+    Object.assign(this, { url, hasFailed: !url, shown: file });
+    this.draw();
+  }
+
+  /** Falls back to the thumbnail, because the browser may be unable to decode only the original. */
+  onError() {
+    const { item } = this;
+    if (item.small && this.shown !== item.small) return void this.show(item, item.small);
+    this.hasFailed = true;
+    this.draw();
+  }
+
+  content() {
+    const { url, item } = this;
+    const { name, width, height } = item.file;
+    const failed = () => item === this.item && this.onError();
+    if (this.hasFailed) return html`<p role="alert">${t.fileNotShown}</p>`;
+    const element = () =>
+      isPicture(item.file)
+        ? html`<img @error=${failed} src=${url} alt=${name || t.picture} width=${width ?? nothing} height=${height ?? nothing} draggable="false">`
+        : html`<video @error=${failed} src=${url} aria-label=${name || t.file} controls autoplay playsinline></video>`;
+    return repeat(url ? [url] : [], (key) => key, element); // a reused element would keep showing the previous photo
+  }
+
+  draw() {
+    if (this.isClosed) return;
+    const viewer = $('viewer');
+    const { file, message, position } = this.item;
+    const close = () => viewer.close();
+    const canGo = (/** @type {Step} */ step) => Boolean(this.neighbor(step) || this.edges[step]);
+    const about = [senderLabel(model.names, model.me, message.sender), formatTimestamp(message.tsMs ?? 0), position];
+    /** @type {(step: Step, id: string, label: string, sign: unknown) => unknown} */
+    const arrow = (step, id, label, sign) => html`<button id=${id} class="step" type="button" title=${label} aria-label=${label}
+      aria-disabled=${!canGo(step)} @click=${() => this.go(step)}>${sign}</button>`;
+    render(
+      html`<header><div class="who" aria-live="polite"><span class="name" dir="auto">${file.name}</span>
+        <span class="state">${[...about, isWide() && file.size && formatSize(file.size)].filter(Boolean).map((part) => html`<bdi>${part}</bdi>`)}</span></div>
+      <button class="plain" type="button" @click=${() => save(file, message).catch(showError)}>${t.save}</button>
+      <button class="quiet" type="button" aria-label=${t.close} autofocus @click=${close}>${icon('x')}</button></header>
+      <div class="file" @click=${(/** @type {Event} */ e) => e.target === e.currentTarget && close()}>${this.content()}</div>
+      ${arrow(-1, 'viewer-previous', t.previousFile, icon('chevron-left'))}${arrow(1, 'viewer-next', t.nextFile, icon('chevron-right'))}`,
+      viewer,
+    );
+    viewer.setAttribute('aria-label', file.name || t.file);
+  }
+
+  /** Adds the key and swipe listeners until `signal` aborts. */
+  listen(/** @type {AbortSignal} */ signal) {
+    const viewer = $('viewer');
+    const toRight = (/** @type {boolean} */ isRight) => this.go(/** @type {Step} */ (isRight ? FORWARD : -FORWARD));
+    const isOnVideo = (/** @type {Event} */ e) => e.target instanceof HTMLVideoElement; // it seeks with both
+    /** @type {Touch | null} */
+    let start = null;
+    const pressed = (/** @type {KeyboardEvent} */ e) => {
+      if (/^Arrow(Left|Right)$/.test(e.key) && !e.altKey && !isOnVideo(e)) toRight(e.key === 'ArrowRight');
+    };
+    const touched = (/** @type {TouchEvent} */ e) => {
+      const isZoomed = (visualViewport?.scale ?? 1) > 1;
+      start = e.touches.length === 1 && !isZoomed && !isOnVideo(e) ? e.touches[0] : null;
+    };
+    const released = (/** @type {TouchEvent} */ { changedTouches: [end] }) => {
+      const [x, y] = start ? [end.clientX - start.clientX, end.clientY - start.clientY] : [0, 0];
+      if (Math.abs(x) > Math.max(SWIPE_PX, Math.abs(y))) toRight(x < 0);
+    };
+    addEventListener('keydown', pressed, { signal });
+    viewer.addEventListener('touchstart', touched, { signal, passive: true });
+    viewer.addEventListener('touchend', released, { signal });
+  }
+}
+
+/** Removes the content and the listeners of the open viewer. */
+let release = () => {};
+
+/**
+ * Opens a photo or video of a loaded message.
+ * @param {number} seq
+ * @param {string} ref
+ */
+export function openViewer(seq, ref) {
+  const timeline = [model.timeline, model.thread].find((one) => one.find(seq));
+  const state = timeline && new Viewer(timeline, seq, ref);
+  if (!state?.item) return;
+  const viewer = $('viewer');
+  const listeners = new AbortController();
+  release();
+  release = () => {
+    state.isClosed = true;
+    listeners.abort();
+    render(nothing, viewer); // stops playback
+  };
+  viewer.onclose = () => viewer.open || release();
+  for (const player of document.querySelectorAll('audio, video')) /** @type {HTMLMediaElement} */ (player).pause();
+  state.listen(listeners.signal);
+  state.show(state.item);
+  viewer.showModal();
+}
