@@ -43,7 +43,7 @@ step_biome() {
 step_tsc() {
     local project errors status=0
     scripts/npm-install.sh scripts/lint tests/client || return # tests/client provides @types/node
-    for project in web/app/tsconfig*.json; do
+    for project in web/app/tsconfig*.json web/console/tsconfig.json; do
         "$tools/tsc" -p "$project" || status=1
     done
     # Errors in imported files are ignored: tests/ is untyped, and web/ is checked with its own settings.

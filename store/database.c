@@ -25,10 +25,11 @@
 #define WHY_SIZE 1024
 #define BESIDE_MAX 64 /* length of the longest suffix that store/kv/ appends to the database path */
 
-enum { STAT_FREE, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
+enum { STAT_FREE, STAT_USED, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
 
 static const mesh_stat_info stat_infos[STATS] = {
     [STAT_FREE] = { "parley_store_free_bytes", "Free space on the database's disk.", MESH_GAUGE, NULL },
+    [STAT_USED] = { "parley_store_disk_used_bytes", "Used space on the database's disk.", MESH_GAUGE, NULL },
     [STAT_LOW] = { "parley_store_space_low", "1 if writes are rejected due to low disk space.", MESH_GAUGE, NULL },
     [STAT_OPEN] = { "parley_store_open", "1 if the database is open.", MESH_GAUGE, NULL },
     [STAT_FULLS] = { "parley_store_disk_fulls_total", "Writes that failed because the disk was full.", MESH_COUNTER,
@@ -89,6 +90,7 @@ static void check_space(store_database *d, mesh_time now)
     bool low = free_bytes < (uint64_t)mesh_conf_int(d->conf, "store.free_min_mib") * MIB;
     d->space_at = now.mono + STORE_SPACE_MS;
     mesh_stats_set(d->stats, STAT_FREE, free_bytes);
+    mesh_stats_set(d->stats, STAT_USED, store_kv_used_bytes(d->kv));
     mesh_stats_set(d->stats, STAT_LOW, low);
     store_core_set_space(d->core, !low);
     if (low != d->space_low) {

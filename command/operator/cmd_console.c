@@ -1,6 +1,6 @@
-/* `parley console`: serves a local web dashboard that shows the cluster's health and a user's sessions and
- * notifications. The dashboard (console.html) polls this server, which fetches the data over node links with the
- * operator key.
+/* `parley console`: serves a local web dashboard that shows the cluster's health, the reported messages, and a
+ * user's sessions and notifications. The dashboard (web/console/) polls this server, which fetches the data over node
+ * links with the operator key.
  *
  * libmicrohttpd runs without its own thread. Requests are handled one at a time in the main loop, because the links
  * must be used from a single thread. */
@@ -15,6 +15,7 @@
 #include "command/node/args.h"
 #include "command/operator/operator.h"
 #include "command/operator/push_why.h"
+#include "command/operator/reports.h"
 #include "command/operator/sessions.h"
 #include "command/operator/view.h"
 #include "mesh/admin/admin.h"
@@ -26,14 +27,39 @@
 #define CONNECTIONS 16
 #define KEY_BYTES 16
 
-/* Contents of command/operator/console.html, NUL-terminated. */
-extern const char cmd_console_page[];
-__asm__(".section .rodata\n"
-        ".global cmd_console_page\n"
-        "cmd_console_page:\n"
-        ".incbin \"command/operator/console.html\"\n"
-        ".byte 0\n"
-        ".previous\n");
+/* Defines `name` as the contents of a file, NUL-terminated. */
+#define EMBED(name, path) \
+    extern const char name[]; \
+    __asm__(".section .rodata\n.global " #name "\n" #name ":\n.incbin \"" path "\"\n.byte 0\n.previous\n")
+
+EMBED(cmd_console_index, "web/console/index.html");
+EMBED(cmd_console_app_css, "web/app/style.css");
+EMBED(cmd_console_icon, "web/app/icon.svg");
+EMBED(cmd_console_css, "web/console/console.css");
+EMBED(cmd_console_main, "web/console/main.js");
+EMBED(cmd_console_charts, "web/console/charts.js");
+EMBED(cmd_console_dom, "web/console/dom.js");
+EMBED(cmd_console_figures, "web/console/figures.js");
+EMBED(cmd_console_tables, "web/console/tables.js");
+EMBED(cmd_console_texts, "web/console/texts.js");
+
+/* The files of the dashboard. They hold no data, so they are served without the key. */
+typedef struct page_file {
+    const char *path, *type, *text;
+} page_file;
+
+static const page_file page_files[] = {
+    { "/", "text/html; charset=utf-8", cmd_console_index },
+    { "/app.css", "text/css", cmd_console_app_css },
+    { "/icon.svg", "image/svg+xml", cmd_console_icon },
+    { "/console.css", "text/css", cmd_console_css },
+    { "/main.js", "text/javascript", cmd_console_main },
+    { "/charts.js", "text/javascript", cmd_console_charts },
+    { "/dom.js", "text/javascript", cmd_console_dom },
+    { "/figures.js", "text/javascript", cmd_console_figures },
+    { "/tables.js", "text/javascript", cmd_console_tables },
+    { "/texts.js", "text/javascript", cmd_console_texts },
+};
 
 typedef struct console {
     cmd_operator *op;
@@ -70,6 +96,14 @@ static void put_metrics(console *c, mesh_buf *out)
         mesh_buf_fini(&pages[i]);
     }
     free(pages);
+}
+
+static void put_reports(console *c, mesh_buf *out)
+{
+    c->texts = cmd_operator_poll(c->op);
+    cmd_view *view = cmd_view_new(cmd_operator_conf(c->op), c->texts);
+    cmd_reports_json(c->op, view, out);
+    cmd_view_destroy(&view);
 }
 
 static void put_push(console *c, const char *user, mesh_buf *out)
@@ -111,6 +145,8 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
         put_cluster(c, out);
     } else if (strcmp(path, "/metrics") == 0) {
         put_metrics(c, out);
+    } else if (strcmp(path, "/reports") == 0) {
+        put_reports(c, out);
     } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
         return 404;
     } else if (!find_user(connection, &user)) {
@@ -126,6 +162,16 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
 
 /* ---- HTTP ---- */
 
+static const page_file *find_file(const char *path)
+{
+    for (size_t i = 0; i < sizeof page_files / sizeof *page_files; i++) {
+        if (strcmp(path, page_files[i].path) == 0) {
+            return &page_files[i];
+        }
+    }
+    return NULL;
+}
+
 static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, const char *path, const char *method,
                                   const char *version, const char *body, size_t *body_size, void **request)
 {
@@ -133,15 +179,15 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     (void)body;
     (void)body_size;
     (void)request;
-    static const char policy[] = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; "
-                                 "connect-src 'self'; frame-ancestors 'none'";
-    bool page = strcmp(path, "/") == 0;
+    static const char policy[] = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; "
+                                 "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+    const page_file *file = find_file(path);
     unsigned status = 200;
     mesh_buf text = { 0 };
     if (strcmp(method, "GET") != 0) {
         status = 405;
-    } else if (page) {
-        mesh_buf_puts(&text, cmd_console_page);
+    } else if (file != NULL) {
+        mesh_buf_puts(&text, file->text);
     } else {
         status = answer(arg, connection, path, &text);
     }
@@ -150,7 +196,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     if (response == NULL) {
         return MHD_NO;
     }
-    (void)MHD_add_response_header(response, "Content-Type", page ? "text/html; charset=utf-8" : "text/plain");
+    (void)MHD_add_response_header(response, "Content-Type", file != NULL ? file->type : "text/plain");
     (void)MHD_add_response_header(response, "Content-Security-Policy", policy);
     (void)MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
     (void)MHD_add_response_header(response, "Referrer-Policy", "no-referrer");
@@ -197,8 +243,8 @@ int cmd_console_run(int argc, char **argv)
         { 0 },
     };
     const cmd_args args = { .usage = "parley console [options]",
-                            .about = "Serves a local web dashboard with live views of nodes, shards, rates and "
-                                     "backlogs, and a lookup of a user's sessions and push notifications.",
+                            .about = "Serves a local web dashboard with live views of nodes, shards, disks, rates and "
+                                     "backlogs, the reported messages, and a lookup of a user's sessions and push notifications.",
                             .options = options };
     int status;
     int64_t number;

@@ -9,25 +9,10 @@
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "command/operator/operator.h"
+#include "command/operator/reports.h"
 #include "command/operator/view.h"
-#include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/loop.h"
-#include "mesh/wire.h"
-
-#define TIMEOUT_MS 3000 /* timeout for the leader's response */
-
-typedef struct reports_query {
-    mesh_peer leader;
-    uint32_t shard;
-    const Mesh__ReportDone *resolve; /* report to resolve; NULL to list reports */
-    mesh_buf after;                  /* pagination cursor: the last key printed */
-    uint64_t corr;                   /* correlation ID of the pending request; 0 if none */
-    mesh_ms until;
-    size_t listed;
-    bool over, failed;
-    uint32_t fault;
-} reports_query;
 
 /* ---- output ---- */
 
@@ -55,12 +40,11 @@ static void print_text(const uint8_t *text, size_t n)
     putchar('"');
 }
 
-static void print_item(const Mesh__ReportItem *item)
+static bool print_item(void *arg, const Mesh__ReportItem *item)
 {
     const Mesh__Entry *entry = item->entry;
-    if (entry == NULL) {
-        return;
-    }
+    size_t *listed = arg;
+    (*listed)++;
     printf("%s %" PRIu64 "  ", entry->chat, entry->seq);
     print_time(entry->ts_ms);
     printf("  %s  ", entry->sender);
@@ -74,80 +58,22 @@ static void print_item(const Mesh__ReportItem *item)
         print_text((const uint8_t *)complaint->reason, strlen(complaint->reason));
         putchar('\n');
     }
-}
-
-/* ---- querying one shard leader ---- */
-
-static void ask(reports_query *a, mesh_time now, mesh_out *out)
-{
-    Mesh__ReportsRead read = MESH__REPORTS_READ__INIT;
-    read.after = (ProtobufCBinaryData){ a->after.size, a->after.data };
-    MESH_MSG(msg, REPORTS_READ, reports_read, &read);
-    if (a->resolve != NULL) {
-        msg.body_case = MESH__MSG__BODY_REPORT_DONE;
-        msg.report_done = (Mesh__ReportDone *)(uintptr_t)a->resolve;
-        msg.key = a->resolve->chat;
-    }
-    msg.corr = a->corr = (uint64_t)now.wall << 8 | (a->shard & 0xff);
-    a->until = now.mono + TIMEOUT_MS;
-    mesh_out_put(out, a->leader, &msg);
-}
-
-static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
-{
-    reports_query *a = arg;
-    if (from != a->leader || a->corr == 0 || msg->corr != a->corr) {
-        return;
-    }
-    a->over = true;
-    if (msg->body_case != MESH__MSG__BODY_REPORT_PAGE) {
-        a->failed = msg->body_case != MESH__MSG__BODY_DONE;
-        a->fault = msg->body_case == MESH__MSG__BODY_FAULT ? msg->fault->code : 0;
-        return;
-    }
-    const Mesh__ReportPage *page = msg->report_page;
-    for (size_t i = 0; i < page->n_items; i++) {
-        print_item(page->items[i]);
-    }
-    a->listed += page->n_items;
-    if (page->has_more) {
-        mesh_buf_clear(&a->after);
-        mesh_buf_put(&a->after, page->last.data, page->last.len);
-        a->over = false;
-        ask(a, now, out);
-    }
-}
-
-static bool turn(void *arg, mesh_time now, mesh_out *out)
-{
-    reports_query *a = arg;
-    if (a->corr == 0) {
-        ask(a, now, out);
-    }
-    a->failed = a->failed || (!a->over && now.mono >= a->until);
-    return !a->over && !a->failed;
+    return true;
 }
 
 /* ---- command ---- */
 
-static int ask_shard(cmd_operator *op, const cmd_view *view, uint32_t shard, const Mesh__ReportDone *resolve,
-                     size_t *listed)
+/* Prints the error of a failed request and returns the exit status. */
+static int status_of(cmd_reports_result result, uint32_t shard)
 {
-    reports_query a = { .leader = cmd_view_shard(view, shard)->leader, .shard = shard, .resolve = resolve };
-    if (a.leader == MESH_NO_PEER) {
+    if (result == CMD_REPORTS_NO_LEADER) {
         cmd_args_fail("shard %u has no leader; try again", shard);
-        return 1;
-    }
-    const cmd_operator_task task = { on_message, turn, &a };
-    cmd_operator_run(op, &task);
-    mesh_buf_fini(&a.after);
-    *listed += a.listed;
-    if (a.failed && a.fault == FAULT_NOT_FOUND) {
+    } else if (result == CMD_REPORTS_NOT_FOUND) {
         cmd_args_fail("report not found");
-    } else if (a.failed) {
+    } else if (result == CMD_REPORTS_FAILED) {
         cmd_args_fail("shard %u did not respond; try again", shard);
     }
-    return a.failed ? 1 : 0;
+    return result == CMD_REPORTS_OK ? 0 : 1;
 }
 
 static int list(cmd_operator *op, const cmd_view *view)
@@ -155,7 +81,7 @@ static int list(cmd_operator *op, const cmd_view *view)
     int status = 0;
     size_t listed = 0;
     for (uint32_t shard = 0; shard < cmd_view_shards(view); shard++) {
-        status |= ask_shard(op, view, shard, NULL, &listed);
+        status |= status_of(cmd_reports_list(op, view, shard, print_item, &listed), shard);
     }
     if (status == 0 && listed == 0) {
         puts("no reports");
@@ -165,7 +91,6 @@ static int list(cmd_operator *op, const cmd_view *view)
 
 static int resolve(cmd_operator *op, const cmd_view *view, const char *chat, int64_t seq)
 {
-    size_t listed = 0;
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
     done.chat = (char *)(uintptr_t)chat;
     done.seq = (uint64_t)seq;
@@ -174,7 +99,7 @@ static int resolve(cmd_operator *op, const cmd_view *view, const char *chat, int
         cmd_args_fail("shard 0 has no leader; try again");
         return 1;
     }
-    return ask_shard(op, view, shard, &done, &listed);
+    return status_of(cmd_reports_resolve(op, view, shard, &done), shard);
 }
 
 int cmd_reports_run(int argc, char **argv)

@@ -193,6 +193,12 @@ uint64_t store_kv_free_bytes(store_kv *kv)
     return statvfs(kv->path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
 }
 
+uint64_t store_kv_used_bytes(store_kv *kv)
+{
+    struct statvfs fs;
+    return statvfs(kv->path, &fs) == 0 ? (uint64_t)(fs.f_blocks - fs.f_bfree) * fs.f_frsize : 0;
+}
+
 store_kv_counts store_kv_counted(const store_kv *kv)
 {
     store_kv_counts counts = kv->counts;

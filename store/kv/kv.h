@@ -158,6 +158,7 @@ mesh_err store_kv_error(const store_kv *kv);
 int store_kv_fd(store_kv *kv);
 void store_kv_fd_clear(store_kv *kv);
 uint64_t store_kv_free_bytes(store_kv *kv); /* free space on the database's disk */
+uint64_t store_kv_used_bytes(store_kv *kv); /* space that all files use on that disk */
 
 typedef struct store_kv_counts {
     uint64_t rows, row_bytes, syncs, batches, queued_bytes;

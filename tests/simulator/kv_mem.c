@@ -496,6 +496,12 @@ uint64_t store_kv_free_bytes(store_kv *kv)
     return kv->disk != NULL ? kv->disk->free_bytes : 0;
 }
 
+uint64_t store_kv_used_bytes(store_kv *kv)
+{
+    (void)kv;
+    return 0;
+}
+
 store_kv_counts store_kv_counted(const store_kv *kv)
 {
     return kv->counts;

@@ -1,0 +1,29 @@
+/* Lists and resolves reported messages through the leader of each shard. */
+#ifndef CMD_REPORTS_H
+#define CMD_REPORTS_H
+
+#include "command/operator/operator.h"
+#include "command/operator/view.h"
+#include "mesh/buf.h"
+
+#define CMD_REPORTS_JSON_MAX 200 /* maximum number of reports in the output of cmd_reports_json */
+
+typedef enum cmd_reports_result {
+    CMD_REPORTS_OK,
+    CMD_REPORTS_NO_LEADER,
+    CMD_REPORTS_NOT_FOUND,
+    CMD_REPORTS_FAILED /* the leader rejected the request or timed out */
+} cmd_reports_result;
+
+/* Receives one report, which is valid only during the call and always has an entry. Returns false to stop listing. */
+typedef bool cmd_reports_visitor(void *arg, const Mesh__ReportItem *item);
+
+cmd_reports_result cmd_reports_list(cmd_operator *op, const cmd_view *view, uint32_t shard, cmd_reports_visitor *visit,
+                                    void *arg);
+cmd_reports_result cmd_reports_resolve(cmd_operator *op, const cmd_view *view, uint32_t shard,
+                                       const Mesh__ReportDone *report);
+/* Appends the reports of all shards as a JSON object. `reports` is the list, `more` is true if the list was cut, and
+ * `unavailable` lists the shards that could not be read. */
+void cmd_reports_json(cmd_operator *op, const cmd_view *view, mesh_buf *out);
+
+#endif

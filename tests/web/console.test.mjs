@@ -1,0 +1,148 @@
+// Tests the page of `parley console`. Screenshots are saved to build/screens/ for manual review.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { increases, parseMetrics, quantile, scaleTop, sum, verdictOf } from '../../web/console/figures.js';
+import { run } from '../lib/cluster.mjs';
+import { findings } from './axe.mjs';
+import { base, browser, data, hang, parley, token, until } from './lib.mjs';
+
+const MARKUP = '<img src=x onerror=alert(1)> "quoted" \\ مرحبا\nsecond line';
+let child, url, page;
+
+after(() => child?.kill());
+
+async function call(user, request, body) {
+  const headers = { Authorization: `Bearer ${token(user)}`, 'Content-Type': 'application/json' };
+  const response = await fetch(`${base}/v1/${request}`, { method: 'POST', headers, body: JSON.stringify(body) });
+  assert.equal(response.status, 200, await response.clone().text());
+  return response.json();
+}
+
+async function report(body, reason) {
+  const { chat, seq } = await call('ann', 'send', { to: 'bob', body, client_msg_id: crypto.randomUUID() });
+  await call('bob', 'report', { chat, seq, reason });
+  return `default/${chat} ${seq}`;
+}
+
+async function open(address, options) {
+  const opened = await browser.newPage(options);
+  opened.problems = [];
+  opened.on('pageerror', (error) => opened.problems.push(String(error)));
+  opened.on('console', (line) => line.text().includes('Content Security') && opened.problems.push(line.text()));
+  await opened.goto(address);
+  return opened;
+}
+
+const shows = (on, selector, hasText) => on.locator(selector, { hasText }).first().waitFor();
+const shoot = (on, name) =>
+  on.screenshot({ path: `${import.meta.dirname}/../../build/screens/console-${name}.png`, fullPage: true });
+
+test('the verdict is Down only if a tier or the leader of a shard in use is missing', () => {
+  const verdict = (down, shards, problems = ['a problem']) => {
+    const nodes = ['edge1', 'edge2', 'router1'].map((name) => ({ role: name.slice(0, -1), up: !down.includes(name) }));
+    return verdictOf({ nodes, problems, shards: shards.map(([leader, slots], shard) => ({ shard, leader, slots })) });
+  };
+  const led = ['store1', 128];
+  assert.equal(verdict([], [led], []), 'healthy');
+  assert.equal(verdict(['edge1'], [led]), 'degraded');
+  assert.equal(verdict([], [led, ['', 0]]), 'degraded');
+  assert.equal(verdict(['edge1', 'edge2'], [led]), 'down');
+  assert.equal(verdict(['router1'], [led]), 'down');
+  assert.equal(verdict([], [led, ['', 128]]), 'down');
+  assert.equal(verdict([], [['', 0]]), 'down');
+});
+
+test('chart figures have round scales, survive a restart, and do not show missing data as zero', () => {
+  assert.deepEqual([0, 0.3, 2.1, 9, 10, 11, 450, 2000].map(scaleTop), [2, 2, 4, 10, 10, 20, 600, 2000]);
+  const before = parseMetrics('n{node="a"} 10\nn{node="b"} 50\n');
+  assert.equal(sum(increases(parseMetrics('n{node="a"} 14\nn{node="b"} 3\nn{node="c"} 99\n'), before, 'n')), 7);
+  assert.equal(sum(increases(parseMetrics(''), before, 'n')), NaN);
+  const buckets = parseMetrics('h{le="1"} 5\nh{le="10"} 9\nh{le="+Inf"} 10\n').get('h');
+  assert.deepEqual([0.5, 0.9, 0.99].map((part) => quantile(buckets, part)), [1, 10, Infinity]);
+});
+
+test('the console shows a verdict, chart scales, versions and disk use', async () => {
+  child = run(parley, ['console', '--data', data], { stdio: ['ignore', 'pipe', 'inherit'] });
+  let output = '';
+  child.stdout.on('data', (text) => (output += text));
+  await until('the console prints its URL', () => output.includes('\n'));
+  [url] = output.match(/http\S+/);
+  page = await open(url);
+  await shows(page, '#verdict', 'Healthy');
+  const chart = page.locator('figure', { hasText: 'Pending push notifications' });
+  assert.deepEqual(await chart.locator('.console-y span').allTextContents(), ['2', '1', '0']);
+  assert.deepEqual(await chart.locator('.console-x span').allTextContents(), ['5 min ago', 'now']);
+  assert.match(await chart.locator('path + path').getAttribute('d'), /^M[\d.]+ 100\.00/);
+
+  const headers = { 'X-Console-Key': new URL(url).hash.slice(1) };
+  const [{ version, commit }] = (await (await fetch(new URL('/cluster', url), { headers })).json()).nodes;
+  const build = commit ? `${version}+${commit}` : version;
+  assert.equal(await page.textContent('#versions'), `Version: ${build}`);
+  const store = await page.locator('#nodes tr', { hasText: 'store1' }).textContent();
+  assert.ok(store.includes(build), store);
+  assert.match(store, /[1-9]\d*% used, [\d.,]+ [MGT]iB free/);
+});
+
+test('reported messages are listed as text, newest first', async () => {
+  await shows(page, '#reports-state', 'No open reports.');
+  await report(`${'Buy now! '.repeat(50)}The end`, 'spam');
+  const id = await report(MARKUP, '<b>rude</b>');
+  await page.press('#refresh', 'Enter');
+  await shows(page, '#reports-state', 'Open reports: 2.');
+  const [newest, long] = await page.locator('#reports > li').all();
+  assert.equal(await newest.locator('blockquote').textContent(), MARKUP);
+  assert.equal(await newest.locator('code').textContent(), id);
+  assert.match(await newest.textContent(), /^default\/ann.*Reported by default\/bob: <b>rude<\/b>/s);
+  assert.doesNotMatch(await long.innerText(), /The end/);
+  await long.locator('summary').press('Enter');
+  assert.match(await long.innerText(), /The end/);
+});
+
+test('the user lookup shows its result, or what is wrong with the ID', async () => {
+  await page.fill('#user', 'not an id');
+  await page.press('#user', 'Enter');
+  await shows(page, '#lookup-state', 'not a valid user ID');
+  await page.fill('#user', 'nobody');
+  await page.press('#user', 'Enter');
+  await shows(page, '#lookup-state', 'No active sessions.');
+  assert.match(await page.innerText('#push'), /no device of this user is registered/);
+  assert.deepEqual(await findings(page), []);
+  await shoot(page, 'desktop');
+});
+
+test('a degraded cluster with mixed versions fits a dark phone screen in Arabic', async () => {
+  const phone = await open('about:blank', { locale: 'ar', colorScheme: 'dark', viewport: { width: 360, height: 740 } });
+  await phone.route('**/cluster', async (route) => {
+    const json = await (await route.fetch()).json();
+    Object.assign(json.nodes[0], { version: '0.0.9', commit: '' });
+    json.nodes.push({ name: 'edge2', role: 'edge', up: false, version: '', commit: '' });
+    await route.fulfill({ json: { ...json, problems: ['edge2 is down'] } });
+  });
+  await phone.goto(url);
+  await shows(phone, '#verdict', 'متدهور');
+  await shows(phone, '#reports', 'spam');
+  assert.equal(await phone.textContent('#problems'), 'edge2 is down');
+  assert.match(await phone.textContent('#versions'), /بإصدارات مختلفة: 0\.0\.9, \d/);
+  assert.deepEqual(await phone.evaluate(() => [document.dir, document.documentElement.scrollWidth]), ['rtl', 360]);
+  assert.deepEqual([...(await findings(phone)), ...phone.problems], []);
+  await shoot(phone, 'phone');
+  await phone.unrouteAll({ behavior: 'ignoreErrors' });
+  await phone.close();
+});
+
+test('the verdict is Down while the server does not respond, and Unknown once the console has stopped', async () => {
+  hang(true);
+  try {
+    await shows(page, '#verdict', 'Down');
+    await page.click('#refresh');
+    await shows(page, '#reports-state', 'Shards that did not respond: 0.');
+    await shows(page, '#shards', 'No leader');
+    await shoot(page, 'down');
+  } finally {
+    hang(false);
+  }
+  child.kill();
+  await shows(page, '#unreachable', 'Cannot reach parley console');
+  assert.equal(await page.title(), 'Unknown – parley console');
+  assert.deepEqual(page.problems, []);
+});

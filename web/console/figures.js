@@ -1,0 +1,91 @@
+// Derives the console's figures from the cluster status and the Prometheus metrics. Uses no browser API.
+
+/**
+ * @typedef {{ name: string, role: string, up: boolean, version: string, commit: string, uptime_s: number,
+ *   epoch: number }} ClusterNode
+ * @typedef {{ node: string, role: string, lag: number }} Replica
+ * @typedef {{ shard: number, leader: string, slots: number, members: Replica[] }} Shard
+ * @typedef {{ nodes: ClusterNode[], shards: Shard[], problems: string[] }} Cluster
+ * @typedef {{ labels: Record<string, string>, value: number }} Sample
+ * @typedef {Map<string, Sample[]>} Metrics The samples of all nodes, by metric name.
+ */
+
+/**
+ * A cluster is down if some users cannot send messages because a tier or a shard is missing. A new shard owns no slots,
+ * so it serves no user yet.
+ * @param {Cluster} cluster
+ */
+export function verdictOf({ nodes, shards, problems }) {
+  const lacksTier = ['edge', 'router'].some((role) => !nodes.some((node) => node.role === role && node.up));
+  const lacksLeader = shards.some(({ shard, leader, slots }) => !leader && (shard === 0 || slots > 0));
+  if (lacksTier || lacksLeader) return 'down';
+  return problems.length > 0 ? 'degraded' : 'healthy';
+}
+
+/**
+ * Formats a node's version as `parley cluster status` does. Older nodes report no commit.
+ * @param {ClusterNode} node
+ */
+export const buildOf = ({ version, commit }) => (commit ? `${version}+${commit}` : version);
+
+/** @param {string} text */
+export function parseMetrics(text) {
+  /** @type {Metrics} */
+  const metrics = new Map();
+  for (const [, name, list, value] of text.matchAll(/^(\w+)\{([^}]*)\} (\S+)$/gm)) {
+    const labels = Object.fromEntries([...list.matchAll(/(\w+)="([^"]*)"/g)].map(([, key, label]) => [key, label]));
+    if (!metrics.has(name)) metrics.set(name, []);
+    metrics.get(name)?.push({ labels, value: Number(value) });
+  }
+  return metrics;
+}
+
+/**
+ * Returns NaN if there are no samples, because a node that does not respond has not reported zero.
+ * @param {Sample[]} [samples]
+ */
+export const sum = (samples = []) => (samples.length > 0 ? samples.reduce((all, { value }) => all + value, 0) : NaN);
+
+/** @param {Sample[]} [samples] */
+export const max = (samples = []) => (samples.length > 0 ? Math.max(...samples.map(({ value }) => value)) : NaN);
+
+/**
+ * Returns the increase of each counter that is present in both polls. The counters of a restarted node start from 0.
+ * @param {Metrics} now
+ * @param {Metrics} before
+ * @param {string} name
+ * @returns {Sample[]}
+ */
+export function increases(now, before, name) {
+  const earlier = new Map(before.get(name)?.map(({ labels, value }) => [JSON.stringify(labels), value]));
+  return (now.get(name) ?? []).flatMap(({ labels, value }) => {
+    const from = earlier.get(JSON.stringify(labels));
+    return from === undefined ? [] : [{ labels, value: value >= from ? value - from : value }];
+  });
+}
+
+/**
+ * Returns the upper bound of the histogram bucket that holds a quantile, or NaN if the histogram is empty.
+ * @param {Sample[]} buckets
+ * @param {number} part From 0 to 1.
+ */
+export function quantile(buckets, part) {
+  /** @type {Map<string, number>} */
+  const counts = new Map();
+  for (const { labels, value } of buckets) counts.set(labels.le, (counts.get(labels.le) ?? 0) + value);
+  const all = counts.get('+Inf') ?? 0;
+  for (const [bound, count] of counts) {
+    if (all > 0 && count >= part * all) return bound === '+Inf' ? Infinity : Number(bound);
+  }
+  return NaN;
+}
+
+/**
+ * Returns the top of a chart's scale: a round number that is at least `value` and whose half is a whole number.
+ * @param {number} value
+ */
+export function scaleTop(value) {
+  if (value <= 2) return 2;
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * ([1, 2, 4, 6, 8].find((step) => step * power >= value) ?? 10);
+}

@@ -1,0 +1,115 @@
+// The page of `parley console`: polls the command's local server and shows the results.
+import { showCharts } from './charts.js';
+import { $, element, setText, update } from './dom.js';
+import { buildOf, parseMetrics, verdictOf } from './figures.js';
+import { showNodes, showReports, showSessions, showShards } from './tables.js';
+import { formatNumber, language, t } from './texts.js';
+
+const POLL_MS = 2000;
+const TIMEOUT_MS = 20_000;
+
+/** An error whose message is meant for the operator. */
+class Rejection extends Error {}
+
+/** @param {string} path */
+async function get(path) {
+  const headers = { 'X-Console-Key': location.hash.slice(1) };
+  const response = await fetch(path, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (response.status === 403) throw new Rejection(t.wrongKey);
+  if (response.status === 400) throw new Rejection(t.invalidUser);
+  if (!response.ok) throw new Error(`${path}: HTTP ${response.status}`);
+  return response.text();
+}
+
+/** @param {'healthy' | 'degraded' | 'down' | 'unknown'} verdict */
+function showVerdict(verdict) {
+  setText($('verdict'), t[verdict]);
+  document.body.dataset.verdict = verdict;
+  document.title = `${t[verdict]} – parley console`;
+  $('health').hidden = verdict === 'unknown';
+  $('unreachable').hidden = verdict !== 'unknown';
+}
+
+/** @param {import('./figures.js').Cluster} cluster */
+function showHealth(cluster) {
+  const verdict = verdictOf(cluster);
+  showVerdict(verdict);
+  setText($('summary'), t.summary[verdict]);
+  update($('problems'), cluster.problems.map((text) => element('li', {}, element('bdi', {}, text))));
+  const builds = [...new Set(cluster.nodes.filter((node) => node.up).map(buildOf))];
+  const label = builds.length > 1 ? t.mixedVersions : t.version;
+  update($('versions'), builds.length > 0 ? [new Text(`${label}: `), element('bdi', {}, builds.join(', '))] : []);
+}
+
+let hasAskedForReports = false;
+
+/** The audit log records each read of the reports, so they are not polled. */
+async function loadReports() {
+  hasAskedForReports = true;
+  try {
+    const { reports, more, unavailable } = JSON.parse(await get('/reports'));
+    showReports(reports);
+    $('reports-help').hidden = reports.length === 0;
+    const count = formatNumber(reports.length);
+    let state = reports.length > 0 ? t.reportCount(count) : t.noReports;
+    if (more) state = t.moreReports(count);
+    if (unavailable.length > 0) state = t.missingShards(unavailable.join(', '));
+    setText($('reports-state'), state);
+  } catch (error) {
+    setText($('reports-state'), error instanceof Rejection ? error.message : t.failed);
+  }
+}
+
+async function poll() {
+  try {
+    const cluster = JSON.parse(await get('/cluster'));
+    const metrics = parseMetrics(await get('/metrics'));
+    showHealth(cluster);
+    showCharts(metrics);
+    showNodes(cluster, metrics);
+    showShards(cluster);
+    if (!hasAskedForReports) await loadReports();
+  } catch (error) {
+    showVerdict('unknown');
+    setText($('unreachable'), error instanceof Rejection ? error.message : t.stopped);
+  }
+  setTimeout(poll, POLL_MS);
+}
+
+let lookups = 0; // identifies the latest lookup, so that the response to an earlier one is ignored
+
+/** @param {string} user */
+async function lookUp(user) {
+  const lookup = ++lookups;
+  const query = `?user=${encodeURIComponent(user)}`;
+  $('sessions-box').hidden = true;
+  $('push-box').hidden = true;
+  setText($('lookup-state'), t.loading);
+  try {
+    const sessions = JSON.parse(await get(`/sessions${query}`)).flat();
+    const push = await get(`/push${query}`);
+    if (lookup !== lookups) return;
+    showSessions(sessions);
+    setText($('push'), push);
+    setText($('lookup-state'), sessions.length > 0 ? t.sessionCount(formatNumber(sessions.length)) : t.noSessions);
+    $('sessions-box').hidden = sessions.length === 0;
+    $('push-box').hidden = false;
+  } catch (error) {
+    if (lookup === lookups) setText($('lookup-state'), error instanceof Rejection ? error.message : t.failed);
+  }
+}
+
+document.documentElement.lang = language;
+document.documentElement.dir = language === 'ar' ? 'rtl' : 'ltr';
+for (const node of document.querySelectorAll('[data-text]')) {
+  node.textContent = String(t[/** @type {keyof typeof t} */ (node.getAttribute('data-text'))]);
+}
+$('refresh').addEventListener('click', () => {
+  setText($('reports-state'), t.loading);
+  loadReports();
+});
+$('lookup').addEventListener('submit', (event) => {
+  event.preventDefault();
+  lookUp(/** @type {HTMLInputElement} */ ($('user')).value.trim());
+});
+poll();

@@ -1,0 +1,155 @@
+// The lists of nodes, shards, sessions and reported messages.
+import { $, element, update } from './dom.js';
+import { buildOf, sum } from './figures.js';
+import { formatBytes, formatDuration, formatNumber, formatTime, t } from './texts.js';
+
+/**
+ * @typedef {import('./dom.js').Child} Child
+ * @typedef {import('./figures.js').Cluster} Cluster
+ * @typedef {(name: string) => number} NodeMetric Returns a metric of one node, or NaN if the node lacks it.
+ * @typedef {{ device: string, edge: string, router: string, state: string, activity: string, seconds: number,
+ *   waiting: number }} Session
+ * @typedef {{ user: string, reason: string, ts_ms: number }} Reporter
+ * @typedef {{ chat: string, seq: number, ts_ms: number, sender: string, body: string, files: string[],
+ *   reporters: Reporter[] }} Report
+ */
+
+const EXCERPT = 400; // characters of a reported message that are shown before it is expanded
+
+/** @param {Child[]} children */
+const bad = (...children) => element('span', { class: 'console-bad' }, ...children);
+/** @param {string} text */
+const isolated = (text) => element('bdi', {}, text);
+
+/**
+ * @param {string} id
+ * @param {string[]} heads
+ * @param {Child[][]} rows Missing cells are left empty.
+ */
+function fill(id, heads, rows) {
+  update($(id), [
+    element('tr', {}, ...heads.map((head) => element('th', { scope: 'col' }, head))),
+    ...rows.map((cells) => element('tr', {}, ...heads.map((_, i) => element('td', {}, cells[i] ?? '')))),
+  ]);
+}
+
+/**
+ * Computes the percentage as `df` does. Older stores report only their free space.
+ * @param {NodeMetric} metric
+ */
+function diskOf(metric) {
+  const free = metric('parley_store_free_bytes');
+  if (Number.isNaN(free)) return '';
+  const used = metric('parley_store_disk_used_bytes');
+  const percent = Math.ceil((100 * used) / (used + free));
+  const parts = Number.isNaN(percent)
+    ? [t.free(formatBytes(free))]
+    : [
+        element('progress', { max: '100', value: `${percent}`, 'aria-hidden': 'true' }),
+        t.diskUse(percent, formatBytes(free)),
+      ];
+  return metric('parley_store_space_low') > 0 ? bad(...parts, ` (${t.low})`) : element('span', {}, ...parts);
+}
+
+/**
+ * @param {string} role
+ * @param {NodeMetric} metric
+ */
+function loadOf(role, metric) {
+  /** @type {Record<string, string[][]>} */
+  const figures = {
+    edge: [[t.sessions, 'parley_edge_sessions']],
+    router: [
+      [t.sessions, 'parley_router_sessions'],
+      [t.requests, 'parley_router_inflight'],
+    ],
+    store: [[t.pendingDeliveries, 'parley_store_outbox_items']],
+    push: [[t.jobs, 'parley_push_jobs']],
+  };
+  return (figures[role] ?? []).map(([label, name]) => `${label}: ${formatNumber(metric(name))}`).join(' · ');
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {import('./figures.js').Metrics} metrics
+ */
+export function showNodes({ nodes }, metrics) {
+  const rows = nodes.map((node) => {
+    if (!node.up) return [node.name, bad(t.down), node.role];
+    /** @type {NodeMetric} */
+    const metric = (name) => sum(metrics.get(name)?.filter(({ labels }) => labels.node === node.name));
+    return [
+      node.name,
+      t.up,
+      node.role,
+      isolated(buildOf(node)),
+      formatDuration(node.uptime_s),
+      diskOf(metric),
+      loadOf(node.role, metric),
+      formatBytes(metric('parley_link_backlog_bytes')),
+      node.role === 'push' ? '' : `${node.epoch}`,
+    ];
+  });
+  fill('nodes', [t.node, t.state, t.role, t.version, t.uptime, t.disk, t.load, t.linkBacklog, t.ringEpoch], rows);
+}
+
+/** @param {Cluster} cluster */
+export function showShards({ nodes, shards }) {
+  const down = new Set(nodes.filter((node) => !node.up).map((node) => node.name));
+  /** @type {(replica: import('./figures.js').Replica, hasLeader: boolean) => Element} */
+  const replicaOf = ({ node, role, lag }, hasLeader) => {
+    if (down.has(node)) return element('div', {}, bad(`${node}: ${t.down}`));
+    if (!hasLeader) return element('div', {}, node); // only the leader knows roles and lag
+    const isMember = role === 'voter' || role === 'standby';
+    return element('div', {}, `${node}: ${isMember ? t.replica(t[role], formatNumber(lag)) : t.notMember}`);
+  };
+  const rows = shards.map(({ shard, leader, slots, members }) => [
+    `${shard}`,
+    leader || bad(t.noLeader),
+    formatNumber(leader || slots > 0 ? slots : NaN),
+    element('div', {}, ...members.map((member) => replicaOf(member, leader !== ''))),
+  ]);
+  fill('shards', [t.shard, t.leader, t.slots, t.replicas], rows);
+}
+
+/** @param {Session[]} sessions */
+export function showSessions(sessions) {
+  fill(
+    'sessions',
+    [t.device, t.edge, t.router, t.state, t.activity, t.connectedFor, t.unacknowledged],
+    sessions.map((s) => [isolated(s.device), s.edge, s.router, s.state, s.activity, formatDuration(s.seconds), `${s.waiting}`]),
+  );
+}
+
+/** @param {string} body */
+function quoteOf(body) {
+  /** @param {string} text */
+  const quote = (text) => element('blockquote', {}, isolated(text));
+  if (body.length <= EXCERPT) return body ? [quote(body)] : [];
+  const excerpt = body.slice(0, EXCERPT).replace(/[\ud800-\udbff]$/, '');
+  return [quote(`${excerpt}…`), element('details', {}, element('summary', {}, t.wholeMessage), quote(body))];
+}
+
+/**
+ * Shows the reports, the most recently reported message first.
+ * @param {Report[]} reports
+ */
+export function showReports(reports) {
+  /** @param {Report} report */
+  const reportedAt = ({ reporters }) => Math.max(0, ...reporters.map((reporter) => reporter.ts_ms));
+  /** @param {Child[]} children */
+  const note = (...children) => element('span', { class: 'console-note' }, ' · ', ...children);
+  /** @param {Report} report */
+  const itemOf = ({ chat, seq, ts_ms, sender, body, files, reporters }) =>
+    element(
+      'li',
+      {},
+      element('p', {}, element('b', {}, isolated(sender)), note(isolated(formatTime(ts_ms))), note(element('code', { dir: 'ltr' }, `${chat} ${seq}`))),
+      ...quoteOf(body),
+      ...files.map((name) => element('p', {}, `${t.file}: `, isolated(name))),
+      ...reporters.map(({ user, reason, ts_ms }) =>
+        element('p', {}, `${t.reportedBy} `, isolated(user), ...(reason ? [': ', isolated(reason)] : []), note(isolated(formatTime(ts_ms)))),
+      ),
+    );
+  update($('reports'), [...reports].sort((a, b) => reportedAt(b) - reportedAt(a)).map(itemOf));
+}
