@@ -28,8 +28,8 @@
 #define KEY_BYTES 16
 
 /* Defines `name` as the contents of a file, NUL-terminated. */
-#define EMBED(name, path) \
-    extern const char name[]; \
+#define EMBED(name, path)                                                                                              \
+    extern const char name[];                                                                                          \
     __asm__(".section .rodata\n.global " #name "\n" #name ":\n.incbin \"" path "\"\n.byte 0\n.previous\n")
 
 EMBED(cmd_console_index, "web/console/index.html");
@@ -49,16 +49,11 @@ typedef struct page_file {
 } page_file;
 
 static const page_file page_files[] = {
-    { "/", "text/html; charset=utf-8", cmd_console_index },
-    { "/app.css", "text/css", cmd_console_app_css },
-    { "/icon.svg", "image/svg+xml", cmd_console_icon },
-    { "/console.css", "text/css", cmd_console_css },
-    { "/main.js", "text/javascript", cmd_console_main },
-    { "/charts.js", "text/javascript", cmd_console_charts },
-    { "/dom.js", "text/javascript", cmd_console_dom },
-    { "/figures.js", "text/javascript", cmd_console_figures },
-    { "/tables.js", "text/javascript", cmd_console_tables },
-    { "/texts.js", "text/javascript", cmd_console_texts },
+    { "/", "text/html; charset=utf-8", cmd_console_index },  { "/app.css", "text/css", cmd_console_app_css },
+    { "/icon.svg", "image/svg+xml", cmd_console_icon },      { "/console.css", "text/css", cmd_console_css },
+    { "/main.js", "text/javascript", cmd_console_main },     { "/charts.js", "text/javascript", cmd_console_charts },
+    { "/dom.js", "text/javascript", cmd_console_dom },       { "/figures.js", "text/javascript", cmd_console_figures },
+    { "/tables.js", "text/javascript", cmd_console_tables }, { "/texts.js", "text/javascript", cmd_console_texts },
 };
 
 typedef struct console {
@@ -242,10 +237,12 @@ int cmd_console_run(int argc, char **argv)
         { "port", "PORT", "port to listen on at 127.0.0.1 (default: any free port)", &port },
         { 0 },
     };
-    const cmd_args args = { .usage = "parley console [options]",
-                            .about = "Serves a local web dashboard with live views of nodes, shards, disks, rates and "
-                                     "backlogs, the reported messages, and a lookup of a user's sessions and push notifications.",
-                            .options = options };
+    const cmd_args args = {
+        .usage = "parley console [options]",
+        .about = "Serves a local web dashboard with live views of nodes, shards, disks, rates and "
+                 "backlogs, the reported messages, and a lookup of a user's sessions and push notifications.",
+        .options = options
+    };
     int status;
     int64_t number;
     console c = { 0 };

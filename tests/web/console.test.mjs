@@ -34,8 +34,10 @@ async function open(address, options) {
 }
 
 const shows = (on, selector, hasText) => on.locator(selector, { hasText }).first().waitFor();
-const shoot = (on, name) =>
-  on.screenshot({ path: `${import.meta.dirname}/../../build/screens/console-${name}.png`, fullPage: true });
+async function shoot(on, name) {
+  await on.evaluate(() => scrollTo(0, 0));
+  await on.screenshot({ path: `${import.meta.dirname}/../../build/screens/console-${name}.png`, fullPage: true });
+}
 
 test('the verdict is Down only if a tier or the leader of a shard in use is missing', () => {
   const verdict = (down, shards, problems = ['a problem']) => {
@@ -58,7 +60,10 @@ test('chart figures have round scales, survive a restart, and do not show missin
   assert.equal(sum(increases(parseMetrics('n{node="a"} 14\nn{node="b"} 3\nn{node="c"} 99\n'), before, 'n')), 7);
   assert.equal(sum(increases(parseMetrics(''), before, 'n')), NaN);
   const buckets = parseMetrics('h{le="1"} 5\nh{le="10"} 9\nh{le="+Inf"} 10\n').get('h');
-  assert.deepEqual([0.5, 0.9, 0.99].map((part) => quantile(buckets, part)), [1, 10, Infinity]);
+  assert.deepEqual(
+    [0.5, 0.9, 0.99].map((part) => quantile(buckets, part)),
+    [1, 10, Infinity],
+  );
 });
 
 test('the console shows a verdict, chart scales, versions and disk use', async () => {
@@ -135,7 +140,7 @@ test('the verdict is Down while the server does not respond, and Unknown once th
   try {
     await shows(page, '#verdict', 'Down');
     await page.click('#refresh');
-    await shows(page, '#reports-state', 'Shards that did not respond: 0.');
+    await shows(page, '#reports-state', 'No response from: Shard 0.');
     await shows(page, '#shards', 'No leader');
     await shoot(page, 'down');
   } finally {

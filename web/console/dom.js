@@ -37,7 +37,8 @@ export function update(parent, children) {
     const old = parent.childNodes[i];
     if (!old) parent.appendChild(child);
     else if (old.isEqualNode(child)) return;
-    else if (old instanceof Element && old.cloneNode().isEqualNode(child.cloneNode())) update(old, [...child.childNodes]);
+    else if (old instanceof Element && old.cloneNode().isEqualNode(child.cloneNode()))
+      update(old, [...child.childNodes]);
     else old.replaceWith(child);
   });
   while (parent.childNodes.length > children.length) parent.lastChild?.remove();

@@ -35,7 +35,10 @@ function showHealth(cluster) {
   const verdict = verdictOf(cluster);
   showVerdict(verdict);
   setText($('summary'), t.summary[verdict]);
-  update($('problems'), cluster.problems.map((text) => element('li', {}, element('bdi', {}, text))));
+  update(
+    $('problems'),
+    cluster.problems.map((text) => element('li', {}, element('bdi', {}, text))),
+  );
   const builds = [...new Set(cluster.nodes.filter((node) => node.up).map(buildOf))];
   const label = builds.length > 1 ? t.mixedVersions : t.version;
   update($('versions'), builds.length > 0 ? [new Text(`${label}: `), element('bdi', {}, builds.join(', '))] : []);
@@ -53,7 +56,8 @@ async function loadReports() {
     const count = formatNumber(reports.length);
     let state = reports.length > 0 ? t.reportCount(count) : t.noReports;
     if (more) state = t.moreReports(count);
-    if (unavailable.length > 0) state = t.missingShards(unavailable.join(', '));
+    const missing = /** @type {number[]} */ (unavailable).map((shard) => `${t.shard} ${shard}`);
+    if (missing.length > 0) state = t.missingShards(missing.join(', '));
     setText($('reports-state'), state);
   } catch (error) {
     setText($('reports-state'), error instanceof Rejection ? error.message : t.failed);

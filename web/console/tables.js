@@ -117,14 +117,22 @@ export function showSessions(sessions) {
   fill(
     'sessions',
     [t.device, t.edge, t.router, t.state, t.activity, t.connectedFor, t.unacknowledged],
-    sessions.map((s) => [isolated(s.device), s.edge, s.router, s.state, s.activity, formatDuration(s.seconds), `${s.waiting}`]),
+    sessions.map((s) => [
+      isolated(s.device),
+      s.edge,
+      s.router,
+      s.state,
+      s.activity,
+      formatDuration(s.seconds),
+      `${s.waiting}`,
+    ]),
   );
 }
 
 /** @param {string} body */
 function quoteOf(body) {
   /** @param {string} text */
-  const quote = (text) => element('blockquote', {}, isolated(text));
+  const quote = (text) => element('blockquote', { dir: 'auto' }, text);
   if (body.length <= EXCERPT) return body ? [quote(body)] : [];
   const excerpt = body.slice(0, EXCERPT).replace(/[\ud800-\udbff]$/, '');
   return [quote(`${excerpt}…`), element('details', {}, element('summary', {}, t.wholeMessage), quote(body))];
@@ -144,11 +152,24 @@ export function showReports(reports) {
     element(
       'li',
       {},
-      element('p', {}, element('b', {}, isolated(sender)), note(isolated(formatTime(ts_ms))), note(element('code', { dir: 'ltr' }, `${chat} ${seq}`))),
+      element(
+        'p',
+        {},
+        element('b', {}, isolated(sender)),
+        note(isolated(formatTime(ts_ms))),
+        note(element('code', { dir: 'ltr' }, `${chat} ${seq}`)),
+      ),
       ...quoteOf(body),
       ...files.map((name) => element('p', {}, `${t.file}: `, isolated(name))),
       ...reporters.map(({ user, reason, ts_ms }) =>
-        element('p', {}, `${t.reportedBy} `, isolated(user), ...(reason ? [': ', isolated(reason)] : []), note(isolated(formatTime(ts_ms)))),
+        element(
+          'p',
+          {},
+          `${t.reportedBy} `,
+          isolated(user),
+          ...(reason ? [': ', isolated(reason)] : []),
+          note(isolated(formatTime(ts_ms))),
+        ),
       ),
     );
   update($('reports'), [...reports].sort((a, b) => reportedAt(b) - reportedAt(a)).map(itemOf));

@@ -65,7 +65,7 @@ const en = {
   noReports: 'No open reports.',
   reportCount: /** @type {Template} */ ((count) => `Open reports: ${count}.`),
   moreReports: /** @type {Template} */ ((count) => `Only ${count} reports are shown. Run parley reports to list all.`),
-  missingShards: /** @type {Template} */ ((list) => `The list is incomplete. Shards that did not respond: ${list}.`),
+  missingShards: /** @type {Template} */ ((list) => `The list is incomplete. No response from: ${list}.`),
   reportedBy: 'Reported by',
   file: 'File',
   wholeMessage: 'Whole message',
@@ -146,7 +146,7 @@ const ar = {
   noReports: 'لا توجد بلاغات مفتوحة.',
   reportCount: (count) => `البلاغات المفتوحة: ${count}.`,
   moreReports: (count) => `يُعرض ${count} بلاغ فقط. شغّل parley reports لعرضها كلها.`,
-  missingShards: (list) => `القائمة غير مكتملة. الأجزاء التي لم تستجب: ${list}.`,
+  missingShards: (list) => `القائمة غير مكتملة. لم تصل استجابة من: ${list}.`,
   reportedBy: 'أبلغ عنها',
   file: 'ملف',
   wholeMessage: 'الرسالة كاملة',
@@ -166,7 +166,8 @@ const ar = {
   notifications: 'الإشعارات الفورية',
 };
 
-export const language = navigator.languages.map((tag) => tag.split('-')[0]).find((code) => code === 'en' || code === 'ar') ?? 'en';
+export const language =
+  navigator.languages.map((tag) => tag.split('-')[0]).find((code) => code === 'en' || code === 'ar') ?? 'en';
 export const t = language === 'ar' ? ar : en;
 
 const locale = `${language}-u-nu-latn`; // the same digits as in node names, versions and commands
