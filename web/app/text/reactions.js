@@ -8,7 +8,7 @@ import { openList } from '../popup.js';
 import { avatar, showError } from '../text.js';
 import { locale, t } from '../texts.js';
 import { pickEmoji } from './emoji.js';
-import { findReactors } from './reactors.js';
+import { importModule, OnDemand } from './on_demand.js';
 
 /** @typedef {import('../../client/index.js').Message} Message */
 
@@ -33,11 +33,18 @@ export const moreReactionsItem = (message, at) => ({
  */
 export const hasReactors = ({ chat, reactions = [] }) => reactions.length > 0 && !model.client.chat(chat)?.channel;
 
-/** @type {WeakMap<Message, ReturnType<typeof findReactors>>} A message object is replaced when its reactions change. */
+/** @type {OnDemand<typeof import('./reactors.js')>} */
+const finder = new OnDemand((query) => importModule('./reactors.js', query));
+/**
+ * A message object is replaced when its reactions change.
+ * @type {WeakMap<Message, Promise<import('./reactors.js').Reactors[]>>}
+ */
 const lookups = new WeakMap();
 
 /** @param {Message} message */
-function reactorsOf(message) {
+async function reactorsOf(message) {
+  const { findReactors } = (await finder.load()) ?? {};
+  if (!findReactors) throw Object.assign(new Error('the download failed'), { name: 'offline' });
   const readPage = async (/** @type {Record<string, number>} */ where) => {
     const page = /** @type {{messages?: Message[]}} */ (
       /** @type {unknown} */ (await model.client.request('history', { chat: message.chat, ...where }))
