@@ -25,6 +25,7 @@ static void start_copy(store_fsm *fsm, mesh_slot slot, uint32_t shard)
     fsm->slots[slot].online = true;
     fsm->slots[slot].shard = shard;
     fsm->any_slot_left = true;
+    fsm->slots_changed = true;
     store_slot_save(fsm, slot);
     store_slot_journal_start(fsm, slot);
 }

@@ -85,6 +85,11 @@ void store_slot_journal_note_entry(store_fsm *fsm, const Mesh__Entry *entry)
         bare.seq = entry->ref_seq;
         note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
     }
+    if (entry->deleted) {
+        /* For example, the last entry of a chat has expired. It stays as a tombstone, above expired_seq. */
+        bare.seq = entry->seq;
+        note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
+    }
     if (entry->chat_deleted || entry->expired_seq > 0 || entry->erased || entry->n_erased_users > 0) {
         bare.seq = entry->seq;
         bare.sender = entry->sender;

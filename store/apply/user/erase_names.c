@@ -129,7 +129,11 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
         return false;
     }
     if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
-        return !awaits_entries(fsm, job, slot);
+        bool waits = awaits_entries(fsm, job, slot);
+        /* An inbox that moves here after the entries are deleted creates copies of them, so visit those too. */
+        if (waits || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
+            return !waits;
+        }
     }
     store_key_copy(&key, slot, job->chat, job->after + 1);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, (mesh_slice){ key.data, key.size - sizeof job->after });

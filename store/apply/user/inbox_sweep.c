@@ -110,7 +110,9 @@ static bool log_shows_other_shards(const store_fsm *fsm)
 {
     bool other = fsm->shard != 0;
     for (mesh_slot slot = 0; slot < MESH_SLOTS && !other; slot++) {
-        other = fsm->slots[slot].state != STORE_SLOT_BY_MAP || mesh_ring_shard(fsm->ring, slot) != 0;
+        /* A slot that is being copied counts, because its inboxes already have copies on the new shard. */
+        const store_slot *s = &fsm->slots[slot];
+        other = s->state != STORE_SLOT_BY_MAP || s->online || mesh_ring_shard(fsm->ring, slot) != 0;
     }
     return other;
 }

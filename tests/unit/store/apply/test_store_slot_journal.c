@@ -186,6 +186,77 @@ TEST(copied_inbox_of_a_former_member_loses_deleted_text_and_erased_names)
     }
 }
 
+/* The retention scan reaches the chat during the copy, but not yet the inboxes. */
+static void check_expiry_reaches_copied_inbox(cast c, bool is_last)
+{
+    const char *user = fixture_qualify(c.home, c.members[0]);
+    cast_post(&c, CANARY);
+    if (!is_last) {
+        cast_post(&c, "the last entry");
+    }
+    copy_rows(&c, user);
+    assert_int_equal(change_count_rows_with(c.p->shards[1], CANARY), 1);
+    c.home->now.wall += 3LL * 24 * 3600 * 1000;
+    Mesh__Expire expire = MESH__EXPIRE__INIT;
+    MESH_MSG(msg, EXPIRE, expire, &expire);
+    expire.id = msg.key = c.chat;
+    expire.keep_days = 1;
+    store_leader_log(c.home->core, &msg);
+    fixture_run(c.home);
+    assert_int_equal(change_count_rows_with(c.home, CANARY), 0);
+    /* Confirm the announcement while the old shard still serves the inbox. */
+    for (; c.p->seen[0] < c.home->n_seen; c.p->seen[0]++) {
+        const Mesh__Msg *sent = c.home->seen[c.p->seen[0]].msg;
+        if (sent->body_case == MESH__MSG__BODY_DELIVER) {
+            pair_route(c.p, 0, sent);
+        }
+    }
+    fixture_run(c.home);
+    assert_true(store_slot_is_copying(slot_on(c.home, user)));
+    finish(&c, user);
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    pair_destroy(c.p);
+}
+
+TEST(copied_inbox_loses_expired_text)
+{
+    check_expiry_reaches_copied_inbox(cast_new(1, 0), false);
+}
+
+TEST(copied_inbox_loses_the_expired_text_of_the_last_entry_of_a_chat)
+{
+    check_expiry_reaches_copied_inbox(cast_new(1, 0), true);
+}
+
+TEST(expiry_reaches_the_first_slot_that_leaves_a_single_shard)
+{
+    check_expiry_reaches_copied_inbox(cast_new_grown(1), false);
+}
+
+/* The first part is delayed until the chat's shard has deleted all entries, so it creates a copy there. */
+TEST(inbox_that_moves_to_the_shard_of_a_deleted_chat_loses_its_text)
+{
+    cast c = cast_new(1, 1);
+    const char *user = fixture_qualify(c.home, c.members[0]);
+    cast_post(&c, CANARY);
+    pair_begin_copy(c.p, user, 0);
+    Mesh__ChatDelete request = MESH__CHAT_DELETE__INIT;
+    MESH_MSG(msg, CHAT_DELETE, chat_delete, &request);
+    request.user = fixture_qualify(c.home, c.ann);
+    request.chat = msg.key = c.chat;
+    request.client_msg_id = fixture_id(c.home);
+    ASSERT_KIND(fixture_call(c.home, &msg), SENT);
+    for (unsigned step = 0; change_count_rows_with(c.home, CANARY) > 0; step++) {
+        assert_true(step < 20);
+        pair_step(c.p, 0);
+        fixture_sleep(c.home, 250);
+    }
+    pair_end_move(c.p, user, c.there);
+    pair_settle(c.p);
+    assert_int_equal(cast_rows_with(&c, CANARY), 0);
+    pair_destroy(c.p);
+}
+
 TEST(copied_inbox_loses_text_that_is_deleted_on_a_third_shard)
 {
     cast c = cast_new(1, 0);
