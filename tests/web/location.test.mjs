@@ -42,11 +42,20 @@ test('PNG and WebP lose their Exif and text chunks', () => {
 });
 
 test('other formats, and rotated PNG and WebP files, must be encoded again', () => {
-  for (const file of [join('\0\0\0\x18ftypheic'), exif(1), png(pngChunk('eXIf', exif(6))), webp(8, webpChunk('EXIF', exif(6)))])
+  for (const file of [
+    join('\0\0\0\x18ftypheic'),
+    exif(1),
+    png(pngChunk('eXIf', exif(6))),
+    webp(8, webpChunk('EXIF', exif(6))),
+  ])
     assert.equal(clean(file), null);
 });
 
 test('a truncated file never keeps its location', () => {
-  for (const file of [jpeg, png(pngChunk('eXIf', exif(1))), webp(8, webpChunk('EXIF', exif(1)), webpChunk('XMP ', PLACE))])
+  for (const file of [
+    jpeg,
+    png(pngChunk('eXIf', exif(1))),
+    webp(8, webpChunk('EXIF', exif(1)), webpChunk('XMP ', PLACE)),
+  ])
     for (let length = 0; length <= file.length; length++) assert.ok(!clean(file.subarray(0, length))?.includes(PLACE));
 });

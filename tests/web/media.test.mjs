@@ -10,12 +10,20 @@ Object.assign(process.env, { PARLEY_MEDIA_FREE_MIN_MIB: '1' });
 
 mkdirSync('build/screens', { recursive: true });
 const DESKTOP = { bypassCSP: true, viewport: { width: 1280, height: 760 } };
-const PHONE = { bypassCSP: true, viewport: { width: 360, height: 700 }, hasTouch: true, isMobile: true, colorScheme: 'dark' };
+const PHONE = {
+  bypassCSP: true,
+  viewport: { width: 360, height: 700 },
+  hasTouch: true,
+  isMobile: true,
+  colorScheme: 'dark',
+};
 
 let ann, bob;
 async function people() {
   if (ann) return;
-  [ann, bob] = (await Promise.all([login('ann', 'Ann', DESKTOP), login('bob', 'Bob', { ...PHONE, locale: 'ar' })])).map(({ page }) => page);
+  [ann, bob] = (await Promise.all([login('ann', 'Ann', DESKTOP), login('bob', 'Bob', { ...PHONE, locale: 'ar' })])).map(
+    ({ page }) => page,
+  );
   await startChat(ann, 'bob');
   await say(ann, 'Hello');
   await openChat(bob, 'Ann');
@@ -38,11 +46,17 @@ async function image(name, mimeType, hue = 0) {
   );
   return { name, mimeType, buffer: Buffer.from(url.split(',')[1], 'base64') };
 }
-const insert = (file, at, bytes) => ({ ...file, buffer: Buffer.concat([file.buffer.subarray(0, at), bytes, file.buffer.subarray(at)]) });
+const insert = (file, at, bytes) => ({
+  ...file,
+  buffer: Buffer.concat([file.buffer.subarray(0, at), bytes, file.buffer.subarray(at)]),
+});
 
 async function sendFiles(files, text, beforeSending = async () => {}) {
   await ann.setInputFiles('#file', files);
-  await ann.locator('#chosen li').nth(files.length - 1).waitFor();
+  await ann
+    .locator('#chosen li')
+    .nth(files.length - 1)
+    .waitFor();
   await beforeSending();
   await say(ann, text);
   await bubble(ann, text).locator('.mark:not(.sending)').waitFor();
@@ -65,12 +79,19 @@ async function received(text) {
 
 test('photos lose their location and keep their orientation, unless they are sent as files', async () => {
   await people();
-  const jpeg = insert(await image('a.jpg', 'image/jpeg'), 2, jpegSegment(0xe1, Buffer.concat([Buffer.from('Exif\0\0'), exif(6)])));
+  const jpeg = insert(
+    await image('a.jpg', 'image/jpeg'),
+    2,
+    jpegSegment(0xe1, Buffer.concat([Buffer.from('Exif\0\0'), exif(6)])),
+  );
   const png = await image('b.png', 'image/png', 60);
   const rotated = { ...insert(png, 33, pngChunk('eXIf', exif(6))), name: 'c.png' };
   await sendFiles([jpeg, insert(png, 33, pngChunk('eXIf', exif(1))), rotated], 'Private', () => check(ann, 'chosen'));
   const files = await received('Private');
-  assert.deepEqual(files.map(({ name, shape }) => `${name} ${shape}`), ['a.jpg 200x300', 'b.png 300x200', 'c.webp 200x300']);
+  assert.deepEqual(
+    files.map(({ name, shape }) => `${name} ${shape}`),
+    ['a.jpg 200x300', 'b.png 300x200', 'c.webp 200x300'],
+  );
   for (const { name, bytes } of files) assert.ok(!Buffer.from(bytes).includes(PLACE), name);
 
   await sendFiles([jpeg], 'Original', () => ann.getByLabel('Send as file').check());
@@ -87,7 +108,9 @@ test('photos form an album, and the viewer steps through the chat beyond the loa
   await sendFiles(await Promise.all([1, 2, 3, 4, 5].map((n) => image(`${n}.png`, 'image/png', n * 60))), 'Album');
   await ann.reload();
   const tiles = bubble(ann, 'Album').locator('.album img');
-  await until('the album has loaded', () => tiles.evaluateAll((all) => all.filter((img) => img.naturalWidth === 300).length === 5));
+  await until('the album has loaded', () =>
+    tiles.evaluateAll((all) => all.filter((img) => img.naturalWidth === 300).length === 5),
+  );
   assert.equal(await bubble(ann, 'Old').count(), 0);
   const tops = await tiles.evaluateAll((all) => all.map((img) => img.getBoundingClientRect().top));
   assert.equal(new Set(tops).size, 2, 'five photos fill two rows');
@@ -121,7 +144,10 @@ test('photos form an album, and the viewer steps through the chat beyond the loa
 test('audio and video play in the message, one at a time', async () => {
   await people();
   const wave = Buffer.alloc(240044, 128); // 30 seconds of 8-bit silence at 8 kHz
-  wave.write('RIFF\xa4\xa9\x03\0WAVEfmt \x10\0\0\0\x01\0\x01\0\x40\x1f\0\0\x40\x1f\0\0\x01\0\x08\0data\x80\xa9\x03\0', 'latin1');
+  wave.write(
+    'RIFF\xa4\xa9\x03\0WAVEfmt \x10\0\0\0\x01\0\x01\0\x40\x1f\0\0\x40\x1f\0\0\x01\0\x08\0data\x80\xa9\x03\0',
+    'latin1',
+  );
   const clip = await ann.evaluate(async () => {
     const canvas = document.createElement('canvas');
     const context = canvas.getContext('2d');
@@ -161,7 +187,8 @@ test('audio and video play in the message, one at a time', async () => {
 test('a thread shows its reply count, and opens in a panel with its own composer', async () => {
   await people();
   const inPanel = (page) => page.locator('#panel .bubble .body').allTextContents();
-  const has = (page, ...texts) => until(`the thread has ${texts}`, async () => String(await inPanel(page)) === String(texts));
+  const has = (page, ...texts) =>
+    until(`the thread has ${texts}`, async () => String(await inPanel(page)) === String(texts));
   await say(ann, 'Lunch?');
   await bubble(ann, 'Lunch?').locator('.mark:not(.sending)').waitFor();
   await choose(ann, 'Lunch?', 'Reply in thread');
@@ -181,11 +208,18 @@ test('a thread shows its reply count, and opens in a panel with its own composer
   await bubble(ann, 'Lunch?').getByRole('button', { name: '2 replies' }).waitFor();
 
   await choose(ann, 'حسنًا', 'Reply');
-  await ann.setInputFiles('#thread-file', { name: 'Menu of the day.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(9) });
+  await ann.setInputFiles('#thread-file', {
+    name: 'Menu of the day.pdf',
+    mimeType: 'application/pdf',
+    buffer: Buffer.alloc(9),
+  });
   await ann.locator('#thread-chosen li').waitFor();
   await check(ann, 'thread');
   await ann.keyboard.press('Enter');
-  await bob.locator('#panel .bubble', { hasText: 'Menu of the day.pdf' }).locator('.quote', { hasText: 'حسنًا' }).waitFor();
+  await bob
+    .locator('#panel .bubble', { hasText: 'Menu of the day.pdf' })
+    .locator('.quote', { hasText: 'حسنًا' })
+    .waitFor();
   assert.equal(await bob.locator('#panel .quote').count(), 1, 'replies do not repeat the first message');
   await check(bob, 'thread-phone');
   await bob.goBack();

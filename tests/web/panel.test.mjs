@@ -2,7 +2,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { bodies, bubble, choose, confirm, login, numbered, openChat, pick, say, sayAll, startChat, until } from './lib.mjs';
+import {
+  bodies,
+  bubble,
+  choose,
+  confirm,
+  login,
+  numbered,
+  openChat,
+  pick,
+  say,
+  sayAll,
+  startChat,
+  until,
+} from './lib.mjs';
 
 const close = async (...people) => {
   assert.deepEqual(

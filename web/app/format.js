@@ -116,6 +116,7 @@ export function formatSize(bytes) {
   return new Intl.NumberFormat([], {
     style: 'unit',
     unit: SIZES[step],
+    unitDisplay: step === 0 ? 'long' : 'short', // the short form of "bytes" has no plural
     maximumFractionDigits: value < 10 && step > 0 ? 1 : 0,
   }).format(value);
 }

@@ -195,7 +195,12 @@ export function openMessageMenu(at, seq, how = {}) {
         run: () => client.pin(chat.id, seq, !isPinned).catch(showError),
       },
       { label: t.forward, icon: 'forward', run: () => forward(message, at) },
-      !model.thread.find(seq) && (hasThread || canReply(chat)) && { label: hasThread ? t.allReplies : t.replyInThread, icon: 'message-square-text', run: () => openThread(message) },
+      !model.thread.find(seq) &&
+        (hasThread || canReply(chat)) && {
+          label: hasThread ? t.allReplies : t.replyInThread,
+          icon: 'message-square-text',
+          run: () => openThread(message),
+        },
       isMine &&
         !chat.channel && {
           label: t.whoHasRead,

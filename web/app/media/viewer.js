@@ -116,7 +116,12 @@ class Viewer {
     const canGo = (/** @type {Step} */ step) => Boolean(this.neighbor(step) || this.edges[step]);
     const about = [senderLabel(model.names, model.me, message.sender), formatTimestamp(message.tsMs ?? 0), position];
     /** @type {(step: Step, id: string, label: string, sign: unknown) => unknown} */
-    const arrow = (step, id, label, sign) => html`<button id=${id} class="step" type="button" title=${label} aria-label=${label}
+    const arrow = (
+      step,
+      id,
+      label,
+      sign,
+    ) => html`<button id=${id} class="step" type="button" title=${label} aria-label=${label}
       aria-disabled=${!canGo(step)} @click=${() => this.go(step)}>${sign}</button>`;
     render(
       html`<header><div class="who" aria-live="polite"><span class="name" dir="auto">${file.name}</span>

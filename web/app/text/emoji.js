@@ -84,5 +84,7 @@ function insertEmoji(e) {
   });
 }
 
-export const emojiButton = (id = 'emoji') => html`<button id=${id} class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
+export const emojiButton = (
+  id = 'emoji',
+) => html`<button id=${id} class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
   aria-haspopup="dialog" @click=${insertEmoji}>${icon('smile')}</button>`;

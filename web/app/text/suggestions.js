@@ -86,5 +86,8 @@ const option = (
 
 const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // keep the focus in the composer
 /** Renders the list if the textarea with this ID is the one in use. */
-export const suggestionList = (id = 'text') => composerId() !== id ? nothing : html`<div class="suggestions"><div id="names" class="names" role="listbox"
+export const suggestionList = (id = 'text') =>
+  composerId() !== id
+    ? nothing
+    : html`<div class="suggestions"><div id="names" class="names" role="listbox"
   aria-label=${begun.startsWith(':') ? t.emoji : t.peopleToMention} ?hidden=${offered.length === 0} @mousedown=${keepFocus}>${offered.map(option)}</div></div>`;

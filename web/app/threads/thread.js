@@ -126,7 +126,8 @@ export function threadPanel(chat) {
     i === head && line.type === 'message' ? { ...line, isNext: false } : line,
   );
   /** @type {(id: string, label: string, run: () => void) => unknown} */
-  const button = (id, label, run) => html`<button id=${id} class="plain wide" type="button" @click=${run}>${label}</button>`;
+  const button = (id, label, run) =>
+    html`<button id=${id} class="plain wide" type="button" @click=${run}>${label}</button>`;
   const count = Math.max(first?.replies ?? 0, messages.length - 1);
   return html`<div class="thread" data-drop=${t.dropHere}><div id="thread-messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0"
     aria-label=${t.replies} aria-busy=${isLoading} @scroll=${onScroll} @click=${onClick}>

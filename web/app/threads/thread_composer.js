@@ -116,7 +116,8 @@ export function threadComposer(chat, root, onSent) {
     model.client.typing(chat.id, text !== '');
   };
   const pressed = (/** @type {KeyboardEvent} */ e) => {
-    if (e.isComposing || handleSuggestionKey(e)) e.stopPropagation(); // Escape must not close the panel as well
+    if (e.isComposing || handleSuggestionKey(e))
+      e.stopPropagation(); // Escape must not close the panel as well
     else if (isSendKey(e)) send(e);
     else if (e.key === 'Escape' && draftOf(key).replyTo) {
       e.stopPropagation();
