@@ -1,7 +1,24 @@
 // Navigation: logging in, browser history, jumping to unread messages, links and keyboard use.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { base, browser, bubble, choose, chooseForChat, confirm, enterPerson, login, numbered, openChat, pick, say, sayAll, startChat, token, until } from './lib.mjs';
+import {
+  base,
+  browser,
+  bubble,
+  choose,
+  chooseForChat,
+  confirm,
+  enterPerson,
+  login,
+  numbered,
+  openChat,
+  pick,
+  say,
+  sayAll,
+  startChat,
+  token,
+  until,
+} from './lib.mjs';
 
 const title = (page) => page.locator('#chat-title').textContent();
 const isInView = (locator) =>

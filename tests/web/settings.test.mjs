@@ -134,6 +134,10 @@ test('the settings and the look', async (t) => {
     await call(page, 'pinChat', chat); // updates the chat, whose last message has the old name
     await page.locator('.chats .icon-pin').waitFor();
     assert.equal(await page.textContent('#me'), '<b>Ann</b>');
+    await context.grantPermissions(['clipboard-read', 'clipboard-write']);
+    await screen.getByRole('button', { name: 'Copy link' }).click();
+    await screen.getByText('Link copied.').waitFor();
+    assert.equal(await page.evaluate(() => navigator.clipboard.readText()), `${base}/#user=ann`);
     await page.click('#settings-privacy');
     await page.click('[name=lastSeen][value=contacts]');
     await screen.getByRole('button', { name: 'Unblock' }).click();

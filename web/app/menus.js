@@ -63,7 +63,7 @@ export async function copy(text = '') {
 function copySelected(text) {
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
   const box = Object.assign(document.createElement('textarea'), { value: text, readOnly: true, className: 'said' });
-  document.body.append(box);
+  (focused?.closest('dialog') ?? document.body).append(box); // the rest of the page is inert behind a dialog
   box.select();
   const isDone = document.execCommand('copy');
   box.remove();

@@ -20,7 +20,8 @@ import { copyProfileLink } from './profile_link.js';
  */
 export function startChat(user) {
   if (isKnown(user)) messageUser(user);
-  else if (missing.has(user)) openUnknownUser(user); // explains the error and suggests similar users
+  else if (missing.has(user))
+    openUnknownUser(user); // explains the error and suggests similar users
   else
     openConfirm({ title: t.startAsk(user), text: `${t.neverSeen([user])} ${t.checkId}`, action: t.start }, () =>
       openUnknownUser(user),
@@ -65,10 +66,10 @@ function openNewChat() {
 
 const openKinds = () =>
   openMenu({ at: $('new-menu') }, [
-    { label: t.newDirect, run: openNewChat },
-    { label: t.newGroup, run: () => openNewGroup('group') },
-    { label: t.newChannel, run: () => openNewGroup('channel') },
-    { label: t.copyProfileLink, run: copyProfileLink },
+    { label: t.newDirect, icon: 'message-square', run: openNewChat },
+    { label: t.newGroup, icon: 'users', run: () => openNewGroup('group') },
+    { label: t.newChannel, icon: 'megaphone', run: () => openNewGroup('channel') },
+    { label: t.copyProfileLink, icon: 'link', run: copyProfileLink },
   ]);
 
 /** @type {ReturnType<typeof chatBox> | undefined} Created on first use, because the modules import each other. */

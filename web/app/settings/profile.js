@@ -3,6 +3,7 @@ import { chooseOwnAvatar, removeOwnAvatar } from '../avatars.js';
 import { html, nothing } from '../lit.js';
 import { model } from '../model.js';
 import { sanitizeName } from '../names.js';
+import { copyProfileLink } from '../people/profile_link.js';
 import { avatar, limitTo } from '../text.js';
 import { t } from '../texts.js';
 import { action, caption, report } from './controls.js';
@@ -34,6 +35,6 @@ export function profile() {
     <form class="field" @submit=${submitName}><label for="my-name">${t.yourName}</label>
       <input id="my-name" name="name" dir="auto" autocomplete="name" value=${names.of(me)} @input=${limitTo(NAME_MAX)}>
       <button type="submit">${t.save}</button></form>
-    <div class="setting">${caption(t.userId, me)}</div>
+    <div class="setting">${caption(t.userId, me)}${action(t.copyAddress, () => report(copyProfileLink(), t.linkCopied))}</div>
     <div class="setting">${caption(t.yourStatus, status)}${action(t.yourStatusAsk, openStatus)}</div>`;
 }
