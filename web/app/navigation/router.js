@@ -1,7 +1,7 @@
 // Follows links to chats and messages: at startup, from the address bar, and inside messages. open.js writes the URL.
 import { model } from '../model.js';
 import { openChat } from '../open.js';
-import { showToast } from '../text.js';
+import { $, showToast } from '../text.js';
 import { t } from '../texts.js';
 import { parseFragment, urlOf } from './address.js';
 
@@ -36,6 +36,7 @@ function openWaiting() {
 
 /** @param {Address} to */
 function follow(to) {
+  $('popup').close(); // a menu or question belongs to the chat that was open
   waiting = { to, from: model.openId };
   model.changed();
 }
