@@ -27,7 +27,12 @@ test('a subscriber joins by link, reads live in two tabs, posts in slow mode and
   await bob.locator('#chat-detail', { hasText: '2 subscribers' }).waitFor();
   await bubble(bob, 'first post').hover();
   await bubble(bob, 'first post').locator('.more').click();
-  assert.deepEqual(await bob.locator('#popup [role=menuitem]').allTextContents(), ['Copy text', 'Copy link', 'Forward…', 'Report…']);
+  assert.deepEqual(await bob.locator('#popup .menu > [role=menuitem]').allTextContents(), [
+    'Copy text',
+    'Copy link',
+    'Forward…',
+    'Report…',
+  ]);
   await bob.keyboard.press('Escape');
 
   const tab = await people[1].context.newPage();

@@ -90,7 +90,8 @@ function forward(message, at) {
     openChat(id);
     client.send({ chat: id, forward: { chat, seq } }).catch(showError);
   };
-  const text = truncate(textOf(message), PREVIEW_MAX);
+  const whole = textOf(message);
+  const text = whole.length > PREVIEW_MAX ? `${truncate(whole, PREVIEW_MAX)}…` : whole;
   const ask = (/** @type {Chat} */ to) =>
     openConfirm({ title: t.forwardAsk(model.fullTitleOf(to)), text, action: t.forwardNow }, () => send(to));
   openMenu(
