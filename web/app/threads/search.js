@@ -5,6 +5,7 @@ import { truncate } from '../../client/text.js';
 import { icon } from '../icons.js';
 import { guard, html, live, nothing, repeat } from '../lit.js';
 import { model } from '../model.js';
+import { isDeletedFromList } from '../navigation/deleted_chats.js';
 import { sanitizeName } from '../names.js';
 import { openChat, openPanel } from '../open.js';
 import { avatarOf, matchesQuery, withSender } from '../text.js';
@@ -106,7 +107,9 @@ async function search() {
   problem = '';
   foundChats = isHere
     ? []
-    : model.client.chats.filter((chat) => matchesQuery(model.titleOf(chat), words)).slice(0, CHATS);
+    : model.client.chats
+        .filter((chat) => !isDeletedFromList(chat) && matchesQuery(model.titleOf(chat), words))
+        .slice(0, CHATS);
   clearTimeout(timer);
   await searchDevice(true);
   if (hasWords && mine === remote) timer = window.setTimeout(searchServer, TYPING_MS);
