@@ -92,8 +92,9 @@ function literals(source) {
   return found;
 }
 
-// Not UI text: the product name, key names, and API and header names.
-const NAMES = /^(parley|Enter|Escape|Backspace|Tab|Home|End|Arrow\w+|Files|File|Bearer \0|PushManager|Menu)$/;
+// Not UI text: the product name, key names, API and header names, and JPEG segment names.
+const NAMES =
+  /^(parley|Enter|Escape|Backspace|Tab|Home|End|Arrow\w+|Files|File|Bearer \0|PushManager|Menu|Adobe|Exif)$/;
 const WORDS = /\p{L}{2}/u;
 /** Returns the human-readable text in a literal. */
 function readable(literal) {
