@@ -17,6 +17,7 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/totals.h"
 #include "store/core_state.h"
+#include "store/leader_reads.h"
 
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
 #define REANNOUNCE_MS 100
@@ -104,7 +105,7 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
 {
     if (store_consensus_voters(core->cons) == 1) {
         store_core_read(core, from, msg);
-    } else if (store_leader_wait(core, from, packed) != MESH_OK) {
+    } else if (store_leader_reads_add(core, from, packed) != MESH_OK) {
         store_core_refuse(core, from, msg, FAULT_BUSY);
     }
 }

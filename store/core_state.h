@@ -1,4 +1,4 @@
-/* The state and internal functions of the store's core. Private to store/core*.c, store/leader.c, store/command.c,
+/* The state and internal functions of the store's core. Private to store/core*.c, store/leader*.c, store/command.c,
  * store/purge.c and store/snapshot*.c. */
 #ifndef STORE_CORE_STATE_H
 #define STORE_CORE_STATE_H
@@ -152,9 +152,6 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
 mesh_ms store_leader_turn(store_core *core);
 /* On shards other than 0: writes a ring that a router has sent to the Raft log. */
 void store_leader_ring(store_core *core, const Mesh__Ring *ring);
-/* Queues a read until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the queue would
- * exceed STORE_READS_MAX bytes. */
-MESH_MUST mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slice packed);
 void store_leader_cancel_peer(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
 
 /* ---- purge.c ---- */

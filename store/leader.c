@@ -1,22 +1,12 @@
-/* The leader role: submits the batch, applies committed entries, sends responses and serves linearizable reads.
+/* The leader role: submits the batch, applies committed entries and sends responses. Reads wait in
+ * store/leader_reads.c.
  *
  * A new leader first appends an entry of its own (Genesis for a new database or a new era, otherwise a no-op). Once
  * that entry is applied, so is every write that was ever acknowledged. The leader is then ready: it loads the outbox
  * from its rows, grants fresh leases, and sends `Leading` to every router.
  *
  * When leadership ends, all waiting requests get FAULT_NOT_LEADER. Submitted entries may be lost or may still commit.
- * Retrying the request on the next leader resolves this.
- *
- * A leader that was suspended or partitioned may not know that it has been replaced. Its writes cannot reach a majority
- * and are never acknowledged, but its reads could miss newer writes. A read therefore waits for an entry that was
- * submitted after the read arrived. If that entry commits, this replica was still the leader when the read arrived. The
- * read then sees every write that was acknowledged before the read was sent. All reads of a turn wait for the same
- * entry, which also carries the turn's writes. A single-voter group cannot have another leader, so it serves reads
- * immediately. */
-#include <stdlib.h>
-#include <string.h>
-
-#include "mesh/alloc.h"
+ * Retrying the request on the next leader resolves this. */
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
@@ -24,6 +14,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
+#include "store/leader_reads.h"
 #include "store/lost_tail.h"
 
 /* Deletions of delivered outbox rows wait this long to share a log entry with other writes. After that, they get an
@@ -44,89 +35,10 @@ void store_leader_log_noop(store_core *core)
     store_leader_log(core, &msg);
 }
 
-/* ---- waiting reads ---- */
-
-mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slice packed)
-{
-    if (core->reads_bytes + packed.size > STORE_READS_MAX) {
-        return MESH_FULL;
-    }
-    store_read_waiting *r = mesh_alloc(sizeof *r + packed.size);
-    r->from = from;
-    r->size = packed.size;
-    memcpy(r->packed, packed.data, packed.size);
-    *core->reads_end = r;
-    core->reads_end = &r->next;
-    core->reads_bytes += r->size;
-    return MESH_OK;
-}
-
-static const Mesh__Msg *read_message(store_core *core, const store_read_waiting *r)
-{
-    ProtobufCMessage *message;
-    mesh_arena_reset(core->arena);
-    mesh_slice packed = { r->packed, r->size };
-    mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, packed, core->arena, &message);
-    /* Unpacking cannot fail, because the same bytes were unpacked when the read arrived. */
-    return err == MESH_OK ? (const Mesh__Msg *)message : NULL;
-}
-
-/* Removes and returns the oldest waiting read. */
-static store_read_waiting *read_take(store_core *core)
-{
-    store_read_waiting *r = core->reads;
-    core->reads = r->next;
-    core->reads_end = core->reads != NULL ? core->reads_end : &core->reads;
-    core->reads_bytes -= r->size;
-    return r;
-}
-
-static void answer_reads(store_core *core, uint64_t index)
-{
-    while (core->reads != NULL && core->reads->index != 0 && core->reads->index <= index) {
-        store_read_waiting *r = read_take(core);
-        const Mesh__Msg *msg = read_message(core, r);
-        if (msg != NULL && r->from != MESH_NO_PEER) {
-            store_core_read(core, r->from, msg);
-        }
-        free(r);
-    }
-}
-
-static void refuse_reads(store_core *core)
-{
-    while (core->reads != NULL) {
-        store_read_waiting *r = read_take(core);
-        const Mesh__Msg *msg = read_message(core, r);
-        if (msg != NULL) {
-            store_core_refuse(core, r->from, msg, FAULT_NOT_LEADER);
-        }
-        free(r);
-    }
-}
-
-static void stamp_reads(store_core *core, uint64_t index)
-{
-    for (store_read_waiting *r = core->reads; r != NULL; r = r->next) {
-        r->index = r->index == 0 ? index : r->index;
-    }
-}
-
-static bool reads_unstamped(const store_core *core)
-{
-    const store_read_waiting *r = core->reads;
-    while (r != NULL && r->index != 0) {
-        r = r->next;
-    }
-    return r != NULL;
-}
-
 void store_leader_cancel_peer(store_core *core, mesh_peer peer)
 {
     store_batch_cancel_peer(core->batch, peer);
-    for (store_read_waiting *r = core->reads; r != NULL; r = r->next) {
-        r->from = r->from == peer ? MESH_NO_PEER : r->from;
-    }
+    store_leader_reads_cancel_peer(core, peer);
 }
 
 /* ---- gaining and losing leadership ---- */
@@ -150,7 +62,7 @@ void store_leader_refuse(store_core *core)
     while ((entry = store_batch_drop(core->batch)) != NULL) {
         refuse_entry(core, entry);
     }
-    refuse_reads(core);
+    store_leader_reads_refuse(core);
 }
 
 static void reset(store_core *core)
@@ -347,7 +259,7 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
         core->applying = NULL;
         store_batch_done(core->batch, entry);
         if (err == MESH_OK) {
-            answer_reads(core, index);
+            store_leader_reads_answer(core, index);
         }
     }
 }
@@ -497,7 +409,7 @@ static void submit(store_core *core)
     if (!can_submit(core)) {
         return;
     }
-    if (!has_open_entry(core) && reads_unstamped(core)) {
+    if (!has_open_entry(core) && store_leader_reads_unstamped(core)) {
         store_leader_log_noop(core);
     }
     while (can_submit(core) && has_open_entry(core)) {
@@ -509,7 +421,7 @@ static void submit(store_core *core)
             store_batch_recall(core->batch);
             break;
         }
-        stamp_reads(core, index);
+        store_leader_reads_stamp(core, index);
     }
 }
 

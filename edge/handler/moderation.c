@@ -1,5 +1,5 @@
-/* Moderation webhook: holds each message until the webhook's verdict arrives, and then applies the verdict. Also
- * implements the timeout and the circuit breaker. */
+/* Moderation webhook: holds each message until the webhook's verdict arrives. Also implements the timeout and
+ * the circuit breaker. edge/handler/moderation_verdict.c applies the verdict. */
 #include "edge/handler/moderation.h"
 
 #include <assert.h>
@@ -10,14 +10,13 @@
 
 #include "edge/common/metrics.h"
 #include "edge/common/unicode.h"
+#include "edge/handler/moderation_priv.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/msg/dedupe_hash.h"
-#include "mesh/num.h"
 #include "mesh/utf8.h"
 
 struct edge_held_message {
@@ -71,41 +70,7 @@ void edge_moderation_fini(edge_core *core)
     free(core->moderation);
 }
 
-static bool is_change(const Mesh__Msg *msg)
-{
-    return msg->body_case == MESH__MSG__BODY_CHANGE || msg->body_case == MESH__MSG__BODY_CHANGE_JUDGED;
-}
-
-static bool is_edit(const Mesh__Msg *msg)
-{
-    return msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE;
-}
-
-static bool is_of_chat(const Mesh__Msg *msg)
-{
-    return is_edit(msg) || msg->body_case == MESH__MSG__BODY_CHAT_CREATE;
-}
-
-static bool is_event(const Mesh__Msg *msg)
-{
-    return msg->body_case == MESH__MSG__BODY_CHAT_EVENT;
-}
-
-/* Returns the display name or status text that msg sets, or NULL if msg is addressed to a chat. */
-static const char *profile_text(const Mesh__Msg *msg)
-{
-    return msg->body_case == MESH__MSG__BODY_PROFILE     ? msg->profile->name
-           : msg->body_case == MESH__MSG__BODY_USER_ADD  ? msg->user_add->name
-           : msg->body_case == MESH__MSG__BODY_STATE_SET ? msg->state_set->status->text
-                                                         : NULL;
-}
-
 /* ---- circuit breaker ---- */
-
-static bool is_paused(const edge_moderation *b, mesh_ms now)
-{
-    return b->failures >= EDGE_MODERATION_FAILURES && now < b->paused_until;
-}
 
 /* Returns true if the circuit breaker allows a call to the webhook. Once the breaker has opened and the backoff delay
  * has passed, one call at a time is allowed, to test whether the webhook has recovered. */
@@ -161,154 +126,6 @@ static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 0);
     }
     b->failures = 0;
-}
-
-/* ---- sending to the mesh ---- */
-
-static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
-{
-    if (is_event(msg)) {
-        return edge_upstream_send(ctx, msg, msg->chat_event->chat, MESH__MSG__BODY_DONE);
-    }
-    const char *chat = is_change(msg)    ? msg->change->chat
-                       : is_edit(msg)    ? msg->chat_edit->chat
-                       : is_of_chat(msg) ? msg->chat_create->chat
-                                         : msg->send->chat;
-    return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
-}
-
-/* Sends a request that the webhook rejected to the store, to find out whether this is a retry of a request that the
- * store has already saved. The store only compares send->request_hash, and saves nothing. `send` can therefore stand
- * for any request type, provided that it carries the hash that the store computes for that type. */
-static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
-{
-    static char none[] = "";
-    send->content_type = none;
-    send->refused = true;
-    MESH_MSG(judged, SEND_JUDGED, send_judged, send);
-    return pass(ctx, &judged);
-}
-
-static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
-{
-    static char none[] = "";
-    const mesh_hash_key *key = mesh_conf_hash_key(ctx->core->conf);
-    Mesh__Send send = MESH__SEND__INIT;
-    if (is_edit(msg)) {
-        Mesh__ChatEdit said = *msg->chat_edit;
-        said.user_name = none;
-        send.user = said.user;
-        send.chat = said.chat;
-        send.client_msg_id = said.client_msg_id;
-        send.request_hash = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
-    } else {
-        Mesh__ChatCreate said = *msg->chat_create;
-        said.user_name = none;
-        send.user = said.user;
-        send.chat = said.chat;
-        send.client_msg_id = said.client_msg_id;
-        send.request_hash = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
-    }
-    return pass_refused(ctx, &send);
-}
-
-/* Sends msg to the store after the webhook has changed or rejected it. `body` is the replacement text, or NULL if
- * the webhook rejected the message. */
-static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, const char *body)
-{
-    if (is_of_chat(msg)) {
-        return refuse_chat(ctx, msg);
-    }
-    uint64_t said = mesh_dedupe_hash(mesh_conf_hash_key(ctx->core->conf), msg, &ctx->core->moderation->scratch);
-    ProtobufCBinaryData text = { body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
-    if (!is_change(msg)) {
-        Mesh__Send send = MESH__SEND__INIT;
-        if (body == NULL) { /* omit the content, which will not be stored */
-            send.user = msg->send->user;
-            send.chat = msg->send->chat;
-            send.client_msg_id = msg->send->client_msg_id;
-            send.request_hash = said;
-            return pass_refused(ctx, &send);
-        }
-        send = *msg->send;
-        send.body = text;
-        send.request_hash = said;
-        MESH_MSG(judged, SEND_JUDGED, send_judged, &send);
-        judged.begin = msg->begin;
-        return pass(ctx, &judged);
-    }
-    Mesh__Change change = *msg->change;
-    change.body = text;
-    change.request_hash = said;
-    change.refused = body == NULL;
-    MESH_MSG(judged, CHANGE_JUDGED, change_judged, &change);
-    return pass(ctx, &judged);
-}
-
-static void allow(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
-{
-    const char *text = profile_text(msg);
-    edge_request *r =
-        text == NULL ? pass(ctx, msg) : edge_upstream_send(ctx, msg, ctx->session->user, MESH__MSG__BODY_DONE);
-    if (r != NULL && text != NULL) {
-        r->on_response = on_response;
-        mesh_buf_put(&r->saved, text, strlen(text) + 1);
-    }
-}
-
-static void decide_by_default(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
-{
-    const edge_moderation *b = ctx->core->moderation;
-    mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
-    if (b->hook->before_default == MESH_MODERATION_ALLOW) {
-        allow(ctx, msg, on_response);
-    } else { /* Fail with a temporary error. The client retries, so the message is not lost. */
-        mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
-        edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_BACKOFF_MS));
-    }
-}
-
-/* Adds the webhook's reason to the error for a rejected message. saved is that reason, NUL-terminated. */
-static bool on_rejected(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
-{
-    if (response->body_case != MESH__MSG__BODY_FAULT || response->fault->code != FAULT_REFUSED) {
-        return false;
-    }
-    edge_ctx_error(ctx, FAULT_REFUSED, (const char *)saved.data);
-    return true;
-}
-
-static void apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict,
-                          edge_on_response *on_response)
-{
-    edge_request *r;
-    switch (verdict->kind) {
-    case EDGE_VERDICT_ALLOW:
-        allow(ctx, msg, on_response);
-        break;
-    case EDGE_VERDICT_CHANGE:
-        mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_CHANGED, 1);
-        (void)pass_judged(ctx, msg, verdict->text);
-        break;
-    case EDGE_VERDICT_REFUSE:
-        mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
-        /* Reject a display name, status or custom event directly. Unlike a message, it has no client_msg_id, so the
-         * store could not recognize it as a retry. */
-        if (profile_text(msg) != NULL || is_event(msg)) {
-            edge_ctx_error(ctx, FAULT_REFUSED, verdict->text[0] != '\0' ? verdict->text : NULL);
-            break;
-        }
-        r = pass_judged(ctx, msg, NULL);
-        if (r != NULL) {
-            r->on_response = on_rejected;
-            mesh_buf_put(&r->saved, verdict->text, strlen(verdict->text) + 1);
-        }
-        break;
-    case EDGE_VERDICT_NONE:
-    default:
-        decide_by_default(ctx, msg, on_response);
-        break;
-    }
 }
 
 /* ---- held messages ---- */
@@ -369,7 +186,7 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
         edge_verdict verdict = { held->kind, mesh_arena_strdup(turn->arena, held->text) };
         edge_on_response *on_response = held->on_response;
         drop(core, held);
-        apply_verdict(&(edge_ctx){ turn, core, s, id }, msg, &verdict, on_response);
+        edge_moderation_apply_verdict(&(edge_ctx){ turn, core, s, id }, msg, &verdict, on_response);
     }
 }
 
@@ -439,7 +256,7 @@ static void moderate(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_r
 {
     const edge_moderation *b = ctx->core->moderation;
     if (!may_ask(b, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
-        decide_by_default(ctx, msg, on_response);
+        edge_moderation_apply_default(ctx, msg, on_response);
     } else if (b->n >= (is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX) ||
                b->bytes >= EDGE_MODERATION_BYTES) {
         edge_upstream_busy(ctx);
@@ -456,7 +273,7 @@ void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg)
     if (needs_moderation(ctx->core, ctx->session, msg)) {
         moderate(ctx, msg, NULL, true);
     } else {
-        (void)pass(ctx, msg);
+        (void)edge_moderation_pass(ctx, msg);
     }
 }
 
@@ -472,7 +289,7 @@ void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on
         (checked || !TAILQ_EMPTY(&ctx->session->held))) {
         moderate(ctx, msg, on_response, checked);
     } else {
-        allow(ctx, msg, on_response);
+        edge_moderation_allow(ctx, msg, on_response);
     }
 }
 

@@ -141,7 +141,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 
-typedef struct mesh_setting { /* one row of the table in mesh/conf/conf.c */
+typedef struct mesh_setting { /* one row of the table in mesh/conf/conf_settings.c */
     const char *name;         /* section.key */
     mesh_setting_type type;
     const char *fallback; /* default, as text */

@@ -32,6 +32,9 @@ struct mesh_conf {
     mesh_conf_value values[]; /* indexed like the settings table */
 };
 
+extern const mesh_setting mesh_conf_settings[]; /* defined in conf_settings.c */
+extern const size_t mesh_conf_settings_count;
+
 bool mesh_conf_text_valid(const char *text); /* true if the text can be written as a quoted config value */
 bool mesh_conf_name_valid(const char *name); /* node or tenant name */
 /* For a type with two possible words, returns the word for the value 0 or 1. Returns NULL for other types. */

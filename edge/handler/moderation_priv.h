@@ -1,0 +1,50 @@
+/* The functions shared by moderation.c and moderation_verdict.c. */
+#ifndef EDGE_MODERATION_PRIV_H
+#define EDGE_MODERATION_PRIV_H
+
+#include "edge/handler/moderation.h"
+
+static inline bool is_change(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_CHANGE || msg->body_case == MESH__MSG__BODY_CHANGE_JUDGED;
+}
+
+static inline bool is_edit(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE;
+}
+
+static inline bool is_of_chat(const Mesh__Msg *msg)
+{
+    return is_edit(msg) || msg->body_case == MESH__MSG__BODY_CHAT_CREATE;
+}
+
+static inline bool is_event(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_CHAT_EVENT;
+}
+
+/* Returns the display name or status text that msg sets, or NULL if msg is addressed to a chat. */
+static inline const char *profile_text(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_PROFILE     ? msg->profile->name
+           : msg->body_case == MESH__MSG__BODY_USER_ADD  ? msg->user_add->name
+           : msg->body_case == MESH__MSG__BODY_STATE_SET ? msg->state_set->status->text
+                                                         : NULL;
+}
+
+static inline bool is_paused(const edge_moderation *b, mesh_ms now)
+{
+    return b->failures >= EDGE_MODERATION_FAILURES && now < b->paused_until;
+}
+
+/* Sends msg, which is addressed to a chat, to a router. Returns NULL after responding with an error. */
+edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg);
+/* Sends msg unchanged. It may also be a profile update; see edge_moderation_submit_profile for on_response. */
+void edge_moderation_allow(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
+/* Allows or rejects a message without a verdict, according to before_default. */
+void edge_moderation_apply_default(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
+void edge_moderation_apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict,
+                                   edge_on_response *on_response);
+
+#endif

@@ -1,0 +1,155 @@
+/* Applies the verdict of the moderation webhook: sends the original or changed message to the mesh, or rejects it. */
+#include <string.h>
+
+#include "edge/common/metrics.h"
+#include "edge/handler/moderation_priv.h"
+#include "edge/session/core_state.h"
+#include "edge/upstream/upstream.h"
+#include "mesh/msg/dedupe_hash.h"
+#include "mesh/num.h"
+
+edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg)
+{
+    if (is_event(msg)) {
+        return edge_upstream_send(ctx, msg, msg->chat_event->chat, MESH__MSG__BODY_DONE);
+    }
+    const char *chat = is_change(msg)    ? msg->change->chat
+                       : is_edit(msg)    ? msg->chat_edit->chat
+                       : is_of_chat(msg) ? msg->chat_create->chat
+                                         : msg->send->chat;
+    return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
+}
+
+/* Sends a request that the webhook rejected to the store, to find out whether this is a retry of a request that the
+ * store has already saved. The store only compares send->request_hash, and saves nothing. `send` can therefore stand
+ * for any request type, provided that it carries the hash that the store computes for that type. */
+static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
+{
+    static char none[] = "";
+    send->content_type = none;
+    send->refused = true;
+    MESH_MSG(judged, SEND_JUDGED, send_judged, send);
+    return edge_moderation_pass(ctx, &judged);
+}
+
+static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
+{
+    static char none[] = "";
+    const mesh_hash_key *key = mesh_conf_hash_key(ctx->core->conf);
+    Mesh__Send send = MESH__SEND__INIT;
+    if (is_edit(msg)) {
+        Mesh__ChatEdit said = *msg->chat_edit;
+        said.user_name = none;
+        send.user = said.user;
+        send.chat = said.chat;
+        send.client_msg_id = said.client_msg_id;
+        send.request_hash = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
+    } else {
+        Mesh__ChatCreate said = *msg->chat_create;
+        said.user_name = none;
+        send.user = said.user;
+        send.chat = said.chat;
+        send.client_msg_id = said.client_msg_id;
+        send.request_hash = mesh_dedupe_hash_all(key, msg->body_case, &said, &ctx->core->moderation->scratch);
+    }
+    return pass_refused(ctx, &send);
+}
+
+/* Sends msg to the store after the webhook has changed or rejected it. `body` is the replacement text, or NULL if
+ * the webhook rejected the message. */
+static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, const char *body)
+{
+    if (is_of_chat(msg)) {
+        return refuse_chat(ctx, msg);
+    }
+    uint64_t said = mesh_dedupe_hash(mesh_conf_hash_key(ctx->core->conf), msg, &ctx->core->moderation->scratch);
+    ProtobufCBinaryData text = { body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
+    if (!is_change(msg)) {
+        Mesh__Send send = MESH__SEND__INIT;
+        if (body == NULL) { /* omit the content, which will not be stored */
+            send.user = msg->send->user;
+            send.chat = msg->send->chat;
+            send.client_msg_id = msg->send->client_msg_id;
+            send.request_hash = said;
+            return pass_refused(ctx, &send);
+        }
+        send = *msg->send;
+        send.body = text;
+        send.request_hash = said;
+        MESH_MSG(judged, SEND_JUDGED, send_judged, &send);
+        judged.begin = msg->begin;
+        return edge_moderation_pass(ctx, &judged);
+    }
+    Mesh__Change change = *msg->change;
+    change.body = text;
+    change.request_hash = said;
+    change.refused = body == NULL;
+    MESH_MSG(judged, CHANGE_JUDGED, change_judged, &change);
+    return edge_moderation_pass(ctx, &judged);
+}
+
+void edge_moderation_allow(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
+{
+    const char *text = profile_text(msg);
+    edge_request *r =
+        text == NULL ? edge_moderation_pass(ctx, msg) : edge_upstream_send(ctx, msg, ctx->session->user, MESH__MSG__BODY_DONE);
+    if (r != NULL && text != NULL) {
+        r->on_response = on_response;
+        mesh_buf_put(&r->saved, text, strlen(text) + 1);
+    }
+}
+
+void edge_moderation_apply_default(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
+{
+    const edge_moderation *b = ctx->core->moderation;
+    mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
+    if (b->hook->before_default == MESH_MODERATION_ALLOW) {
+        edge_moderation_allow(ctx, msg, on_response);
+    } else { /* Fail with a temporary error. The client retries, so the message is not lost. */
+        mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
+        edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_BACKOFF_MS));
+    }
+}
+
+/* Adds the webhook's reason to the error for a rejected message. saved is that reason, NUL-terminated. */
+static bool on_rejected(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case != MESH__MSG__BODY_FAULT || response->fault->code != FAULT_REFUSED) {
+        return false;
+    }
+    edge_ctx_error(ctx, FAULT_REFUSED, (const char *)saved.data);
+    return true;
+}
+
+void edge_moderation_apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict,
+                          edge_on_response *on_response)
+{
+    edge_request *r;
+    switch (verdict->kind) {
+    case EDGE_VERDICT_ALLOW:
+        edge_moderation_allow(ctx, msg, on_response);
+        break;
+    case EDGE_VERDICT_CHANGE:
+        mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_CHANGED, 1);
+        (void)pass_judged(ctx, msg, verdict->text);
+        break;
+    case EDGE_VERDICT_REFUSE:
+        mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
+        /* Reject a display name, status or custom event directly. Unlike a message, it has no client_msg_id, so the
+         * store could not recognize it as a retry. */
+        if (profile_text(msg) != NULL || is_event(msg)) {
+            edge_ctx_error(ctx, FAULT_REFUSED, verdict->text[0] != '\0' ? verdict->text : NULL);
+            break;
+        }
+        r = pass_judged(ctx, msg, NULL);
+        if (r != NULL) {
+            r->on_response = on_rejected;
+            mesh_buf_put(&r->saved, verdict->text, strlen(verdict->text) + 1);
+        }
+        break;
+    case EDGE_VERDICT_NONE:
+    default:
+        edge_moderation_apply_default(ctx, msg, on_response);
+        break;
+    }
+}
