@@ -233,13 +233,21 @@ void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq)
     }
 }
 
+/* Returns false if the copy has no entry. If the copy cannot be read, it also sets fsm->error. */
+static bool load_entry_for_write(store_fsm *fsm, copy *c, Mesh__Entry **entry_p)
+{
+    mesh_err err = load_for_write(c) ? load_entry(c, entry_p) : MESH_CORRUPT;
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return err == MESH_OK;
+}
+
 size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, const char *user)
 {
     Mesh__Entry *entry;
     copy c = locate(fsm, fsm->copy_arena, chat, seq);
-    mesh_err err = load_for_write(&c) ? load_entry(&c, &entry) : MESH_CORRUPT;
-    if (err != MESH_OK) {
-        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    if (!load_entry_for_write(fsm, &c, &entry)) {
         return 0;
     }
     size_t size = mesh_wire_size(entry);
@@ -271,9 +279,7 @@ size_t store_copy_expire(store_fsm *fsm, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
     copy c = locate(fsm, fsm->copy_arena, chat, seq);
-    mesh_err err = load_for_write(&c) ? load_entry(&c, &entry) : MESH_CORRUPT;
-    if (err != MESH_OK) {
-        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    if (!load_entry_for_write(fsm, &c, &entry)) {
         return 0;
     }
     size_t size = mesh_wire_size(entry);
