@@ -10,7 +10,8 @@
  * entry commits, its messages are applied in order and each gets a response. Applying is deterministic: it depends only
  * on the entry and the rows, so a replay after a crash produces the same rows.
  *
- * Reads (STORE_KIND_READ) are served once this replica has confirmed that it is still the leader; see store/leader_reads.h.
+ * Reads (STORE_KIND_READ) are served once this replica has confirmed that it is still the leader; see
+ * store/leader_reads.h.
  *
  * Failure handling:
  *   - Not the leader: FAULT_NOT_LEADER.

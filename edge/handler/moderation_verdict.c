@@ -91,8 +91,8 @@ static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, cons
 void edge_moderation_allow(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response)
 {
     const char *text = profile_text(msg);
-    edge_request *r =
-        text == NULL ? edge_moderation_pass(ctx, msg) : edge_upstream_send(ctx, msg, ctx->session->user, MESH__MSG__BODY_DONE);
+    edge_request *r = text == NULL ? edge_moderation_pass(ctx, msg)
+                                   : edge_upstream_send(ctx, msg, ctx->session->user, MESH__MSG__BODY_DONE);
     if (r != NULL && text != NULL) {
         r->on_response = on_response;
         mesh_buf_put(&r->saved, text, strlen(text) + 1);
@@ -122,7 +122,7 @@ static bool on_rejected(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
 }
 
 void edge_moderation_apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict,
-                          edge_on_response *on_response)
+                                   edge_on_response *on_response)
 {
     edge_request *r;
     switch (verdict->kind) {

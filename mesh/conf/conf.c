@@ -230,8 +230,9 @@ void mesh_conf_destroy(mesh_conf **conf_p)
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name)
 {
     size_t i = index_of(name);
-    assert(i < mesh_conf_settings_count && (mesh_conf_settings[i].type == MESH_SETTING_INT || mesh_conf_settings[i].type == MESH_SETTING_ACCOUNTS ||
-                            mesh_conf_choice_word(mesh_conf_settings[i].type, false) != NULL));
+    assert(i < mesh_conf_settings_count &&
+           (mesh_conf_settings[i].type == MESH_SETTING_INT || mesh_conf_settings[i].type == MESH_SETTING_ACCOUNTS ||
+            mesh_conf_choice_word(mesh_conf_settings[i].type, false) != NULL));
     return conf->values[i].number;
 }
 
