@@ -50,7 +50,7 @@ typedef struct router_session {
     bool hides_last_seen; /* from the attach response; kept until the chat list is ready */
     /* highest known position in the user's state feed, the log of changes to drafts, settings and similar state */
     uint64_t state_head;
-    /* The last time at which the edge was told to catch up on the user's state feed, or at which the session
+    /* The last time at which the router asked the edge to catch up on the user's state feed, or at which the session
      * attached. The router need not report updates that were lost before this time. */
     mesh_ms state_synced_at;
     char *name; /* display name, saved while syncing; NULL otherwise */

@@ -80,7 +80,7 @@ TEST(offline_users_receive_long_texts_from_any_shard)
 }
 
 /* The store's links stay up while its disk is full. After it reopens its database, it must therefore learn the ring
- * even though no router connects anew. */
+ * even though no router reconnects. */
 TEST(reopened_store_learns_the_ring)
 {
     sim *s = shards_new(2, 1, 930);

@@ -78,7 +78,7 @@ TEST(offline_device_gets_the_edited_text)
     assert_int_equal(page->entries[2]->entry->ref_seq, 1);
 }
 
-/* Runs twice: with two members, whose inbox rows copy the message, and with so many members that inbox rows only
+/* Runs twice: with two members, whose inbox rows copy the message, and with a large group, whose inbox rows only
  * reference it. */
 TEST(deleted_text_is_in_no_row)
 {
