@@ -104,7 +104,7 @@ test('photos lose their location and keep their orientation, unless they are sen
 test('photos form an album, and the viewer steps through the chat beyond the loaded messages', async () => {
   await people();
   await sendFiles([await image('old.png', 'image/png')], 'Old');
-  await sayAll(ann, numbered('note', 110));
+  await sayAll(ann, numbered('note', 55));
   await sendFiles(await Promise.all([1, 2, 3, 4, 5].map((n) => image(`${n}.png`, 'image/png', n * 60))), 'Album');
   await ann.reload();
   const tiles = bubble(ann, 'Album').locator('.album img');

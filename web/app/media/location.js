@@ -26,7 +26,7 @@ const hasText = (bytes, at, text) => textAt(bytes, at, text.length) === text;
  * @param {Bytes} exif
  */
 function orientationOf(exif) {
-  const view = viewOf(hasText(exif, 0, 'Exif') ? exif.subarray(6) : exif);
+  const view = viewOf(hasText(exif, 0, 'Exif\0') ? exif.subarray(6) : exif);
   const isLittle = view.getUint8(0) === 0x49;
   const directory = view.getUint32(4, isLittle);
   for (let i = 0; i < view.getUint16(directory, isLittle); i++) {
@@ -70,7 +70,7 @@ function cleanJpeg(bytes) {
     if (marker === JPEG.startOfScan) end = endOfScan(bytes, end);
     const identifier = JPEG_KEPT.get(marker);
     if (marker < JPEG.app0 || (identifier && hasText(bytes, at + 4, identifier))) parts.push(bytes.subarray(at, end));
-    if (marker === JPEG.exif && hasText(bytes, at + 4, 'Exif'))
+    if (marker === JPEG.exif && hasText(bytes, at + 4, 'Exif\0'))
       parts.push(orientationSegment(orientationOf(bytes.subarray(at + 4, end))));
     at = end;
   }

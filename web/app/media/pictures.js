@@ -1,6 +1,6 @@
 // Client-side image resizing: thumbnails for sent images, so that recipients need not download the original, and square
 // avatars.
-import { withoutLocation } from './location.js';
+import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
 
 /**
@@ -152,15 +152,18 @@ export async function prepareImage(file) {
 }
 
 const PHOTO_QUALITY = 0.92;
+/** @type {OnDemand<typeof import('./location.js')>} */
+const cleaner = new OnDemand((query) => importModule('../media/location.js', query));
 
 /**
- * Returns a copy of the photo without its location. Formats that location.js does not handle are encoded again.
+ * Returns a copy of the photo without its location. The photo is encoded again if location.js does not handle its
+ * format or fails to load.
  * @param {File} file
  * @returns {Promise<Blob | null>} Null if the browser cannot decode the photo either.
  */
 export async function privateCopy(file) {
   try {
-    const parts = withoutLocation(new Uint8Array(await file.arrayBuffer()));
+    const parts = (await cleaner.load())?.withoutLocation(new Uint8Array(await file.arrayBuffer()));
     if (parts) return new Blob(parts, { type: file.type });
     return await read(file, (bitmap) => {
       const size = [bitmap.width, bitmap.height];
