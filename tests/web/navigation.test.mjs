@@ -332,7 +332,7 @@ test('the arrow keys reach messages, and the chat header shows a lost connection
   await say(page, 'second');
   await bubble(page, 'second').getByText('edited').waitFor();
   for (const key of ['Shift+Tab', 'Shift+Tab', 'ArrowUp', 'ArrowUp', 'Enter']) await page.keyboard.press(key);
-  await page.locator('#popup').getByRole('menuitem', { name: 'Reply' }).click();
+  await page.locator('#popup').getByRole('menuitem', { name: 'Reply', exact: true }).click();
   assert.equal(await page.textContent('#about-text'), 'first');
   await context.setOffline(true);
   await page.locator('#why-offline').waitFor();
