@@ -38,7 +38,10 @@ test('a sent file is saved unchanged, is not hidden, and replaces no other file'
   const lines = [`/send ${dir}/none`, `/send ${dir}`, `/save ${dir}/none`, '/save #99', 'still running'];
   const { code, out } = await pipe('bob', '/open @ann', ...lines);
   assert.equal(code, 1);
-  assert.match(out, /cannot send .*No such file.*\n.*not a regular file\n.*cannot save .*No such file.*\n.*has no files/);
+  assert.match(
+    out,
+    /cannot send .*No such file.*\n.*not a regular file\n.*cannot save .*No such file.*\n.*has no files/,
+  );
   assert.match(out, /still running ✓/);
 });
 

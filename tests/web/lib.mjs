@@ -94,6 +94,10 @@ export async function startChat(page, who) {
     },
     who.split(/[\s,]+/),
   );
+  // Until its first entry arrives, a new chat has no final position in the chat list.
+  await until('the chat has an entry', () =>
+    page.evaluate(async () => Boolean((await import('/app/model.js')).model.chat?.last)),
+  );
   await page.locator('#text').waitFor();
 }
 /** Types a text into a people picker and presses Enter. Waits until the picker has taken a suggestion. */

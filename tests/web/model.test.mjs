@@ -273,9 +273,17 @@ test('a contact name overrides the display name, except in text that others see'
 
 test('people are found by any word of their name, ignoring case and accents', () => {
   const names = new Names();
-  const all = { zoe: 'Zoë Müller-Øst', dan: 'Dan Smith', d2: 'Dana', al: 'Al Dan', ahmad: 'أَحمد علي', taro: '山田太郎' };
+  const all = {
+    zoe: 'Zoë Müller-Øst',
+    dan: 'Dan Smith',
+    d2: 'Dana',
+    al: 'Al Dan',
+    ahmad: 'أَحمد علي',
+    taro: '山田太郎',
+  };
   for (const [user, name] of Object.entries(all)) names.learn(user, name);
-  for (const text of ['ZOE', 'mull', 'ost', 'müller zo', '@zoe']) assert.deepEqual(findUsers(names, text), ['zoe'], text);
+  for (const text of ['ZOE', 'mull', 'ost', 'müller zo', '@zoe'])
+    assert.deepEqual(findUsers(names, text), ['zoe'], text);
   assert.deepEqual(findUsers(names, 'Dan'), ['dan', 'd2', 'al']);
   assert.deepEqual(findUsers(names, 'Dan Smith'), ['dan']);
   assert.deepEqual([findUsers(names, 'احمد'), findUsers(names, '太郎')], [['ahmad'], ['taro']]);

@@ -37,7 +37,7 @@ typedef struct talk_room { /* local state of one chat */
     uint64_t to_read;
     uint64_t read;                 /* seq of the last read receipt sent */
     uint64_t last_own, last_other; /* seqs of this user's last message and of the last one from others */
-    uint64_t last_file; /* seq of the last message with a file */
+    uint64_t last_file;            /* seq of the last message with a file */
     Client__ChatState own;         /* the user's own state in the chat, without its strings */
 } talk_room;
 
@@ -77,8 +77,8 @@ typedef enum talk_pending_kind {
     TALK_PENDING_PEEK,
     TALK_PENDING_INVITES,
     TALK_PENDING_BANS,
-    TALK_PENDING_FILE, /* a step of /send or /save */
-    TALK_PENDING_USER, /* background check that a user exists */
+    TALK_PENDING_FILE,   /* a step of /send or /save */
+    TALK_PENDING_USER,   /* background check that a user exists */
     TALK_PENDING_CONFIRM /* on success, print the request's text as a confirmation */
 } talk_pending_kind;
 
@@ -136,7 +136,7 @@ struct talk_chat {
     mesh_table *rooms;                    /* chat ID -> talk_room */
     mesh_table *own;                      /* client_msg_ids of sent messages whose inbox entry has not arrived */
     talk_pending *pending;
-    talk_files *files; /* the /send or /save in progress, or NULL */
+    talk_files *files;                              /* the /send or /save in progress, or NULL */
     char listed[TALK_CHAT_LISTED][MESH_ID_MAX + 1]; /* chat IDs in the order of the last list */
     size_t n_listed;
     size_t n_unavailable; /* number of unavailable chats in the last list */

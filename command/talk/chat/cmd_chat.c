@@ -387,9 +387,13 @@ static client_conn *begin(shell *sh, client_socket *cs, const client_url *url, c
         talk_json_mode_set_session(sh->bot, client_conn_session(conn));
     } else {
         sh->edit = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) ? talk_line_editor_new(complete, "/more", sh) : NULL;
-        const talk_chat_conf chat = {
-            .tty = sh->edit != NULL, .print = print, .stored = stored, .hello = hello, .measure = talk_transfer_measure, .transfer = transfer, .arg = sh
-        };
+        const talk_chat_conf chat = { .tty = sh->edit != NULL,
+                                      .print = print,
+                                      .stored = stored,
+                                      .hello = hello,
+                                      .measure = talk_transfer_measure,
+                                      .transfer = transfer,
+                                      .arg = sh };
         sh->chat = talk_chat_new(&chat);
         conn = client_socket_open(cs, url, NULL, conf, talk_chat_handler(), sh->chat);
         talk_chat_set_session(sh->chat, client_conn_session(conn));

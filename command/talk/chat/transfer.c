@@ -62,7 +62,8 @@ static FILE *create(talk_transfer *t, const talk_file_job *job)
         if (i > 0) {
             snprintf(number, sizeof number, "-%d", i);
         }
-        if (snprintf(t->path, PATH_BYTES, "%s/%.*s%s%s", dir, stem, job->name, number, job->name + stem) >= PATH_BYTES) {
+        if (snprintf(t->path, PATH_BYTES, "%s/%.*s%s%s", dir, stem, job->name, number, job->name + stem) >=
+            PATH_BYTES) {
             errno = ENAMETOOLONG;
             return NULL;
         }

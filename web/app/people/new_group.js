@@ -32,7 +32,9 @@ export function openNewGroup(kind) {
     model.changed();
     try {
       await createAndOpen(async () => {
-        const sent = await (isChannel ? client.createChannel(name, picker.chosen) : client.createGroup(name, picker.chosen));
+        const sent = await (isChannel
+          ? client.createChannel(name, picker.chosen)
+          : client.createGroup(name, picker.chosen));
         if (isShown()) $('popup').close();
         return sent;
       });
