@@ -44,6 +44,7 @@ test('starting chats', async (t) => {
     await page.keyboard.type('m');
     await page.locator('#pick-list [data-user=u2]').waitFor();
     assert.equal(await page.getAttribute('#pick-list [aria-selected=true]', 'data-user'), 'bob');
+    assert.equal(await page.locator('#pick-list [role=option]').count(), 2, 'only people are offered');
     assert.deepEqual(await findings(page), []);
     for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
     await title(page, 'Zoë Müller');

@@ -1,5 +1,5 @@
-// A combobox that suggests people by name or ID. Enter takes the highlighted suggestion. The last suggestion is the
-// typed text as a user ID, if no known user has that ID.
+// A combobox that suggests people by name or ID. Enter takes the highlighted suggestion. The text itself is offered
+// as an unknown user ID if nobody matches it, or if it starts with @.
 import { USER_ID } from '../form.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
@@ -41,7 +41,8 @@ export class PeopleBox {
     const query = this.#query;
     if (!this.#o.isInline && !(this.#isOpen && query)) return [];
     const isNewId = USER_ID.test(query) && !query.includes('://') && !isKnown(query);
-    return [...this.#people, ...(isNewId ? [query] : [])];
+    const people = this.#people;
+    return isNewId && (people.length === 0 || this.text.trim().startsWith('@')) ? [...people, query] : people;
   }
   /** Returns the index of the highlighted suggestion, or -1. @param {string[]} offered */
   #highlighted(offered) {
