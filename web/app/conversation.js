@@ -63,7 +63,7 @@ function detail(chat) {
   if (chat.kind === 'direct')
     return presenceText(model.presenceOf(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
   if (chat.channel) return chat.memberCount > 0 ? t.subscribers(chat.memberCount) : t.aChannel;
-  return t.groupOf(model.memberCountOf(chat));
+  return t.groupOf(model.members.countOf(chat));
 }
 
 /** @param {Chat} chat */

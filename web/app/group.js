@@ -99,7 +99,7 @@ let wantedIn = ''; // the group that the search text belongs to
 let listed = { of: [], list: [] };
 /** @param {Chat} chat */
 function membersOf(chat) {
-  const of = [model.members.get(chat.id), model.membersEnd.get(chat.id), model.names.version, wanted];
+  const of = [model.members.get(chat.id), model.members.ends.get(chat.id), model.names.version, wanted];
   if (of.some((one, i) => one !== listed.of[i])) listed = { of, list: listMembers(chat) };
   return listed.list;
 }
@@ -115,7 +115,7 @@ function listMembers({ id }) {
   const isWanted = (/** @type {string} */ user) =>
     [user, nameOf(user)].some((name) => ` ${name.toLowerCase()}`.includes(` ${begin}`));
   const shown = begin ? all.filter(([user]) => isWanted(user)) : all;
-  return model.membersEnd.get(id)
+  return model.members.ends.get(id)
     ? shown
     : shown.sort((a, b) => RANKS[a[1]] - RANKS[b[1]] || nameOf(a[0]).localeCompare(nameOf(b[0])));
 }
@@ -127,8 +127,8 @@ function listMembers({ id }) {
 async function findMember(chat, text) {
   wanted = text;
   model.changed();
-  for (let i = 0; i < FIND_PAGES && text && text === wanted && model.membersEnd.get(chat.id); i++)
-    await model.loadMoreMembers(chat.id);
+  for (let i = 0; i < FIND_PAGES && text && text === wanted && model.members.ends.get(chat.id); i++)
+    await model.members.loadMore(chat.id);
 }
 
 /** @param {[string, Role]} member */
@@ -152,7 +152,7 @@ let counted = ''; // the channel and its subscriber count when the list was last
  */
 function followSubscribers({ id, memberCount }) {
   const now = `${id} ${memberCount}`;
-  if (now !== counted && (model.members.get(id)?.size ?? 0) <= PAGE) model.loadMembers(id);
+  if (now !== counted && (model.members.get(id)?.size ?? 0) <= PAGE) model.members.load(id);
   counted = now;
 }
 
@@ -161,18 +161,18 @@ function members(chat) {
   if (chat.channel) followSubscribers(chat);
   if (wantedIn !== chat.id) [wanted, wantedIn] = ['', chat.id];
   const all = membersOf(chat);
-  const rest = model.membersEnd.get(chat.id);
+  const rest = model.members.ends.get(chat.id);
   // Changes every minute, which forces a re-render of relative times such as "5 minutes ago".
   const minute = Math.floor(Date.now() / 60000);
   const look = (/** @type {[string, Role]} */ one) =>
     guard([...one, minute, model.names.version, model.presenceOf(one[0])], () => member(one));
-  return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${(chat.channel ? t.subscribers : t.members)(model.memberCountOf(chat))}</h3>
+  return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${(chat.channel ? t.subscribers : t.members)(model.members.countOf(chat))}</h3>
       <button id="add-people" class="plain" type="button" ?hidden=${!isPermitted(chat, 'add')} @click=${() => toggleAddMembers(chat)}>${t.addPeople}</button></div>
     ${isPermitted(chat, 'add') ? addMembersForm(chat) : nothing}
-    <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${model.memberCountOf(chat) < MANY} .value=${live(wanted)}
+    <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${model.members.countOf(chat) < MANY} .value=${live(wanted)}
       @input=${(/** @type {Event} */ e) => findMember(chat, /** @type {HTMLInputElement} */ (e.target).value)}>
     <ul id="members" class="members">${repeat(all, ([user]) => user, look)}</ul>
-    <button id="more-members" class="plain wide" type="button" ?hidden=${!rest} @click=${() => model.loadMoreMembers(chat.id)}>${t.moreMembers}</button></section>`;
+    <button id="more-members" class="plain wide" type="button" ?hidden=${!rest} @click=${() => model.members.loadMore(chat.id)}>${t.moreMembers}</button></section>`;
 }
 
 // ---- permissions ----
@@ -208,7 +208,7 @@ const rules = (chat) =>
  */
 function scrolled(e, id) {
   const box = at(e);
-  if (box.scrollHeight - box.scrollTop - box.clientHeight < box.clientHeight && !wanted) model.loadMoreMembers(id);
+  if (box.scrollHeight - box.scrollTop - box.clientHeight < box.clientHeight && !wanted) model.members.loadMore(id);
 }
 
 /** @param {Chat} chat */

@@ -190,21 +190,21 @@ function editAndResend(item) {
   if (upload) cancelUpload(upload);
   else restoreFiles(item);
   restoreToComposer(chat, item.fields);
-  if (!upload) model.discard(item.id).catch(showError);
+  if (!upload) model.unsent.discard(item.id).catch(showError);
 }
 /**
  * Sends a rejected message again, unchanged.
  * @param {Pending} item
  */
 function retry({ id, fields }) {
-  model.discard(id).catch(showError);
+  model.unsent.discard(id).catch(showError);
   model.send(newId(), /** @type {import('../client/index.js').NewMessage} */ (fields));
 }
 /** @param {Pending} item */
 function drop(item) {
   const upload = uploadOf(item);
   if (upload) discardUpload(upload);
-  else model.discard(item.id).catch(showError);
+  else model.unsent.discard(item.id).catch(showError);
 }
 
 /**

@@ -1,17 +1,18 @@
-// UI state on top of the client: the open chat and its loaded messages, display names, drafts, and new messages that
-// have not reached the client's outbox. Views subscribe with onChange(). Does not use the DOM.
+// UI state on top of the client: the open chat and its loaded messages, and the stores for names, drafts, members and
+// unsent messages. Views subscribe with onChange(). Does not use the DOM.
 import { Drafts } from './drafts.js';
+import { Members } from './members.js';
 import { Names, sanitizeName } from './names.js';
 import { storage } from './storage.js';
 import { t } from './texts.js';
 import { PAGE, Timeline } from './timeline.js';
+import { Unsent } from './unsent.js';
 
 /** @typedef {import('./types.js').Callback} Callback */
 /** @typedef {import('../client/index.js').Client} Client */
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */
-/** @typedef {import('../client/index.js').Role} Role */
 /** @typedef {'' | 'group' | 'search' | `thread-${number}`} Panel */
 
 const LOADS_MAX = 20; // maximum pages to load to reach the first unread message
@@ -64,12 +65,7 @@ export class Model {
   /** @type {Panel} The open side panel. */
   panel = '';
 
-  /** @type {Map<string, Map<string, Role>>} Chat ID -> user ID -> role, for the members loaded so far. */
-  members = new Map();
-  /** @type {Set<string>} The users of API keys among the loaded members. Member counts ignore them. */
-  #apps = new Set();
-  /** @type {Map<string, string>} Chat ID -> pagination cursor (the last member loaded); '' if all are loaded. */
-  membersEnd = new Map();
+  members = new Members(this);
   /**
    * Cache of pinned messages that are not among the loaded messages, keyed by chat ID and seq. The value is null
    * while the message is loading or if it no longer exists.
@@ -78,10 +74,7 @@ export class Model {
   pins = new Map();
   /** @type {Map<string, {seq: number, text: string, isChanged?: boolean}>} Chat ID -> the edit in progress. */
   edits = new Map();
-  /** @type {Pending[]} Messages that are not in the client's outbox yet, or that the client rejected. */
-  #written = [];
-  /** @type {Set<string>} IDs of the rejected messages that are saved in localStorage and survive a reload. */
-  kept = new Set();
+  unsent = new Unsent(this);
   /** @type {Callback[]} */
   #views = [];
   #isDue = false;
@@ -123,7 +116,7 @@ export class Model {
   bindClient(client) {
     this.client = client;
     this.drafts.useStorage(client.user, storage);
-    this.#loadRejected();
+    this.unsent.start();
     client.on('connection', ({ state, live, server }) => {
       this.names.learn(client.user, server?.name);
       this.isListed ||= live;
@@ -144,10 +137,6 @@ export class Model {
       const key = `${message.chat} ${message.seq}`;
       if (this.pins.has(key)) this.pins.set(key, message);
       if (message.chat === this.openId) this.timeline.change(message);
-      this.changed();
-    });
-    client.on('pending', (items) => {
-      this.#written = this.#written.filter(({ id }) => !items.some((item) => item.id === id));
       this.changed();
     });
     client.on('reset', () => {
@@ -194,26 +183,12 @@ export class Model {
   #onMessage(message) {
     this.#learnNames(message);
     if (this.client.connection.live) this.names.learn(message.sender, message.senderName);
-    this.#updateRoles(message);
+    this.members.update(message);
     if (message.chat === this.openId) {
       this.timeline.add(message, this.isFollowed);
       this.typing = this.typing.filter((user) => user !== message.sender);
     }
     this.changed();
-  }
-
-  /** @param {Message} message */
-  #updateRoles({ chat, kind, sender, users = [], apps = [], role }) {
-    for (const user of apps) this.#apps.add(user);
-    if (!this.members.has(chat) || kind === 'text') return;
-    const members = new Map(this.members.get(chat));
-    this.members.set(chat, members);
-    if (kind === 'left') members.delete(sender);
-    if (kind === 'removed') for (const user of users) members.delete(user);
-    if (kind === 'added') for (const user of users) members.set(user, 'member');
-    if (kind !== 'role' || !role) return;
-    for (const [user, was] of members) if (role === 'owner' && was === 'owner') members.set(user, 'admin');
-    for (const user of users) members.set(user, role);
   }
 
   /**
@@ -280,7 +255,7 @@ export class Model {
     client.open(id);
     this.typing = [];
     this.readBy = { seq: 0, count: 0 };
-    if (chat?.kind === 'group' || !this.names.isKnown(chat?.peer ?? '')) this.loadMembers(id);
+    if (chat?.kind === 'group' || !this.names.isKnown(chat?.peer ?? '')) this.members.load(id);
     await this.#begin(at);
   }
 
@@ -368,7 +343,7 @@ export class Model {
     await this.#loading;
     if (!this.openId || timeline !== this.timeline) return;
     this.isMissing = this.isEndMissing = this.#isOld = false;
-    if (this.chat?.kind === 'group' && !this.members.has(this.openId)) this.loadMembers(this.openId);
+    if (this.chat?.kind === 'group' && !this.members.has(this.openId)) this.members.load(this.openId);
     const at = this.isFollowed ? 0 : this.inView().seq;
     await this.#load(at ? { around: at, limit: 4 * PAGE } : {});
   }
@@ -439,85 +414,18 @@ export class Model {
     client.history(chat, { around: seq, limit: 10 }).then(take, () => pins.delete(key));
   }
 
-  // ---- members ----
-
-  /**
-   * Returns a group's member count. `memberCount` alone can be too low: right after the current user was added, it
-   * counts only that user. The number of loaded members is therefore used as well.
-   * @param {Chat} chat
-   * @returns {number} 0 if unknown.
-   */
-  memberCountOf({ id, role, memberCount, channel }) {
-    if (channel) return memberCount;
-    const loaded = [...(this.members.get(id)?.keys() ?? [])].filter((user) => !this.#apps.has(user)).length;
-    if (role === 'none') return 0;
-    return this.membersEnd.get(id) === '' ? loaded : Math.max(memberCount, loaded);
-  }
-
-  /**
-   * Loads a page of members.
-   * @param {string} id
-   * @param {string} [after] The pagination cursor; '' for the first page.
-   */
-  async loadMembers(id, after = '') {
-    // The request fails if the user has left the chat; `page` is then null.
-    const page = await this.client.members(id, after ? { after } : {}).catch(() => null);
-    if (!page || (after && after !== this.membersEnd.get(id))) return;
-    const members = new Map(after ? this.members.get(id) : []);
-    for (const { user, role, name, app } of page.members ?? []) {
-      if (app) this.#apps.add(user);
-      this.names.learn(user, name);
-      members.set(user, role);
-    }
-    this.members.set(id, members);
-    this.membersEnd.set(id, (page.hasMore && page.members?.at(-1)?.user) || '');
-    this.changed();
-  }
-
-  /** @type {Promise<void> | null} The request in flight for the next page of members. */
-  #more = null;
-  /** @param {string} id */
-  loadMoreMembers(id) {
-    const end = this.membersEnd.get(id);
-    if (end) this.#more ??= this.loadMembers(id, end).finally(() => (this.#more = null));
-    return this.#more;
-  }
-
   // ---- messages ----
 
   /** Messages in the open chat that the server has not stored yet. */
   get pending() {
     const isHere = (/** @type {Pending} */ { type, fields }) => type === 'send' && fields.chat === this.openId;
-    return [...this.client.pending, ...this.#written].filter(isHere);
+    return [...this.client.pending, ...this.unsent.items].filter(isHere);
   }
 
-  /** The unsent messages that are not in the client's outbox, for all chats. */
-  get written() {
-    return this.#written;
-  }
-
-  // Rejected messages are saved in localStorage under this prefix, so that their text is not lost.
-  get #refusedPrefix() {
-    return `refused ${this.me} `;
-  }
-  #loadRejected() {
-    const keys = Object.keys(storage ?? {}).filter((key) => key.startsWith(this.#refusedPrefix));
-    this.#written = keys.map((key) => JSON.parse(storage?.getItem(key) ?? 'null')).filter(Boolean);
-    for (const { id } of this.#written) this.kept.add(id);
-  }
-  /** @param {Pending} item */
-  #saveRejected(item) {
-    try {
-      storage?.setItem(this.#refusedPrefix + item.id, JSON.stringify(item));
-      if (storage) this.kept.add(item.id);
-    } catch {
-      return; // Storage is full. The message stays in memory, and the page asks for confirmation before it unloads.
-    }
-  }
   /** Deletes the user's data from localStorage on logout. */
   clearStorage() {
     this.drafts.clear();
-    for (const id of this.kept) storage?.removeItem(this.#refusedPrefix + id);
+    this.unsent.clearStorage();
   }
 
   /**
@@ -535,32 +443,9 @@ export class Model {
    * @param {string} id The client-generated message ID.
    * @param {import('../client/index.js').NewMessage} fields
    */
-  async send(id, fields) {
-    /** @type {Pending} */
-    const item = { id, type: 'send', fields, atMs: Date.now() };
-    this.#written.push(item);
+  send(id, fields) {
     this.seen = Infinity; // replying removes the unread divider
-    this.changed();
-    try {
-      await this.client.send({ ...fields, clientMsgId: id });
-      this.#written = this.#written.filter((one) => one !== item);
-    } catch (error) {
-      const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
-      const refused = { ...item, error: { name, message, code } };
-      this.#written = this.#written.map((one) => (one === item ? refused : one));
-      this.#saveRejected(refused);
-    }
-    this.changed();
-  }
-  /**
-   * Discards a rejected message.
-   * @param {string} id
-   */
-  async discard(id) {
-    this.#written = this.#written.filter((one) => one.id !== id);
-    if (this.kept.delete(id)) storage?.removeItem(this.#refusedPrefix + id);
-    if (this.client.pending.some((one) => one.id === id)) await this.client.cancel(id);
-    this.changed();
+    return this.unsent.send(id, fields);
   }
 }
 

@@ -18,7 +18,7 @@ export function startSubscribers() {
   let channel = ''; // ID of the open chat if it is a channel; otherwise ''
   model.onChange(() => {
     const { chat } = model;
-    if (chat?.id === channel && !chat.channel) model.loadMembers(channel);
+    if (chat?.id === channel && !chat.channel) model.members.load(channel);
     channel = chat?.channel ? chat.id : '';
   });
 }

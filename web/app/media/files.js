@@ -235,7 +235,7 @@ export function startFiles() {
     const waiting = hasStorage ? 0 : countSends(model.client.pending);
     const isEditing = [...model.edits.values()].some(({ isChanged }) => isChanged);
     const isChosen = [...chosen.values()].some(({ length }) => length > 0);
-    if (isEditing || isChosen || unsavedMessages().some(({ id }) => !model.kept.has(id)) || waiting > 0)
+    if (isEditing || isChosen || unsavedMessages().some(({ id }) => !model.unsent.kept.has(id)) || waiting > 0)
       e.preventDefault();
   });
 }
@@ -246,7 +246,7 @@ export function startFiles() {
  * Returns the unsent messages that are not in the client's outbox, for all chats. Closing this tab would lose them.
  * @returns {Pending[]}
  */
-const unsavedMessages = () => [...uploads.map(({ item }) => item), ...model.written];
+const unsavedMessages = () => [...uploads.map(({ item }) => item), ...model.unsent.items];
 /** Counts the unsent messages that a logout would discard. */
 export const countUnsent = () => unsavedMessages().length + countSends(model.client.pending);
 /** @param {Pending[]} items */

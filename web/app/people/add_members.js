@@ -31,7 +31,7 @@ async function add(form) {
   try {
     await model.client.addMembers(chat, picker.chosen);
     // In a channel, no entry lists the added subscribers, so reload the member list.
-    if (model.client.chat(chat)?.channel) model.loadMembers(chat);
+    if (model.client.chat(chat)?.channel) model.members.load(chat);
     if (open === form) open = null;
     $('add-people')?.focus();
   } catch (error) {

@@ -66,7 +66,7 @@ async function loadRecentMembers() {
     .filter(({ kind, channel, role }) => kind === 'group' && !channel && role !== 'none')
     .sort((a, b) => (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0));
   // One request at a time leaves room for the user's own requests.
-  for (const { id } of groups.slice(0, GROUPS_MAX)) if (!model.members.has(id)) await model.loadMembers(id);
+  for (const { id } of groups.slice(0, GROUPS_MAX)) if (!model.members.has(id)) await model.members.load(id);
 }
 
 /**

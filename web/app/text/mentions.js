@@ -39,10 +39,10 @@ let isLoading = false;
  * @returns {Promise<boolean>} False if there was nothing to load.
  */
 export async function loadMembers({ id }) {
-  if (isLoading || !model.membersEnd.get(id)) return false;
+  if (isLoading || !model.members.ends.get(id)) return false;
   isLoading = true;
-  for (let i = 0; i < PAGES_MAX && model.openId === id && model.membersEnd.get(id); i++)
-    await model.loadMoreMembers(id);
+  for (let i = 0; i < PAGES_MAX && model.openId === id && model.members.ends.get(id); i++)
+    await model.members.loadMore(id);
   isLoading = false;
   return true;
 }

@@ -1,0 +1,82 @@
+// The members of chats, which are loaded page by page and kept current by membership messages. Does not use the DOM.
+
+/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('../client/index.js').Message} Message */
+/** @typedef {import('../client/index.js').Role} Role */
+
+/**
+ * Chat ID -> user ID -> role, for the members loaded so far.
+ * @extends {Map<string, Map<string, Role>>}
+ */
+export class Members extends Map {
+  /** @type {Map<string, string>} Chat ID -> pagination cursor (the last member loaded); '' if all are loaded. */
+  ends = new Map();
+  /** @type {Set<string>} The users of API keys among the loaded members. Member counts ignore them. */
+  #apps = new Set();
+  #model;
+
+  /** @param {import('./model.js').Model} model */
+  constructor(model) {
+    super();
+    this.#model = model;
+  }
+
+  /**
+   * Applies a change of membership or role.
+   * @param {Message} message
+   */
+  update({ chat, kind, sender, users = [], apps = [], role }) {
+    for (const user of apps) this.#apps.add(user);
+    if (!this.has(chat) || kind === 'text') return;
+    const members = new Map(this.get(chat));
+    this.set(chat, members);
+    if (kind === 'left') members.delete(sender);
+    if (kind === 'removed') for (const user of users) members.delete(user);
+    if (kind === 'added') for (const user of users) members.set(user, 'member');
+    if (kind !== 'role' || !role) return;
+    for (const [user, was] of members) if (role === 'owner' && was === 'owner') members.set(user, 'admin');
+    for (const user of users) members.set(user, role);
+  }
+
+  /**
+   * Returns a group's member count. `memberCount` alone can be too low: right after the current user was added, it
+   * counts only that user. The number of loaded members is therefore used as well.
+   * @param {Chat} chat
+   * @returns {number} 0 if unknown.
+   */
+  countOf({ id, role, memberCount, channel }) {
+    if (channel) return memberCount;
+    const loaded = [...(this.get(id)?.keys() ?? [])].filter((user) => !this.#apps.has(user)).length;
+    if (role === 'none') return 0;
+    return this.ends.get(id) === '' ? loaded : Math.max(memberCount, loaded);
+  }
+
+  /**
+   * Loads a page of members.
+   * @param {string} id
+   * @param {string} [after] The pagination cursor; '' for the first page.
+   */
+  async load(id, after = '') {
+    // The request fails if the user has left the chat; `page` is then null.
+    const page = await this.#model.client.members(id, after ? { after } : {}).catch(() => null);
+    if (!page || (after && after !== this.ends.get(id))) return;
+    const members = new Map(after ? this.get(id) : []);
+    for (const { user, role, name, app } of page.members ?? []) {
+      if (app) this.#apps.add(user);
+      this.#model.names.learn(user, name);
+      members.set(user, role);
+    }
+    this.set(id, members);
+    this.ends.set(id, (page.hasMore && page.members?.at(-1)?.user) || '');
+    this.#model.changed();
+  }
+
+  /** @type {Promise<void> | null} The request in flight for the next page of members. */
+  #more = null;
+  /** @param {string} id */
+  loadMore(id) {
+    const end = this.ends.get(id);
+    if (end) this.#more ??= this.load(id, end).finally(() => (this.#more = null));
+    return this.#more;
+  }
+}
