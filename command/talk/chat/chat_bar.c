@@ -1,5 +1,5 @@
 /* Status bar of `parley chat`, shown above the input line: the other user's presence, the typing indicator, the
- * user's own status and unread counts. cmd_chat.c refreshes it after each event loop iteration. */
+ * user's own status and unread counts. shell.c refreshes it after each event loop iteration. */
 #include "command/talk/chat/chat_priv.h"
 
 static void part(mesh_buf *out, const mesh_buf *text)

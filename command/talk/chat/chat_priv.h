@@ -156,6 +156,10 @@ uint64_t talk_chat_server_time(const talk_chat *chat); /* estimated server time,
 /* Returns the local state of a chat, and creates it if the chat is unknown. */
 talk_room *talk_chat_room(talk_chat *chat, const char *id);
 void talk_chat_name_room(talk_room *room, const char *name);
+
+/* chat_pending.c */
+void talk_chat_on_answer(void *arg, uint64_t id, const Client__Event *event); /* a session callback */
+void talk_chat_disown(talk_chat *chat, const char *msg_id);                   /* removes the ID from chat->own */
 talk_pending *talk_chat_add_pending(talk_chat *chat, talk_pending_kind kind, uint64_t id, const char *text);
 
 /* chat_show.c */
