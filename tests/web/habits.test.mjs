@@ -183,6 +183,10 @@ inTeam('a group that the user has left can be deleted on all devices, and return
   await chooseForChat(bob, 'Delete chat…');
   await confirm(bob);
   await row(bob, 'Team').waitFor({ state: 'detached' });
+  await bob.click('#find-all');
+  await bob.fill('#find', 'lunch');
+  await bob.locator('#find-count', { hasText: 'No results' }).waitFor();
+  await bob.click('#panel-close');
 
   const { page: other } = await login('bob', 'Bob');
   await other.locator('#archived').waitFor();

@@ -97,8 +97,11 @@ test('photos lose their location and keep their orientation, unless they are sen
   await sendFiles([jpeg], 'Original', () => ann.getByLabel('Send as file').check());
   assert.deepEqual(Buffer.from((await received('Original'))[0].bytes), jpeg.buffer);
 
-  await ann.setInputFiles('#file', { name: 'd.heic', mimeType: 'image/heic', buffer: Buffer.alloc(50, 1) });
-  await ann.locator('#chosen', { hasText: 'with any location data' }).getByRole('button').click();
+  const uncleaned = { 'd.heic': 'image/heic', 'e.mov': 'video/quicktime', 'f.HEIC': 'application/octet-stream' };
+  for (const [name, mimeType] of Object.entries(uncleaned)) {
+    await ann.setInputFiles('#file', { name, mimeType, buffer: Buffer.alloc(50, 1) });
+    await ann.locator('#chosen', { hasText: 'with any location data' }).getByRole('button').click();
+  }
 });
 
 test('photos form an album, and the viewer steps through the chat beyond the loaded messages', async () => {

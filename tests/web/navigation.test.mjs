@@ -266,7 +266,7 @@ test('URLs become links, and the send button keeps the focus in the composer', a
     },
     token('hue', 'Hue'),
   );
-  await page.locator('a.attachment', { hasText: /plan\.pdf\s*12 kB/ }).waitFor();
+  await page.locator('a.attachment', { hasText: /plan\.pdf\s*12 kB\s*example\.org/ }).waitFor();
   assert.equal(await page.locator('a', { hasText: 'photo' }).count(), 0);
   await page.locator('.chats .preview', { hasText: 'You: plan.pdf, photo' }).waitFor();
   await context.close();

@@ -86,6 +86,7 @@ test('a link ends before punctuation, quotes and markers', () => {
 test('a link shows its real address', () => {
   assert.equal(shown('[bank](https://evil.example/a)'), '[bank]({a https://evil.example/a})');
   assert.equal(shown('https://\u0430pple.com/a'), '{a https://xn--pple-43d.com/a}');
+  assert.equal(shown('ann@\u0430pple.com'), '{a ann@xn--pple-43d.com}');
   assert.equal(links('https://bank.example@evil.example')[0].detail, 'https://bank.example');
 });
 

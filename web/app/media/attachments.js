@@ -140,15 +140,25 @@ function one(pair, at) {
 
 const isExternal = (/** @type {Attachment} */ { ref }) => /^https?:\/\//i.test(ref);
 
+/** @param {string} url */
+function hostOf(url) {
+  try {
+    return new URL(url).host;
+  } catch {
+    return ''; // the browser cannot open this address
+  }
+}
+
 /**
- * Renders a link to a file in the application's own storage. Only same-origin images are shown inline.
+ * Renders a link to a file in the application's own storage. Only same-origin images are shown inline. The sender
+ * chooses both the name and the address, so the link also shows its host.
  * @param {Attachment} file
  */
 function externalFile(file) {
   const isHere = isPicture(file) && file.ref.startsWith(`${location.origin}/`);
   const inside = isHere
     ? html`<img class="picture" src=${file.ref} alt=${file.name || t.picture} loading="lazy">`
-    : row({ ...file, name: file.name || file.ref });
+    : html`${row({ ...file, name: file.name || file.ref })}<span class="host" dir="ltr">${hostOf(file.ref)}</span>`;
   return html`<a class="attachment" href=${file.ref} target="_blank" rel="noopener noreferrer">${inside}</a>`;
 }
 

@@ -77,12 +77,17 @@ function validate(file) {
 }
 
 const isPhoto = (/** @type {File} */ file) => /^image\/(?!svg)/.test(typeOf(file));
+// The extension is checked too, because some systems report no type for these formats.
+const isFromCamera = (/** @type {File} */ file) =>
+  typeOf(file).startsWith('video/') || /\.(hei[cf]|avif|jpe?g|tiff?|dng|cr[23]|nef|arw|mov|mp4|3gp)$/i.test(file.name);
 
 /**
- * Returns the photo without its location, or null if there is no such copy that the server accepts.
+ * Returns the photo without its location. Returns null if the file may have a location, but there is no such copy that
+ * the server accepts. Returns undefined for other files.
  * @param {File} file
  */
 async function usableCopy(file) {
+  if (!isPhoto(file)) return isFromCamera(file) ? null : undefined;
   const copy = await privateCopy(file);
   return copy && isAllowedType(copy.type) && copy.size <= limits.fileBytes ? copy : null;
 }
@@ -128,7 +133,7 @@ async function readFiles(chat, all) {
   for (const file of good.slice(0, room)) {
     const picture = await prepareImage(file);
     const address = picture?.address ?? '';
-    const copy = isPhoto(file) ? await usableCopy(file) : undefined;
+    const copy = await usableCopy(file);
     const isOriginal = filesFor(chat).some((one) => one.isOriginal);
     chosen.set(chat, [
       ...filesFor(chat),

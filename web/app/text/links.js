@@ -30,8 +30,8 @@ function withSpaces(text) {
  * @param {URL} url
  */
 const displayed = (typed, url) =>
-  typed.replace(/^(https?:\/\/)?([^/?#]+)/i, (all, scheme = '', host) =>
-    url.host && /[^!-~]/.test(host) ? scheme + url.host : all,
+  typed.replace(url.protocol === 'mailto:' ? /(@)([^@]+)$/ : /^(https?:\/\/)?([^/?#]+)/i, (all, before = '', host) =>
+    /[^!-~]/.test(host) ? before + (url.host || new URL(`https://${host}`).host) : all,
   );
 
 /**

@@ -46,7 +46,6 @@ export default {
   options: 'خيارات',
   name: 'الاسم',
   menu: 'قائمة',
-  nobody: 'لا أحد',
   You: YOU,
   you: YOU,
   states: {
@@ -220,7 +219,7 @@ export default {
   open: 'فتح',
   filesToSend: 'المرفقات',
   sendAsFile: 'إرسال كملف (مع بيانات الموقع)',
-  keepsLocation: 'يُرسل كملف مع بيانات الموقع إن وُجدت',
+  keepsLocation: 'يُرسل مع بيانات الموقع إن وُجدت',
   fileNotShown: 'يتعذر عرض هذا الملف الآن.',
   previousFile: 'السابق',
   nextFile: 'التالي',

@@ -20,7 +20,6 @@ export default {
   options: 'Options',
   name: 'Name',
   menu: 'Menu',
-  nobody: 'Nobody',
   You: 'You',
   you: 'you',
   states: {
@@ -194,7 +193,7 @@ export default {
   open: 'Open',
   filesToSend: 'Attachments',
   sendAsFile: 'Send as file (keeps location data)',
-  keepsLocation: 'Sent as a file, with any location data',
+  keepsLocation: 'Sent with any location data',
   fileNotShown: 'This file can’t be shown right now.',
   previousFile: 'Previous',
   nextFile: 'Next',

@@ -49,6 +49,12 @@ const lastOnes = () =>
     return isFound ? [last] : [];
   });
 
+/** @param {Message} message */
+function isListed({ chat: id }) {
+  const chat = model.client.chat(id);
+  return !chat || !isDeletedFromList(chat);
+}
+
 /**
  * Adds results, newest first. They replace earlier versions of the same messages.
  * @param {Message[]} messages
@@ -57,7 +63,7 @@ function merge(messages) {
   for (const { sender = '', senderName } of messages)
     if (!model.names.isKnown(sender)) model.names.learn(sender, senderName);
   const all = new Map([...found, ...messages].map((one) => [`${one.chat} ${one.seq}`, one]));
-  found = [...all.values()].sort((a, b) => (b.tsMs ?? 0) - (a.tsMs ?? 0) || b.seq - a.seq);
+  found = [...all.values()].filter(isListed).sort((a, b) => (b.tsMs ?? 0) - (a.tsMs ?? 0) || b.seq - a.seq);
 }
 
 /** @param {boolean} isFirst True to replace the results of the previous query. */
@@ -83,7 +89,7 @@ async function searchServer() {
       const options = { limit: PAGE, ...(scope() && { chat: scope() }), ...(mine.after && { after: mine.after }) };
       const { messages, next = '' } = await model.client.searchServer(words.trim(), options);
       if (mine !== remote) return;
-      Object.assign(mine, { after: next, isDone: !next, count: mine.count + messages.length });
+      Object.assign(mine, { after: next, isDone: !next, count: mine.count + messages.filter(isListed).length });
       merge(messages);
       model.changed();
     }
