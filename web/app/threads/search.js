@@ -9,6 +9,7 @@ import { isDeletedFromList } from '../navigation/deleted_chats.js';
 import { sanitizeName } from '../names.js';
 import { openChat, openPanel } from '../open.js';
 import { avatarOf, matchesQuery, withSender } from '../text.js';
+import { plainText } from '../text/parser.js';
 import { t } from '../texts.js';
 import { senderLabel, errorMessage, formatTimestamp } from '../format.js';
 
@@ -174,7 +175,9 @@ function result({ chat: id, seq, sender, tsMs = 0, body = '', attachments = [] }
     .map(({ name = '', preview }) => (preview ? '' : sanitizeName(name)))
     .filter((name) => marks(name, words).length > 0)
     .map((name) => html`<span class="found-file">${icon('paperclip')} <bdi>${marked(name)}</bdi></span>`);
-  const text = body ? marked(body) : files.shift();
+  const plain = plainText(body); // only the start of a long message, which may not contain the match
+  const isMatchLost = marks(plain, words).length === 0 && marks(body, words).length > 0;
+  const text = body ? marked(isMatchLost ? body : plain) : files.shift();
   return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(id, seq)}><span class="top"><b dir="auto">${title}</b> <time>${formatTimestamp(tsMs)}</time></span><span
     class="text" dir="auto">${isPlain ? text : withSender(who, text)}</span>${files}</button></li>`;
 }
