@@ -271,9 +271,41 @@ test('offline, a thread shows the loaded replies and queues an answer, and searc
   await context.close();
 });
 
+test('threads work in a group, and a subscriber who may not post can read one in a channel', async () => {
+  await people();
+  for (const [name, create] of [
+    ['Team', 'createGroup'],
+    ['News', 'createChannel'],
+  ]) {
+    await ann.evaluate(
+      async ([title, method]) => void (await (await import('/app/model.js')).model.client[method](title, ['bob'])),
+      [name, create],
+    );
+    await openChat(ann, name);
+    await ann.locator('#chat-title', { hasText: name }).waitFor();
+    await say(ann, 'Agenda');
+    await bubble(ann, 'Agenda').locator('.mark:not(.sending)').waitFor();
+    await choose(ann, 'Agenda', 'Reply in thread');
+    await ann.fill('#thread-text', 'First item');
+    await ann.press('#thread-text', 'Enter');
+    await bubble(ann, 'Agenda').getByRole('button', { name: '1 reply' }).waitFor();
+    await ann.click('#panel-close');
+
+    await bob.tap('#back');
+    await openChat(bob, name);
+    await bubble(bob, 'Agenda').locator('.thread-link').tap();
+    await bob.locator('#panel .bubble', { hasText: 'First item' }).waitFor();
+    assert.equal(await bob.locator('#thread-text').isVisible(), name === 'Team');
+    await bob.tap('#panel-close');
+  }
+  await openChat(ann, 'Bob');
+  await ann.locator('#chat-title', { hasText: 'Bob' }).waitFor();
+});
+
 test('in a new browser, search finds old messages and file names on the server', async () => {
   await people();
   await sendFiles([{ name: 'Budget 2027.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(9) }], 'Numbers');
+  await say(ann, 'A **bold** idea');
   await sayAll(ann, numbered('entry', 60));
   const { page } = await login('bob', 'Bob', DESKTOP);
   await page.click('#find-all');
@@ -281,6 +313,8 @@ test('in a new browser, search finds old messages and file names on the server',
   await page.locator('#find-count', { hasText: '50 or more' }).waitFor();
   await page.click('#find-more');
   await page.locator('#find-count', { hasText: '60 messages' }).waitFor();
+  await page.fill('#find', 'idea');
+  await page.locator('.found', { hasText: 'A bold idea' }).waitFor(); // without its Markdown markers
   await page.fill('#find', 'budg');
   await page.locator('#find-count', { hasText: '1 message' }).waitFor();
   assert.deepEqual(await page.locator('.found mark').allTextContents(), ['Budg']);

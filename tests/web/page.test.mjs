@@ -1,5 +1,6 @@
 // Tabs, drafts, failed and long messages, scroll stability, reconnects and IME input.
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import {
   warnsBeforeUnload,
@@ -292,4 +293,27 @@ test('a new group has its title immediately, and the ID input is not autocapital
   await startChat(page, 'moe ned');
   assert.equal(await page.textContent('#chat-title'), 'Lea, moe, ned');
   await context.close();
+});
+
+test('the first load stays within its budget', async () => {
+  const BUDGET = 283_000; // gzipped bytes, until a chat with plain text is usable
+  const sizes = [];
+  const { page, context } = await login('lightweight', 'Light', {}, (fresh) =>
+    fresh.on('response', (response) => sizes.push(Number(response.headers()['content-length']))),
+  );
+  await startChat(page, 'lightweight');
+  await say(page, 'hello');
+  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor();
+  const total = sizes.reduce((sum, size) => sum + size);
+  assert.ok(total <= BUDGET, `${sizes.length} files have ${total} bytes. Load new features on demand.`);
+  await context.close();
+});
+
+// A browser silently drops the rule that follows a stray brace.
+test('the braces of each style sheet are balanced', () => {
+  const web = new URL('../../web/', import.meta.url);
+  for (const file of readdirSync(web, { recursive: true }).filter((name) => name.endsWith('.css'))) {
+    const text = readFileSync(new URL(file, web), 'utf8');
+    assert.equal(text.split('{').length, text.split('}').length, file);
+  }
 });
