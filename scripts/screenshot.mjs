@@ -80,7 +80,7 @@ try {
   const chat = await playConversation(clients);
 
   browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-background-networking'] });
-  const page = await browser.newPage({ viewport: { width: 960, height: 640 }, locale: 'en-US', colorScheme: 'light' });
+  const page = await browser.newPage({ viewport: { width: 960, height: 730 }, locale: 'en-US', colorScheme: 'light' });
   await page.goto(`${url}/#token=${tokenOf('ann')}`);
   await page.locator('.chats button', { hasText: 'App launch' }).click();
   await page.locator('.reaction').waitFor();
