@@ -288,27 +288,28 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
     }
     fixture_ack(r, "bob", "phone", 500);
     assert_int_equal(fixture_rows(r, "i"), 600);
-    /* The device was sent 400 entries but acknowledged only 130, so its cursor is 130. */
+    /* The device was sent 400 entries but acknowledged only 160, so its cursor is 160. It stays fewer than
+     * STORE_INBOX_ABSENT_ROWS entries behind, so only the age limit applies. */
     Mesh__Attach again = MESH__ATTACH__INIT;
     again.has_cursor = true;
     again.era = era;
     again.generation = 1;
     again.after = 400;
-    again.acked = 130;
+    again.acked = 160;
     ASSERT_KIND(fixture_attach(r, &again, "bob", "tablet"), ATTACHED);
     fixture_ack(r, "bob", "phone", 520);
-    assert_int_equal(fixture_rows(r, "i"), 470);
+    assert_int_equal(fixture_rows(r, "i"), 440);
     r->now.wall += STORE_INBOX_KEEP_MS + 1000;
     append(r, 601, 600, "bob");
     fixture_ack(r, "bob", "phone", 601);
     fixture_ack(r, "bob", "phone", 601);
-    assert_int_equal(fixture_rows(r, "i"), 470 + 1); /* not trimmed, because the ack crossed no multiple of 128 */
+    assert_int_equal(fixture_rows(r, "i"), 440 + 1); /* not trimmed, because the ack crossed no multiple of 128 */
     for (uint64_t seq = 602; seq <= 650; seq++) {
         append(r, seq, seq - 1, "bob");
     }
     fixture_ack(r, "bob", "phone", 650);
     assert_int_equal(fixture_rows(r, "i"), 50); /* only the recent rows are kept for the tablet */
-    assert_true(fixture_hello(r, "bob", "tablet", era, 130)->attached->resync);
+    assert_true(fixture_hello(r, "bob", "tablet", era, 160)->attached->resync);
     fixture_destroy(r);
 }
 
