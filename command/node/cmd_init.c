@@ -51,8 +51,8 @@ static void print_next_steps(const cmd_data_plan *plan)
     puts("\nInstall the parley package on each host. Then copy and install the bundles:");
     for (unsigned i = 0; i < plan->layout->n_hosts; i++) {
         const char *host = plan->layout->hosts[i].address;
-        printf("  tar -C %s/hosts/%s -c . | ssh root@%s 'mkdir -m 700 bundle && tar -C bundle -x && parley install "
-               "bundle && rm -r bundle'\n",
+        printf("  tar -C %s/hosts/%s -c . | ssh root@%s 'd=$(mktemp -d bundle.XXXXXX) && trap \"rm -r $d\" EXIT && "
+               "tar -C $d -x && parley install $d'\n",
                dir, host, host);
     }
     printf("Check the result with:\n  parley doctor --data %s\n\n", dir);

@@ -79,6 +79,16 @@ test('each of three hosts gets a replica in its own zone, and only its own keys'
   for (const name of files(data)) assert.equal(statSync(join(data, name)).mode & 0o077, 0, name);
 });
 
+test('the printed install line deletes its copy of the bundle and reports the result', () => {
+  const line = init('a').out.match(/tar -C .*/)[0];
+  for (const code of [3, 0]) {
+    const cwd = tempDir('bundle');
+    const standIns = `ssh() { sh -c 'parley() { test -f "$2/cluster.conf" && return ${code}; }; '"$2"; }`;
+    assert.equal(spawnSync('sh', ['-c', `${standIns}; ${line}`], { cwd }).status, code);
+    assert.deepEqual(readdirSync(cwd), []);
+  }
+});
+
 test('replicas spread over named zones, and fewer than three hosts get one copy', () => {
   const { data } = init('a1@a,a2@a,b1@b,b2@b,c1@c,c2@c');
   const stores = ['a1', 'b1', 'c1', 'a2', 'b2', 'c2'].map((host) =>
