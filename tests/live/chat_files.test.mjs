@@ -23,8 +23,8 @@ async function pipe(user, ...lines) {
   return { code: (await chat.ended).code, out };
 }
 
-test('a sent file is saved unchanged, is not hidden, and replaces no other file', async () => {
-  const [file, saved, content] = [join(dir, '.my plan.pdf'), join(dir, 'saved'), randomBytes(1500000)];
+test('a sent file is saved unchanged, under a safe name, and replaces no other file', async () => {
+  const [file, saved, content] = [join(dir, '.my\u202eplan.pdf'), join(dir, 'saved'), randomBytes(1500000)];
   writeFileSync(file, content);
   mkdirSync(saved);
   const sent = await pipe('ann', '/open @bob', `/send ${file}`);
@@ -32,7 +32,7 @@ test('a sent file is saved unchanged, is not hidden, and replaces no other file'
   assert.equal((await pipe('ann', '/open @bob', 'a later text')).code, 0);
   const got = await pipe('bob', '/open @ann', `/save ${saved}`, `/save ${saved}`);
   assert.equal(got.code, 0, got.out);
-  assert.deepEqual(readdirSync(saved).sort(), ['_my plan-1.pdf', '_my plan.pdf']);
+  assert.deepEqual(readdirSync(saved).sort(), ['_my·plan-1.pdf', '_my·plan.pdf']);
   for (const name of readdirSync(saved)) assert.ok(readFileSync(join(saved, name)).equals(content), name);
 
   const lines = [`/send ${dir}/none`, `/send ${dir}`, `/save ${dir}/none`, '/save #99', 'still running'];

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "command/talk/chat/chat_priv.h"
+#include "command/talk/term/term.h"
 #include "mesh/alloc.h"
 #include "mesh/utf8.h"
 
@@ -150,19 +151,25 @@ bool talk_chat_do_save(talk_chat *chat, char *rest)
     return true;
 }
 
-/* The sender chose the name. The result cannot leave the directory, be a hidden file or look like an option. */
-static char *safe_name(const char *given)
+/* The sender chose the name. The result cannot leave the directory, be a hidden file or look like an option. It has no
+ * bidirectional controls, which could disguise its extension. */
+static char *safe_name(const char *sent)
 {
+    mesh_buf visible = { 0 };
+    talk_term_sanitize(sent, NULL, &visible);
+    mesh_buf_put(&visible, "", 1);
+    const char *given = (const char *)visible.data;
     char name[NAME_BYTES + 1];
     const char *dot = strrchr(given, '.');
     const char *extension = strlen(given) > NAME_BYTES && dot && strlen(dot) <= EXTENSION_MAX ? dot : "";
     mesh_utf8_format(name, sizeof name - strlen(extension), "%s", given[0] ? given : "file");
     memcpy(name + strlen(name), extension, strlen(extension) + 1);
     for (char *c = name; *c; c++) {
-        if (*c == '/' || (unsigned char)*c < ' ' || (c == name && (*c == '.' || *c == '-'))) {
+        if (*c == '/' || (c == name && (*c == '.' || *c == '-'))) {
             *c = '_';
         }
     }
+    mesh_buf_fini(&visible);
     return mesh_strdup(name);
 }
 
