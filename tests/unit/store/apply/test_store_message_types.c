@@ -64,3 +64,22 @@ TEST(unknown_types_fail_validation)
         assert_false(store_message_type_check_fields(&msg));
     }
 }
+
+TEST(level_is_the_maximum_over_header_fields_and_body)
+{
+    Mesh__ApiKey key = MESH__API_KEY__INIT;
+    Mesh__Begin begin = MESH__BEGIN__INIT;
+    begin.apps_known = true;
+    Mesh__Msg msg = MESH__MSG__INIT;
+    msg.body_case = MESH__MSG__BODY_SEND;
+    msg.begin = &begin;
+    assert_int_equal(store_message_type_level(&msg), STORE_GROUP_LEVEL_APPS);
+    msg.body_case = MESH__MSG__BODY_CHAT_JOIN;
+    assert_int_equal(store_message_type_level(&msg), STORE_GROUP_LEVEL_CHANNELS);
+
+    msg.api_key = &key;
+    msg.body_case = MESH__MSG__BODY_SEND;
+    assert_int_equal(store_message_type_level(&msg), STORE_GROUP_LEVEL_CHANNELS);
+    msg.body_case = MESH__MSG__BODY_UNREAD_LOAD;
+    assert_int_equal(store_message_type_level(&msg), STORE_GROUP_LEVEL_OPERATIONS);
+}
