@@ -2,6 +2,7 @@
 // versions with the one in the package. Both must behave alike.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { hasSubscribers } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import http from 'node:http';
 import { test } from 'node:test';
@@ -80,3 +81,9 @@ for (const phase of ['handshake', 'close frame'])
     const transport = openSocket(url, { opened: () => transport.close(), closed: assert.fail }, nodeSocketClass(url));
     await hasEnded;
   });
+
+test('a rejected protocol leaves no diagnostics subscription', { skip: !http.WebSocket }, () => {
+  const url = 'ws://127.0.0.1:1'; // the constructor throws before it connects
+  assert.throws(() => new (nodeSocketClass(url))(url, ['not a token']));
+  assert.equal(hasSubscribers('undici:request:create'), false);
+});

@@ -56,7 +56,12 @@ class BuiltInWebSocket {
 
   /** @param {string} url @param {string[]} protocols */
   constructor(url, protocols) {
-    this.#use(new (builtIn())(url, { protocols, headers: { 'X-Request-Id': this.#id } }));
+    try {
+      this.#use(new (builtIn())(url, { protocols, headers: { 'X-Request-Id': this.#id } }));
+    } catch (error) {
+      unwatch(this.#id); // the URL or a protocol is invalid
+      throw error;
+    }
     // Node 22 emits no `close` event after a failed handshake.
     this.#socket.onerror = (/** @type {{message?: string}} */ { message = '' }) => {
       const isHandshake = handshakes.has(this.#id);
