@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { test } from 'node:test';
 import { searchEmoji, withTone } from '../../web/app/text/emoji_search.js';
 import { createParser } from '../../web/app/text/markdown.js';
-import { begunMention, mentionedUsers } from '../../web/app/text/mention_syntax.js';
+import { begunMention, EVERYBODY, mentionedUsers } from '../../web/app/text/mention_syntax.js';
 import { OnDemand } from '../../web/app/text/on_demand.js';
 import { trimBlankLines } from '../../web/app/text/parser.js';
 import { findReactors } from '../../web/app/text/reactors.js';
@@ -134,6 +134,13 @@ test('mentions count after punctuation and in text without spaces', () => {
     undefined,
     undefined,
   ]);
+});
+
+test('@all mentions everyone even if a member has that name or ID', () => {
+  const members = Object.entries({ eve: 'All', all: 'Al' }).map(([user, name]) => ({ user, name }));
+  assert.deepEqual([...mentionedUsers('@all', [...members, EVERYBODY])], [EVERYBODY.user]);
+  assert.deepEqual([...mentionedUsers('@all', members)], ['eve']);
+  assert.ok(!mentionedUsers('@Al', [...members, EVERYBODY]).has(EVERYBODY.user));
 });
 
 test('emoji are found by name, description and keyword', () => {

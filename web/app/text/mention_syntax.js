@@ -2,7 +2,8 @@
 
 /** @typedef {{user: string, name: string}} Name */
 
-export const EVERYBODY = 'all';
+/** The mention of all members. Its `user` is empty, because "all" is a valid user ID. */
+export const EVERYBODY = { user: '', name: 'all' };
 
 // An @ after one of these characters is part of an email address. No pattern here uses lookbehind, which needs
 // Safari 16.4.
@@ -15,11 +16,13 @@ const CODE_OR_URL = /```[\s\S]*?```|`[^`\n]+`|(?:https?:\/\/|\bwww\.)[!-~]+/gi;
 
 /**
  * Returns the mentions in a text, in order. The longest name wins, so that "@Ann Lee" does not mention Ann.
+ * EVERYBODY wins over a member with the same name.
  * @param {string} text
  * @param {Name[]} names
  */
 export function findMentions(text, names) {
-  const longestFirst = text.includes('@') ? [...names].sort((a, b) => b.name.length - a.name.length) : [];
+  const rank = (/** @type {Name} */ one) => 2 * one.name.length + Number(one === EVERYBODY);
+  const longestFirst = text.includes('@') ? [...names].sort((a, b) => rank(b) - rank(a)) : [];
   const found = [];
   for (let start = text.indexOf('@'), end = 0; start >= 0; start = text.indexOf('@', Math.max(start + 1, end))) {
     if (start > end && ADDRESS_END.test(text[start - 1])) continue;

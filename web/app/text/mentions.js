@@ -26,9 +26,9 @@ export const namesOf = (user) => [...new Set([model.names.publicOf(user), user])
 export function mentionsIn(chat, text) {
   if (!text.includes('@')) return {};
   const names = others(chat).flatMap(namesOf);
-  if (isAdminOrOwner(chat)) names.push({ user: EVERYBODY, name: EVERYBODY });
+  if (isAdminOrOwner(chat)) names.push(EVERYBODY);
   const found = mentionedUsers(text, names);
-  const mentionAll = found.delete(EVERYBODY);
+  const mentionAll = found.delete(EVERYBODY.user);
   return { mentions: [...found], mentionAll };
 }
 
@@ -58,6 +58,8 @@ const fold = (text) => text.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase(
  * @returns {import('./suggestions.js').Suggestion[]}
  */
 export function suggestMembers(chat, typed, limit) {
+  const meansAll = (/** @type {string} */ name) => isAdminOrOwner(chat) && name.toLowerCase() === EVERYBODY.name;
+  if (meansAll(typed)) return []; // Enter must send the message, not replace @all with a member's name
   const members = others(chat).map((user) => ({ user, name: model.names.publicOf(user) }));
   const start = ` ${fold(typed)}`;
   const found = members
@@ -65,7 +67,7 @@ export function suggestMembers(chat, typed, limit) {
     .slice(0, limit)
     .map(({ user, name }) => {
       const isShared = members.some((other) => other.user !== user && other.name === name);
-      const label = isShared ? user : name;
+      const label = isShared || meansAll(name) ? user : name;
       return { label, text: `@${label} `, picture: avatar({ id: user, name }) };
     });
   // A complete name needs no suggestion, and Enter must send the message.

@@ -32,10 +32,10 @@ function withMentions(text, names) {
   const parts = [];
   let done = 0;
   for (const { user, start, end } of findMentions(text, names)) {
-    const isMe = user === model.me || user === EVERYBODY;
+    const isMe = user === model.me || user === EVERYBODY.user;
     parts.push(
       text.slice(done, start),
-      html`<bdi class="mention ${isMe ? 'me' : ''}" title=${user === EVERYBODY ? nothing : user}>${text.slice(start, end)}</bdi>`,
+      html`<bdi class="mention ${isMe ? 'me' : ''}" title=${user === EVERYBODY.user ? nothing : user}>${text.slice(start, end)}</bdi>`,
     );
     done = end;
   }
@@ -59,7 +59,7 @@ function draw(node, names) {
  */
 export function richText(text, { mentions = [], mentionAll } = {}) {
   const names = mentions.flatMap(namesOf);
-  if (mentionAll) names.push({ user: EVERYBODY, name: EVERYBODY });
+  if (mentionAll) names.push(EVERYBODY);
   return parse(text).map((node) => draw(node, names));
 }
 
