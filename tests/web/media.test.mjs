@@ -218,6 +218,15 @@ test('a thread shows its reply count, and opens in a panel with its own composer
   });
   await ann.locator('#thread-chosen li').waitFor();
   await check(ann, 'thread');
+  // A canceled upload returns to the thread's composer, with its text and its reply.
+  await ann.route('**/v1/media/**', (route) => route.abort());
+  await ann.keyboard.type('Menu');
+  await ann.keyboard.press('Enter');
+  await ann.click('#panel .upload .cancel');
+  await ann.locator('#thread-chosen li').waitFor();
+  assert.deepEqual([await ann.inputValue('#thread-text'), await ann.inputValue('#text')], ['Menu', '']);
+  assert.equal(await ann.locator('#chosen li').count(), 0);
+  await ann.unroute('**/v1/media/**');
   await ann.keyboard.press('Enter');
   await bob
     .locator('#panel .bubble', { hasText: 'Menu of the day.pdf' })

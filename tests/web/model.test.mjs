@@ -1,6 +1,7 @@
 // Unit tests of the UI state, without a browser: timeline, drafts, names, unread counts and date formatting.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { keepPreview, localPreviews, PREVIEWS_MAX } from '../../web/app/media/previews.js';
 import { Drafts } from '../../web/app/drafts.js';
 import { linesOf } from '../../web/app/lines.js';
 import { Model } from '../../web/app/model.js';
@@ -288,6 +289,12 @@ test('people are found by any word of their name, ignoring case and accents', ()
   assert.deepEqual(findUsers(names, 'Dan Smith'), ['dan']);
   assert.deepEqual([findUsers(names, 'احمد'), findUsers(names, '太郎')], [['ahmad'], ['taro']]);
   for (const text of ['mith', 'Dan Miller', '?']) assert.deepEqual(findUsers(names, text), [], text);
+});
+
+test('only the previews of the newest sent photos are kept', () => {
+  for (let i = 0; i <= PREVIEWS_MAX; i++) keepPreview(`ref${i}`, 'data:');
+  assert.equal(localPreviews.size, PREVIEWS_MAX);
+  assert.deepEqual([localPreviews.has('ref0'), localPreviews.has(`ref${PREVIEWS_MAX}`)], [false, true]);
 });
 
 test('invisible and bidi control characters are stripped from names', () => {

@@ -185,7 +185,7 @@ export function openMessageMenu(at, seq, how = {}) {
     { at, ...how },
     [
       canReply(chat) && { label: t.reply, icon: 'reply', run: () => reply(chat, message) },
-      { label: t.copyText, icon: 'copy', run: () => copy(message.body) },
+      Boolean(message.body) && { label: t.copyText, icon: 'copy', run: () => copy(message.body) },
       { label: t.copyAddress, icon: 'link', run: () => copyLink(chat.id, seq) },
       isMine &&
         !message.forwarded &&

@@ -3,7 +3,7 @@ import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
 import { attachments, attachmentDeps } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
-import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from './media/files.js';
+import { cancelUpload, discardUpload, restoreFiles, threadKey, uploadOf, uploading } from './media/files.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { linesOf } from './lines.js';
@@ -12,7 +12,8 @@ import { hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue } from './text.js';
 import { reactionChips } from './text/reactions.js';
 import { richText } from './text/rich_text.js';
-import { threadLink } from './threads/thread.js';
+import { openRootOf, threadLink } from './threads/thread.js';
+import { restoreToThread } from './threads/thread_composer.js';
 import { t } from './texts.js';
 import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize, textOf } from './format.js';
 
@@ -31,6 +32,7 @@ const LONG = 3000; // longer messages are collapsed to this many characters
 
 /** @type {Set<string>} IDs of long messages that the user has expanded. */
 const whole = new Set();
+const idOf = (/** @type {Message} */ { chat, seq }) => `${chat} ${seq}`;
 /** @param {string} id */
 function showWhole(id) {
   whole.add(id);
@@ -154,7 +156,7 @@ function stored(chat, message, isNext, root) {
       classes,
       seq,
       sender: from || undefined,
-      text: body(String(seq), textOf(message), { time: link ? '' : withMark }),
+      text: body(idOf(message), textOf(message), { time: link ? '' : withMark }),
       link,
       time,
       mark,
@@ -167,7 +169,7 @@ function stored(chat, message, isNext, root) {
     sender: from || undefined,
     forwarded: forwarded && html`<div class="forwarded">${t.forwardedFrom(call(forwarded.sender ?? ''))}</div>`,
     quote: quote && quote.seq !== root ? quoted(quote) : undefined,
-    text: body(String(seq), message.body ?? '', {
+    text: body(idOf(message), message.body ?? '', {
       author: isAction ? `${names.publicOf(sender)} ` : '',
       time: isTextLast ? withMark : '',
       message,
@@ -180,16 +182,20 @@ function stored(chat, message, isNext, root) {
 }
 
 /**
- * Returns a failed or still uploading message to the composer, with its reply and attachments.
+ * Returns a failed or still uploading message to the composer, with its reply and attachments. A reply in the open
+ * thread returns to the thread's composer.
  * @param {Pending} item
  */
 function editAndResend(item) {
   const { chat } = model;
   if (!chat) return;
   const upload = uploadOf(item);
-  if (upload) cancelUpload(upload);
-  else restoreFiles(item);
-  restoreToComposer(chat, item.fields);
+  const root = openRootOf(item);
+  const key = root ? threadKey(chat.id, root) : chat.id;
+  if (upload) cancelUpload(upload, key);
+  else restoreFiles(item, key);
+  if (root) restoreToThread(chat.id, root, item.fields);
+  else restoreToComposer(chat, item.fields);
   if (!upload) model.unsent.discard(item.id).catch(showError);
 }
 /**
@@ -291,7 +297,7 @@ function rowDeps(chat, line) {
         line.isNext,
         names.version,
         line.message.sender === me && markOf(chat, line.message.seq),
-        whole.has(String(line.message.seq)),
+        whole.has(idOf(line.message)),
         line.message.quote && quotedText(line.message.quote),
         attachmentDeps(line.message.attachments),
       ];

@@ -3,7 +3,7 @@
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
 import { model } from '../model.js';
-import { localPreviews } from './files.js';
+import { localPreviews } from './previews.js';
 import { sanitizeName } from '../names.js';
 import { showError, showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';

@@ -5,6 +5,7 @@ import { html, live, nothing } from '../lit.js';
 import { model } from '../model.js';
 import { sanitizeName } from '../names.js';
 import { prepareImage, privateCopy } from './pictures.js';
+import { keepPreview, localPreviews } from './previews.js';
 import { hasStorage } from '../storage.js';
 import { $, showToast } from '../text.js';
 import { t } from '../texts.js';
@@ -31,9 +32,6 @@ let uploads = [];
 let limits = { fileBytes: 0, fileTypes: '' };
 /** @type {Promise<void> | null} */
 let reading = null;
-
-/** @type {Map<string, string>} Ref -> data URL of the preview, for files sent from this tab. */
-export const localPreviews = new Map();
 
 /** Returns true if the server has file uploads enabled. */
 export function uploadsEnabled() {
@@ -315,7 +313,7 @@ async function run(upload) {
           onProgress,
         }));
       attachments.push({ ...stored, ...(width && { width, height }) });
-      if (address) localPreviews.set(stored.ref, address);
+      if (address) keepPreview(stored.ref, address);
       before += size;
       if (!(knownSmall || (small && isAllowedType(small.type))) || room-- <= 0) continue;
       attachments.push(
@@ -343,17 +341,19 @@ function drop(upload) {
 /**
  * Cancels an upload and returns its files to the composer.
  * @param {Upload} upload
+ * @param {string} key The composer.
  */
-export function cancelUpload(upload) {
+export function cancelUpload(upload, key) {
   upload.control.abort();
   drop(upload);
-  chooseAgain(upload.item, upload.files);
+  chooseAgain(key, upload.files);
 }
 /**
  * Returns the already uploaded files of a failed message to the composer.
  * @param {Pending} item
+ * @param {string} key The composer.
  */
-export function restoreFiles(item) {
+export function restoreFiles(item, key) {
   /** @type {Chosen[]} */
   const files = [];
   for (const one of /** @type {Attachment[]} */ (item.fields.attachments ?? [])) {
@@ -370,14 +370,13 @@ export function restoreFiles(item) {
         stored: [one],
       });
   }
-  chooseAgain(item, files);
+  chooseAgain(key, files);
 }
 /**
- * @param {Pending} item
+ * @param {string} key
  * @param {Chosen[]} files
  */
-const chooseAgain = ({ fields }, files) =>
-  chosen.set(fields.chat, [...files, ...filesFor(fields.chat)].slice(0, FILES_MAX));
+const chooseAgain = (key, files) => chosen.set(key, [...files, ...filesFor(key)].slice(0, FILES_MAX));
 /** @param {Upload} upload */
 export function discardUpload(upload) {
   upload.control.abort();

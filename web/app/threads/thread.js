@@ -24,6 +24,13 @@ let isFollowed = true; // the list is scrolled to the end
 /** Returns the seq of the open thread's first message, or 0. */
 export const openRoot = () => Number(/^thread-(\d+)$/.exec(model.panel)?.[1] ?? 0);
 
+/**
+ * Returns the seq of the open thread's first message if the unsent message replies in that thread, and 0 otherwise.
+ * @param {import('../../client/index.js').Pending} item
+ */
+export const openRootOf = ({ fields: { replyTo } }) =>
+  replyTo === shown.root || model.thread.find(replyTo) ? shown.root : 0;
+
 /** @param {Pick<Message, 'seq' | 'thread'>} message Any message of the thread. */
 export function openThread({ seq, thread }) {
   openPanel(`thread-${thread || seq}`);
@@ -117,9 +124,7 @@ export function threadPanel(chat) {
   const { thread, me } = model;
   const { lines: messages, atStart, atEnd, isLoading } = thread;
   const { root } = shown;
-  const pending = [...model.pending, ...uploading()].filter(
-    ({ fields: { replyTo } }) => replyTo === root || thread.find(replyTo),
-  );
+  const pending = [...model.pending, ...uploading()].filter(openRootOf);
   const first = messages[0]?.seq === root ? messages[0] : undefined;
   const head = first ? 2 : 0; // the rows above the divider: a date and the first message
   const lines = linesOf({ messages, atStart, atEnd, pending, seen: Infinity, me, readBy: 0 }).map((line, i) =>

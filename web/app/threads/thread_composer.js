@@ -51,6 +51,20 @@ export function replyInThread({ chat, seq, thread }) {
   $('thread-text')?.focus();
 }
 
+/**
+ * Puts the text of an unsent reply back into the thread's composer.
+ * @param {string} chat
+ * @param {number} root
+ * @param {Partial<import('../../client/index.js').NewMessage>} fields
+ */
+export function restoreToThread(chat, root, { body, replyTo = 0 }) {
+  const key = threadKey(chat, root);
+  const draft = draftOf(key);
+  const text = [body, draft.text].filter(Boolean).join('\n');
+  write(key, { text, replyTo: draft.replyTo || (replyTo === root ? 0 : replyTo) });
+  $('thread-text')?.focus();
+}
+
 /** Fits the textarea to its text, up to the maximum height in style.css. */
 export function resizeThreadComposer() {
   const box = $('thread-text');
