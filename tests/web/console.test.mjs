@@ -1,7 +1,7 @@
 // Tests the page of `parley console`. Screenshots are saved to build/screens/ for manual review.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { increases, parseMetrics, quantile, scaleTop, sum, verdictOf } from '../../web/console/figures.js';
+import { increases, parseMetrics, quantile, scaleTop, sum, sumByNode, verdictOf } from '../../web/console/figures.js';
 import { run } from '../lib/cluster.mjs';
 import { findings } from './axe.mjs';
 import { base, browser, data, hang, parley, token, until } from './lib.mjs';
@@ -64,6 +64,11 @@ test('chart figures have round scales, survive a restart, and do not show missin
     [0.5, 0.9, 0.99].map((part) => quantile(buckets, part)),
     [1, 10, Infinity],
   );
+});
+
+test('the samples of a metric are summed for each node', () => {
+  const samples = parseMetrics('n{node="a",peer="x"} 1\nn{node="b"} 0\nn{node="a",peer="y"} 2\n').get('n');
+  assert.deepEqual(Object.fromEntries(sumByNode(samples)), { a: 3, b: 0 });
 });
 
 test('the console shows a verdict, chart scales, versions and disk use', async () => {

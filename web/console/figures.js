@@ -46,6 +46,17 @@ export function parseMetrics(text) {
  */
 export const sum = (samples = []) => (samples.length > 0 ? samples.reduce((all, { value }) => all + value, 0) : NaN);
 
+/**
+ * Returns the sum of each node's samples, by node name. A node without samples has no entry.
+ * @param {Sample[]} [samples]
+ */
+export function sumByNode(samples = []) {
+  /** @type {Map<string, number>} */
+  const sums = new Map();
+  for (const { labels, value } of samples) sums.set(labels.node, (sums.get(labels.node) ?? 0) + value);
+  return sums;
+}
+
 /** @param {Sample[]} [samples] */
 export const max = (samples = []) => (samples.length > 0 ? Math.max(...samples.map(({ value }) => value)) : NaN);
 

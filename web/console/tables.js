@@ -1,6 +1,6 @@
 // The lists of nodes, shards, sessions and reported messages.
 import { $, element, update } from './dom.js';
-import { buildOf, sum } from './figures.js';
+import { buildOf, sumByNode } from './figures.js';
 import { formatBytes, formatDuration, formatNumber, formatTime, t } from './texts.js';
 
 /**
@@ -74,10 +74,11 @@ function loadOf(role, metric) {
  * @param {import('./figures.js').Metrics} metrics
  */
 export function showNodes({ nodes }, metrics) {
+  const sums = new Map([...metrics].map(([name, samples]) => [name, sumByNode(samples)]));
   const rows = nodes.map((node) => {
     if (!node.up) return [node.name, bad(t.down), node.role];
     /** @type {NodeMetric} */
-    const metric = (name) => sum(metrics.get(name)?.filter(({ labels }) => labels.node === node.name));
+    const metric = (name) => sums.get(name)?.get(node.name) ?? NaN;
     return [
       node.name,
       t.up,
