@@ -143,10 +143,16 @@ for (const engine of ['Firefox', 'WebKit']) {
     ];
     assert.deepEqual(await page.evaluate(bodies), all);
 
+    const cat = real.client('cat');
+    t.after(() => cat.close());
+    await cat.connect();
+    await cat.request('profile', { name: 'cat' });
     await page.click('#new-menu');
     await page.click('#popup .menu button:nth-of-type(2)');
     await page.type('#pick-who', 'bob\n');
-    await page.see('#popup .chips li');
+    await page.see('#popup .chips', 'bob');
+    await page.type('#pick-who', 'cat\n');
+    await page.see('#popup .chips', 'cat');
     await page.type('#pick-name', 'Friends\n');
     await page.see('#chat-title', 'Friends');
     await page.type('#text', 'all here?\n');

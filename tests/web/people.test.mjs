@@ -161,9 +161,9 @@ test('a thread lists a message with its replies', async () => {
   await choose(dee.page, 'who comes?', 'View thread');
   await until(
     'both messages are listed',
-    async () => (await dee.page.locator('#popup li').allTextContents()).join() === 'You: who comes?,You: I do',
+    async () =>
+      (await dee.page.locator('#thread-messages .bubble .body').allTextContents()).join() === 'who comes?,I do',
   );
-  await dee.page.keyboard.press('Escape');
   await done(dee);
 });
 
