@@ -2,9 +2,16 @@
 // while. Faults can overlap, but a node has at most one process or disk fault at a time. The random seed determines the
 // kind, target and duration of each fault.
 import { spawn, spawnSync } from 'node:child_process';
-import { now, sleep, within } from './cluster.mjs';
+import { readFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { now, sleep, until, within } from './cluster.mjs';
 
 const DISK_WAIT_MS = 20000; // time for a store to reach the failing sync
+
+function handlesSigterm(pid) {
+  const [, caught] = /^SigCgt:\s*(\w+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  return ((BigInt(`0x${caught}`) >> BigInt(constants.signals.SIGTERM - 1)) & 1n) === 1n;
+}
 
 // Returns true if strace works on this host. Disk faults need it.
 export function canTrace() {
@@ -185,6 +192,9 @@ export class Faults {
   restart() {
     return this.hold([this.one()], async ([name]) => {
       this.say(`restart ${name}`);
+      // An earlier fault may have just started the node. SIGTERM would then end it while it is still being loaded.
+      const { child } = this.cluster.nodes[name];
+      await until(`${name} handles SIGTERM`, () => handlesSigterm(child.pid), 30000);
       const { code, signal, ms } = await this.cluster.term(name);
       if (code !== 0) this.bad.push(`${name} exited with ${code ?? signal} ${ms} ms after SIGTERM`);
       await sleep(this.random() < 0.5 ? 0 : this.ms(0, 3000));
