@@ -126,7 +126,7 @@ static mesh_err start(fuzzed *f, bool joins)
     conf.n_group = joins ? 0 : 3;
     conf.send = on_send;
     f->applied = 0;
-    mesh_err err = store_kv_open("fuzz", NULL, &f->kv, why, sizeof why);
+    mesh_err err = store_kv_open("fuzz", &(store_kv_options){ 0 }, &f->kv, why, sizeof why);
     return err != MESH_OK ? err
                           : store_consensus_open(&conf, f->kv, 0, f->now, on_committed, f, &f->cons, why, sizeof why);
 }

@@ -14,7 +14,7 @@ static store_kv *open_ok(const char *path)
 {
     store_kv *kv = NULL;
     char why[128] = "";
-    assert_int_equal(store_kv_open(path, NULL, &kv, why, sizeof why), MESH_OK);
+    assert_int_equal(store_kv_open(path, &(store_kv_options){ 0 }, &kv, why, sizeof why), MESH_OK);
     return kv;
 }
 
@@ -117,11 +117,11 @@ TEST(disk_failure_fails_the_handle_permanently)
     assert_int_equal(store_kv_error(kv), MESH_OK);
     char why[64];
     store_kv *second = NULL;
-    assert_int_equal(store_kv_open("disk", NULL, &second, why, sizeof why), MESH_IO);
-    assert_int_equal(store_kv_open("nothing", NULL, &second, why, sizeof why), MESH_IO);
+    assert_int_equal(store_kv_open("disk", &(store_kv_options){ 0 }, &second, why, sizeof why), MESH_IO);
+    assert_int_equal(store_kv_open("nothing", &(store_kv_options){ 0 }, &second, why, sizeof why), MESH_IO);
     store_kv_close(&kv);
     sim_disk_refuse(disk, MESH_CORRUPT);
-    assert_int_equal(store_kv_open("disk", NULL, &second, why, sizeof why), MESH_CORRUPT);
+    assert_int_equal(store_kv_open("disk", &(store_kv_options){ 0 }, &second, why, sizeof why), MESH_CORRUPT);
     store_kv_batch_destroy(&batch);
     sim_disk_destroy(&disk);
 }

@@ -212,7 +212,7 @@ TEST(unknown_entry_type_stops_the_state_machine)
     store_kv *kv;
     store_fsm *fsm;
     assert_int_equal(mesh_conf_set(conf, "cluster.hash_key", "00112233445566778899aabbccddeeff"), MESH_OK);
-    assert_int_equal(store_kv_open("/operate", NULL, &kv, why, sizeof why), MESH_OK);
+    assert_int_equal(store_kv_open("/operate", &(store_kv_options){ 0 }, &kv, why, sizeof why), MESH_OK);
     assert_int_equal(store_fsm_new(conf, 0, kv, stats, &fsm, why, sizeof why), MESH_OK);
     mesh_buf entry = { 0 }, frame = { 0 };
     Mesh__Msg later = MESH__MSG__INIT; /* a message of an unknown type decodes as one without a body */

@@ -44,7 +44,7 @@ static mesh_err owner_open_as(owner *o, const char *cluster, uint64_t raft_id, c
 {
     if (o->kv == NULL) {
         char ignored[64];
-        assert_int_equal(store_kv_open("disk", NULL, &o->kv, ignored, sizeof ignored), MESH_OK);
+        assert_int_equal(store_kv_open("disk", &(store_kv_options){ 0 }, &o->kv, ignored, sizeof ignored), MESH_OK);
     }
     o->batch = store_kv_batch_new();
     mesh_buf value = { 0 };
@@ -388,7 +388,7 @@ TEST(nothing_commits_after_a_disk_error)
     sim_disk_destroy(&disk);
     disk = sim_disk_new("disk", 10);
     char why[256] = "";
-    assert_int_equal(store_kv_open("disk", NULL, &o.kv, why, sizeof why), MESH_OK);
+    assert_int_equal(store_kv_open("disk", &(store_kv_options){ 0 }, &o.kv, why, sizeof why), MESH_OK);
     sim_disk_fail(disk, MESH_NO_SPACE);
     assert_int_equal(owner_open_as(&o, "c1", 77, why), MESH_NO_SPACE);
     owner_close(&o);

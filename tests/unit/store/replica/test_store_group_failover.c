@@ -270,7 +270,7 @@ TEST(election_succeeds_if_the_shorter_log_has_a_higher_term)
     char why[256] = "";
     consensus_hard hard;
     char *cluster = NULL;
-    assert_int_equal(store_kv_open(less->path, NULL, &less->kv, why, sizeof why), MESH_OK);
+    assert_int_equal(store_kv_open(less->path, &(store_kv_options){ 0 }, &less->kv, why, sizeof why), MESH_OK);
     assert_int_equal(consensus_hard_get(less->kv, &hard, &cluster, why, sizeof why), MESH_OK);
     hard.term += 15;
     hard.voted_for = less->id;

@@ -210,7 +210,7 @@ TEST(core_counts_invalid_holds)
     store_kv *kv = NULL;
     store_core *core = NULL;
     store_core_conf conf = { .conf = w->conf, .self = S1, .seed = 1 };
-    assert_int_equal(store_kv_open("hold", NULL, &kv, why, sizeof why), MESH_OK);
+    assert_int_equal(store_kv_open("hold", &(store_kv_options){ 0 }, &kv, why, sizeof why), MESH_OK);
     assert_int_equal(store_core_new(&conf, kv, w->now, &core, why, sizeof why), MESH_OK);
     static const struct {
         mesh_peer from;
@@ -248,7 +248,7 @@ TEST(counters_outlive_a_core)
         store_kv *kv = NULL;
         store_core *core = NULL;
         store_core_conf conf = { .conf = w->conf, .self = S1, .seed = 1, .stats = stats };
-        assert_int_equal(store_kv_open("hold", NULL, &kv, why, sizeof why), MESH_OK);
+        assert_int_equal(store_kv_open("hold", &(store_kv_options){ 0 }, &kv, why, sizeof why), MESH_OK);
         assert_int_equal(store_core_new(&conf, kv, w->now, &core, why, sizeof why), MESH_OK);
         assert_int_equal(mesh_stats_get(store_core_stats(core), STORE_M_COPIES), i);
         assert_int_equal(mesh_stats_get(store_core_stats(core), STORE_M_VOTES), 0);
