@@ -168,14 +168,17 @@ check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
 
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, and an hour of random tests and fuzzing.
-# TSan skips the tests that run libzmq or LevelDB threads, because it cannot see the locks in those libraries.
+# TSan skips the tests that run libzmq or LevelDB threads, because it cannot see the locks in those libraries. It also
+# skips test_mesh_lws, because it cannot see libuv close a file descriptor that another thread then reuses.
+TSAN_SKIP := test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_rejected test_mesh_hint_socket \
+             test_mesh_lws test_store_kv test_store_kv_view test_store_kv_unreadable test_store_expire_space
 check-long: check-build
 	$(MAKE) -s -j2 CC=clang MODE=release B=build/clang build/clang/parley libparley
 	scripts/lint.sh clang-analyzer
 	$(MAKE) -s -j2 build-fuzz
 	$(MAKE) -s -j2 MODE=tsan build-unit
 	$(MAKE) -s -j2 MODE=release build-unit
-	UNIT_SKIP="test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_rejected test_store_kv test_store_kv_view test_store_kv_unreadable" $(RUN) build/tsan unit
+	UNIT_SKIP="$(TSAN_SKIP)" $(RUN) build/tsan unit
 	$(RUN) build/release valgrind
 	LINT_TEST_FULL=1 RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint scripts unit simulation random corpus nodes live-long client-long fuzz
 

@@ -41,7 +41,7 @@ static bool fail_at(const char *path)
 static bool run_tool(const installation *in, const char **words)
 {
     char root[MESH_FILE_PATH];
-    size_t n = 0;
+    size_t n = 1; /* words[0] is the tool's name */
     while (words[n] != NULL) {
         n++;
     }

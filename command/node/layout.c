@@ -119,7 +119,7 @@ bool cmd_layout_check(const cmd_layout *layout, unsigned shards, unsigned replic
             replicas, ZONES_FOR_REPLICATION, layout->n_zones);
         return false;
     }
-    for (unsigned store = 0; store < shards * replicas; store++) {
+    for (unsigned store = 0; replicas > 1 && store < shards * replicas; store++) {
         const cmd_layout_host *host = cmd_layout_place(layout, "store", store);
         for (unsigned other = store - store % replicas; other < store; other++) {
             if (cmd_layout_place(layout, "store", other) == host) {

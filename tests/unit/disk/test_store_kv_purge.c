@@ -183,7 +183,8 @@ TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
     fill(kv, 'X', 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
     store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
     store_kv_close(&kv);
-    shell("test $(ls %s/*.ldb | wc -l) = 2", path);
+    /* The number of small tables depends on the timing of LevelDB's automatic compactions. */
+    shell("test $(find %s -name '*.ldb' -size +32M -size -35M | wc -l) = 1", path);
 }
 
 /* Data that is deleted during a compaction is left for the next purge. */
