@@ -65,20 +65,23 @@ TEST(control_messages_are_sent_first_in_their_own_frame)
     mesh_out_destroy(&out);
 }
 
-/* The receiver has half a second of work queued when a lease, which is a control message, arrives. */
+/* The receiver has frames queued when a lease, which is a control message, arrives. Until then it handles one frame per
+ * turn, so its queue outlasts WAIT_MS, and the result does not depend on how soon the lease arrives. */
 TEST(busy_receiver_handles_control_messages_first)
 {
     static node edge, router;
     pair(&edge, &router);
-    router.spend_ms = 2;
+    router.spend_ms = LINK_TURN_MS + 1;
     for (uint64_t i = 0; i < 250; i++) {
         put_deliver(edge.out, ROUTER1, i);
         mesh_link_send(edge.link, edge.out, now_of(&edge));
     }
     TURN_UNTIL(&edge, &router, stat_of(router.link, "parley_link_backlog_bytes{") > 0);
     put_lease(edge.out, ROUTER1);
+    TURN_UNTIL(&edge, &router, router.lease_at > 0);
+    assert_in_range(router.lease_at, 1, 249);
+    router.spend_ms = 0;
     TURN_UNTIL(&edge, &router, router.got == 251);
-    assert_in_range(router.lease_at, 1, 125);
     assert_false(router.out_of_order);
     assert_int_equal(stat_of(router.link, "parley_link_backlog_bytes{"), 0);
     stop(&edge);
@@ -167,11 +170,12 @@ TEST(nothing_overtakes_a_mixed_frame)
     send_frame(edge, "l");
     TURN_UNTIL(&router, &router, router.got == 6);
     assert_in_range(router.lease_at, 4, 5);
-    send_frame(edge, "ddd");
-    send_frame(edge, "ddd");
+    for (int i = 0; i < 250; i++) {
+        send_frame(edge, "d");
+    }
     send_frame(edge, "l");
-    TURN_UNTIL(&router, &router, router.got == 13);
-    assert_in_range(router.lease_at, 6, 11); /* priority applies again after the mixed frame */
+    TURN_UNTIL(&router, &router, router.lease_at > 5);
+    assert_in_range(router.lease_at, 6, 255); /* priority applies again after the mixed frame */
     raw_close(edge);
     stop(&router);
 }
