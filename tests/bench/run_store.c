@@ -8,6 +8,7 @@
 #include "mesh/id.h"
 #include "mesh/link/link.h"
 #include "mesh/rand.h"
+#include "mesh/version.h"
 #include "tests/bench/bench.h"
 
 #define PAIRS_MAX 2000
@@ -49,6 +50,7 @@ static void put_lease(alone *a, mesh_time now)
     Mesh__Lease lease = MESH__LEASE__INIT;
     lease.router = name;
     lease.boot = a->boot;
+    lease.level = STORE_GROUP_LEVEL; /* otherwise the store would write rows in the format of earlier releases */
     MESH_MSG(msg, LEASE, lease, &lease);
     msg.corr = LEASE_CORR;
     msg.epoch = a->epoch;
