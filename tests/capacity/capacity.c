@@ -101,7 +101,8 @@ static void settle(world *w)
     expect(w, is_settled(w), "all clients are connected and all requests have a response");
 }
 
-/* Returns the time from the request to its delivery. The client must receive it once, and after no later message. */
+/* Returns the time from the request to its delivery. The client must receive the message exactly once, and before any
+ * later message. */
 static mesh_ms delivery_ms(world *w, const sim_op *op, const sim_client *to)
 {
     const Client__Sent *sent = sim_sent(op);
@@ -212,7 +213,8 @@ static void check_traffic(world *w, const char *title)
            title, reconnected, MESSAGES, delayed, (long long)slowest);
 }
 
-/* Kills every third node of each role, in the zone of shard 0's leader, which also maintains the ring. */
+/* Kills every third node of each role: the nodes in the zone of shard 0's leader. That leader also maintains the
+ * ring. */
 static void kill_zone(world *w, char *title, size_t size)
 {
     const unsigned zone = ((unsigned)strtoul(sim_leader(w->s, 0) + strlen("store"), NULL, 10) - 1) % ZONES;

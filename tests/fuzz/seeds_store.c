@@ -80,7 +80,7 @@ void seeds_replicas(mesh_buf *out)
     seeds_put_buf(out);
 }
 
-/* The fuzzed store joins a group. A peer reports first that the store has no vote, and then that the store's data is
+/* The fuzzed store joins a group. A peer reports first that the store is not a voter, and then that the store's data is
  * unfit for use. */
 void seeds_followers(mesh_buf *out)
 {

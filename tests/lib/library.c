@@ -276,7 +276,7 @@ static int ask(char **words)
 {
     const parley_event *e;
     parley *p = open_as(words, "ask");
-    /* Wait for the initial resync first, because a reply that is stored before it would not be delivered. */
+    /* Wait for the initial resync first, because a reply that is stored before the resync would not be delivered. */
     while ((e = parley_next(p, 20000)) && e->type != PARLEY_RESYNC) {
     }
     assert(e);

@@ -12,7 +12,8 @@
 #define GROUPS 3
 #define TEXT_MAX 3000
 #define START_MS 5000
-#define RECENT 12 /* most changes affect one of this many latest entries, so that changes to a message overlap */
+/* Most changes affect one of the latest RECENT entries, so that several changes hit the same message. */
+#define RECENT 12
 
 typedef struct workload {
     plan *p;
@@ -21,7 +22,8 @@ typedef struct workload {
     unsigned groups;
 } workload;
 
-/* Returns a unique text, valid until the next call. A third of the texts are long, which stores treat differently. */
+/* Returns a unique text, valid until the next call. A third of the texts are long, because stores handle long texts
+ * differently. */
 static char *new_text(plan *p)
 {
     static char text[TEXT_MAX + 1];
@@ -51,7 +53,7 @@ static bool is_deleted(const sim_client *c, size_t at)
     return message->deleted;
 }
 
-/* Returns a random message that the device has received, or NULL. It is rarely a deleted one. */
+/* Returns a random message that the device has received, or NULL. Deleted messages are chosen only rarely. */
 static const Client__Message *any_message(plan *p, const sim_client *c)
 {
     size_t among = plan_pick(p, 3) && c->n_got > RECENT ? RECENT : c->n_got;
@@ -160,8 +162,8 @@ static void act_on_message(const workload *w, sim_client *c, const Client__Messa
     }
 }
 
-/* A member leaves or is removed, or a user joins. A former member then sometimes forwards a message that was edited
- * since. */
+/* Makes a member leave, removes a member, or adds a user. After a member is gone, a message is sometimes edited, and
+ * the former member then tries to forward that message. */
 static void act_membership(const workload *w)
 {
     plan *p = w->p;
@@ -183,8 +185,9 @@ static void act_membership(const workload *w)
 
 /* ---- faults ---- */
 
-/* Stalls a node while an edit is in flight, changes the message again, and waits for the node to resume. The long
- * stalls outlast the failure detection, so that other nodes deliver both changes before the stale one continues. */
+/* Stalls a node while an edit is in flight, changes the message again, and waits for the node to resume. A long stall
+ * outlasts the failure detection. Other nodes then deliver both changes before the stalled node continues with the
+ * outdated edit. */
 static void stall_during_edit(plan *p, const Client__Message *message)
 {
     char node[32];

@@ -9,7 +9,7 @@
 #include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000
-#define PASS_MS 25000 /* two notification passes, which are 10 s apart, and the delivery */
+#define PASS_MS 25000 /* time for two rounds of channel notifications, which are 10 s apart, and for their delivery */
 
 /* Waits for the response. Returns NULL, after reporting a violation, if the request fails. */
 static const Client__Event *answer_of(sim_op *op)
@@ -35,7 +35,8 @@ static const char *text_of(const sim_op *op)
                                                                 : NULL;
 }
 
-/* Returns the text of the request that created the entry. A rejected request counts if it had an earlier attempt. */
+/* Returns the text of the request that created the entry. A rejected request can also match if it was a retry, because
+ * an earlier attempt may have been stored. */
 static const char *requested_text(const channel_model *m, const Client__Message *entry)
 {
     for (const sim_op *op = sim_ops(m->s); op; op = op->next_all) {
@@ -80,7 +81,8 @@ static void check_acked(const channel_model *m, const sim_op *op)
     }
 }
 
-/* A text must be in some row if a post still has it, and otherwise in none. */
+/* Checks where a text is stored. If a post still has the text, at least one row must contain it. Otherwise no row may
+ * contain it. */
 static void check_rows(const channel_model *m, const char *text)
 {
     char tag[CHANNEL_TAG];
@@ -139,7 +141,8 @@ static bool is_subscriber(const channel_model *m, size_t user)
     return m->channel && m->role[user] == CLIENT__ROLE__ROLE_MEMBER;
 }
 
-/* Returns true if the inbox has the entry `seq`, or a notice or an entry that shows that it exists. */
+/* Returns true if the inbox shows that the chat has reached `seq`. The evidence is either a chat entry or a channel
+ * notice (an inbox item that reports the channel's last seq). */
 static bool is_notified(const sim_client *c, uint64_t seq)
 {
     for (size_t i = 0; i < c->n_got; i++) {
@@ -163,13 +166,15 @@ static void check_unread(const channel_model *m, size_t user, uint64_t read_seq)
     }
 }
 
-/* Orders inbox entries by their place in the chat. A notice follows the entry that it names as the last one. */
+/* Returns a sort key that orders inbox items by their place in the chat. A channel notice sorts directly after the
+ * entry whose seq is the notice's last_seq. */
 static uint64_t place_of(const Client__Message *m)
 {
     return m->notice ? 2 * m->notice->last_seq + 1 : 2 * m->seq;
 }
 
-/* Returns true if the inbox leaves the user in the chat. Notices may overtake entries. */
+/* Returns true if the user is still in the chat according to the inbox. Channel notices may reach the inbox before
+ * earlier chat entries. */
 static bool inbox_says_present(const sim_client *c)
 {
     const Client__Message *last = NULL;
@@ -223,7 +228,7 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
     for (uint64_t seq = position + 1; seq <= m->log.head; seq++) {
         due += m->log.entries[seq].post && !m->log.entries[seq].deleted;
     }
-    /* A subscriber's state feed learns of deleted posts with the next read. */
+    /* A subscriber's state feed accounts for deleted posts only after the subscriber's next `read` request. */
     if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER && unread_on_device(m, c) > due) {
         answer_of(sim_read(c, m->chat, mesh_max(listed->read_seq, 1)));
         (void)SIM_WAIT(m->s, ANSWER_MS, unread_on_device(m, c) <= due);
@@ -257,7 +262,8 @@ static void check_user_shard(const channel_model *m, sim_client *c, const Client
         }
         sim_check_totals(m->s, c, sums);
     }
-    bool exact = true; /* only the user's shard knows which messages a member has sent, or has seen deleted */
+    /* Only the user's shard knows which messages a member has sent, and which deletions the member has received. */
+    bool exact = true;
     for (size_t i = 0; i < c->n_got; i++) {
         exact = exact && c->got[i].message->notice != NULL;
     }
@@ -311,7 +317,8 @@ static void check_next_post(const channel_model *m)
 
 void channel_check(channel_model *m)
 {
-    m->viewers[0].client->observe = NULL; /* the owner's copy must not profit from the history that follows */
+    /* Stop updating the owner's local log, so that the history requests below cannot fill its gaps. */
+    m->viewers[0].client->observe = NULL;
     sim_check_replicas_wait(m->s);
     sim_check_replicas(m->s);
     if (!build_log(m)) {
@@ -329,7 +336,8 @@ void channel_check(channel_model *m)
         check_absence(m, &m->absences[i]);
     }
     for (size_t user = 0; user < CHANNEL_USERS; user++) {
-        /* A new member of a group or of the staff receives an entry, which reveals any gap. */
+        /* A user who joins a group or a channel's staff receives an entry for that change. The entry reveals any gap in
+         * the device's local log. */
         if (m->role[user] != CLIENT__ROLE__ROLE_NONE && (m->viewers[user].focused || !is_subscriber(m, user))) {
             check_viewer(m, &m->viewers[user]);
         }

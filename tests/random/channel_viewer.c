@@ -54,7 +54,8 @@ static void on_posts(channel_viewer *v, const Client__Posts *posts)
     v->wanted = mesh_max(v->wanted, posts->last_seq);
 }
 
-/* A notice does not make the device fetch anything. A subscriber's copy therefore depends on live delivery alone. */
+/* Handles an inbox item. A channel notice only reports the channel's last seq, and does not make the device fetch
+ * posts. A subscriber's local log therefore depends on live delivery alone. */
 static void on_inbox(channel_viewer *v, Client__Message *m)
 {
     if (m->notice) {

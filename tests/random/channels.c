@@ -38,7 +38,8 @@ static void end_absence(channel_model *m, size_t user)
     }
 }
 
-/* Applies the change in flight to the model once it has a response. The model permits every change that it starts. */
+/* Once the pending membership change has a response, applies the change to the model. The workload starts only changes
+ * that the model permits. */
 static void finish_change(workload *w)
 {
     const sim_op *op = w->change.op;
@@ -107,7 +108,7 @@ static void start_change(workload *w)
 
 /* ---- posts ---- */
 
-/* Some texts are long enough that inboxes refer to a copy. */
+/* Some texts are long, so that inbox rows reference a shared copy of the text instead of containing it. */
 static const char *new_text(plan *p, char text[1024])
 {
     snprintf(text, 1024, "[post %u]%*s", ++p->texts, plan_pick(p, 4) ? 1 : 900, "x");

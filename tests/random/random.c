@@ -68,9 +68,9 @@
 #define TRACE_LINES 120
 #define TWICE_EVERY 25
 #define ASKS_MAX 256
-#define MODEL_ONE_IN 3    /* without --keep, the reference model checks one run in this many */
-#define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in this many tests channels */
-#define RESTORE_ONE_IN 12 /* one run in this many restores a backup */
+#define MODEL_ONE_IN 3    /* without --keep, one run in MODEL_ONE_IN is checked by the reference model */
+#define CHANNELS_ONE_IN 7 /* without --keep and --model, one run in CHANNELS_ONE_IN tests channels */
+#define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;
@@ -87,7 +87,7 @@ static const shape shapes[] = {
     { 1, 3 }, { 1, 1 }, { 2, 3 }, { 3, 1 }, { 3, 3 }, { 1, 3 }, { 2, 1 }, { 2, 5 },
 };
 #define SHAPES (sizeof shapes / sizeof *shapes)
-#define COUNTED_MAX 9 /* the summary counts higher shard and replica numbers as this value */
+#define COUNTED_MAX 9 /* the summary counts larger numbers of shards or replicas as this value */
 
 static bool again; /* set while a seed is being rerun, so that it is not counted twice */
 static struct {
@@ -240,7 +240,7 @@ static void run_retention_phase(plan *p)
     char qid[96];
     sim_age(p->s, 2);
     for (unsigned i = 0; i < steps; i++) {
-        if (i == steps / 2) { /* the messages so far will expire, but later replies to them and edits will not */
+        if (i == steps / 2) { /* the messages sent so far will expire, but later replies and edits to them will not */
             sim_settle(p->s);
             sim_pass_hours(p->s, 13);
             sim_age(p->s, 0);
@@ -305,7 +305,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     plan p = { 0 };
     uint64_t mixed = seed * 0x9e3779b97f4a7c15u >> 32; /* decorrelates consecutive seeds */
     shape chosen = shapes[mixed % SHAPES];
-    /* Users have few chats here. Small limits make the stores keep, load and reopen unread totals for them. */
+    /* Users have few chats in these runs. The limits are lowered so that the stores still keep, load and reopen unread
+     * totals for these users. */
     store_fsm_totals_limits =
         (store_totals_limits){ .min_chats = 1 + seed % 4, .open_chats = 1 + seed / 4 % 2, .load_chats = 1 + seed % 3 };
     p.edges = 1 + (unsigned)(mixed / SHAPES % 3);
@@ -329,7 +330,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .log_trail_kib = mixed / SHAPES / 9 % 3 == 0 ? 16 : 0,
                               .keep_days = p.keeps ? 1 : 0,
                               .forget_s = forget_s,
-                              /* Half of the runs set quotas, so high that usage is tracked but never reaches them. */
+                              /* Half of the runs set quotas. The quotas are so high that the stores track usage but
+                               * never reject a request. */
                               .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .has_operator = p.replicas > 1,

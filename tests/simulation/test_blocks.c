@@ -1,5 +1,5 @@
-/* Blocking, message requests, reports and display names. Chats and users are spread over three shards, so that some
- * changes take one log entry and others need a notice between shards. */
+/* Blocking, message requests, reports and display names. Chats and users are spread over three shards. Some changes
+ * therefore take one log entry, while others need an update (a notice) from one shard to another. */
 #include "scenario.h"
 
 #include "store/apply/chat/reports.h"

@@ -65,10 +65,11 @@ TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
         WITHIN(s, 20000, !c->channels || (sim_live(c) && c->resyncs == 2));
     }
     sim_run(s, 12000);
-    assert_int_equal(notices_sent(s), 2); /* one roster notice for each subscriber */
+    assert_int_equal(notices_sent(s), 2); /* one notice of the membership for each subscriber */
     assert_true(lists(waiting, chat) && lists(notified, chat) && !lists(late, chat));
 
-    /* Both subscribers are in the queue again, although only one has read the channel. */
+    /* After the restore, both subscribers are queued for the next channel notice, although only one of them has read
+     * the channel. */
     assert_int_equal(scenario_acked(s, sim_post(ann, chat, "after"), 10000)->seq, seq + 1);
     WITHIN(s, 12000, has_notice(waiting, news, seq + 1) && has_notice(notified, news, seq + 1));
     assert_false(has_notice(late, news, seq + 1) || has_notice(banned, news, seq + 1));

@@ -1,4 +1,5 @@
-/* The cluster level rises once every node runs this release, reaches every node, and never falls. */
+/* Tests the cluster level: the feature level that all nodes support. It rises once every node runs this release,
+ * reaches every node, and never falls. */
 #include "scenario.h"
 
 #include "edge/common/close_codes.h"
@@ -63,7 +64,8 @@ TEST(one_old_node_of_any_role_keeps_the_level_down_until_it_is_upgraded)
     }
 }
 
-/* The ring carries the level into every log, so a cluster that only serves HTTP requests also reaches it. */
+/* The ring carries the cluster level into every shard's log. A cluster that serves only HTTP requests therefore also
+ * reaches the new level. */
 TEST(every_shard_applies_the_level_although_no_device_attaches)
 {
     sim *s = cluster("edge2");

@@ -9,8 +9,9 @@
 #define USERS 20
 #define INTERVAL_MS 2
 #define DRAIN_MS 1500 /* long enough for all acks and background flushes */
-#define MARGIN 1.06   /* of a new budget over the count, because unrelated changes shift the simulated timing */
-#define STALE 1.25    /* a budget that exceeds its count by more than this no longer protects it */
+#define MARGIN 1.06   /* ratio of a new budget to the measured count; unrelated changes shift the simulated timing */
+/* A budget that exceeds the measured count by more than this factor is too loose to catch regressions. */
+#define STALE 1.25
 
 enum { NODE_MESSAGES, NODE_BYTES, ROWS, ROW_BYTES, FSYNCS, ALLOCATIONS, COUNTS };
 static const char *const count_names[COUNTS] = { "node messages", "node bytes", "rows",

@@ -17,7 +17,7 @@ static uint64_t total(sim *s, sim_client *c)
     return answer(s, sim_ask(c, &request, true))->unread->unread;
 }
 
-/* Checks the total, and that the request read at most the 8 open chats. */
+/* Checks the unread total, and that the request read the rows of at most 8 chats. */
 static void check_stored_total(sim *s, sim_client *c, uint64_t expected)
 {
     char leader[32];
@@ -51,7 +51,7 @@ TEST(stored_totals_survive_failover_and_slot_move_and_follow_a_restore)
     WITHIN(s, 20000, sim_shard(s, "default/bob") != home && !sim_moving(s));
     check_stored_total(s, bob, 69);
 
-    /* The backup of bob's shard has messages that the restored chats of the other shard lack. */
+    /* In the backup, bob's shard has messages that are missing from their chats on the other shard. */
     assert_true(sim_backup_make(s));
     uint64_t kept = 0, era = bob->era;
     for (size_t i = 1; i <= 20; i++) {
@@ -71,7 +71,7 @@ TEST(stored_totals_survive_failover_and_slot_move_and_follow_a_restore)
     sim_destroy(&s);
 }
 
-/* Below the cluster level, rows are written without has_position. */
+/* Until the upgrade raises the cluster level, stores write rows without the has_position field. */
 TEST(totals_are_exact_for_chats_from_before_the_upgrade)
 {
     sim *s =

@@ -13,7 +13,7 @@
 #define ASLEEP CLIENT__ACTIVITY__ACTIVITY_INACTIVE
 #define MINUTE 60000
 
-/* Maximum time until watchers see a user go offline, by cause. */
+/* Maximum time until watchers see a user go offline, for each cause of the disconnect. */
 #define CLOSED_MS 17000
 #define SILENT_MS 77000
 #define EDGE_DEAD_MS 20000

@@ -16,7 +16,8 @@ TEST(restore_undoes_later_changes_and_resyncs_all_devices)
     sim_bye(away);
     uint64_t lost = scenario_acked(s, sim_post(bob, chat, "after"), 2000)->seq;
     const sim_op *unpin = sim_chat_pin(ann, chat, true), *read = sim_read(ann, chat, lost);
-    WITHIN(s, 2000, unpin->state == OP_DONE && read->state == OP_DONE); /* or the client would retry them later */
+    /* Wait for the responses, or the client would retry both requests later. */
+    WITHIN(s, 2000, unpin->state == OP_DONE && read->state == OP_DONE);
     WITHIN(s, 2000, !sim_state(laptop, chat)->pinned && sim_state(laptop, chat)->read_seq == lost);
     uint64_t era = ann->era;
     assert_true(sim_restore(s));
@@ -39,7 +40,7 @@ TEST(chat_list_and_state_feed_agree_whichever_shard_was_copied_later)
         sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 562 });
         sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
         sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
-        const char *chats[2]; /* one of the two is not on bob's shard */
+        const char *chats[2]; /* one of the two chats is not on bob's shard */
         for (uint32_t shard = 0; shard < 2; shard++) {
             chats[shard] = scenario_group_at(s, ann, "bob", shard);
             scenario_acked(s, sim_post(ann, chats[shard], "one"), 1000);
@@ -64,6 +65,6 @@ TEST(chat_list_and_state_feed_agree_whichever_shard_was_copied_later)
             assert_int_equal(summary->unread, summary->last->count - sim_state(bob, summary->chat)->read_count);
         }
         assert_string_equal(sim_violations(s), "");
-        sim_destroy(&s); /* no final check, because ann's receipt follows only with bob's next read */
+        sim_destroy(&s); /* skips the final check, because ann gets her receipt only after bob's next read */
     }
 }

@@ -10,10 +10,11 @@
 #include "store/replica/tail.h"
 #include "store/replica/transfer.h"
 
-#define BIG 12000   /* size of a text written before the transfer */
-#define BIGS 150    /* number of BIG texts: 1.8 MB in total, which takes about two seconds at 1 MiB/s */
-#define SMALL 1500  /* size of a text written during the transfer */
-#define EVERY_MS 20 /* write interval; fills the 16 KiB log trail several times during the transfer */
+#define BIG 12000  /* size of a text written before the transfer */
+#define BIGS 150   /* number of BIG texts: 1.8 MB in total, which takes about two seconds at 1 MiB/s */
+#define SMALL 1500 /* size of a text written during the transfer */
+/* Interval between writes; the writes fill the 16 KiB of retained log several times during the transfer. */
+#define EVERY_MS 20
 
 static void follower_of(sim *s, unsigned nth, char name[32])
 {
@@ -36,7 +37,7 @@ static const char *text_of(size_t size)
     return text;
 }
 
-/* Creates stores with a short log trail, one of which is so far behind that it needs a snapshot. */
+/* Creates stores that retain only a short log. One store is so far behind that it needs a snapshot. */
 static sim *one_is_behind(sim_conf conf, char behind[32], sim_client **ann_p)
 {
     uint64_t seed = conf.seed;
@@ -219,8 +220,9 @@ TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
 
 #define DEATHS 24
 
-/* After a leader crash, the next leader normally also retains the log entries that the snapshot's receiver needs. If it
- * had not started to retain them, a second snapshot is needed. The test allows that in at most one run of six. */
+/* After a leader crash, the next leader normally also retains the log entries that the snapshot's receiver needs. If
+ * the next leader had not yet started to retain them, a second snapshot is needed. The test allows that in at most one
+ * run of six. */
 TEST(leader_crash_during_a_snapshot_rarely_needs_a_second_one)
 {
     unsigned switches = 0;
@@ -249,7 +251,7 @@ TEST(snapshot_completes_after_the_receiver_restarts)
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 700000);
         sim_kill(s, behind);
-        keep_writing(s, ann, "store1", 1000, 5000); /* writes more than the log trail */
+        keep_writing(s, ann, "store1", 1000, 5000); /* writes more than the log that the stores retain */
         sim_start(s, behind);
         keep_writing(s, ann, behind, 4000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
@@ -257,7 +259,8 @@ TEST(snapshot_completes_after_the_receiver_restarts)
     }
 }
 
-/* Keeps writing until the snapshot is installed, and then lets the replica fetch its log tail again. */
+/* Keeps writing until the snapshot is installed. Then lets the replica fetch its log tail (the committed entries that
+ * follow the snapshot) again. */
 static void install_without_tail(sim *s, sim_client *ann, const char *behind)
 {
     for (mesh_ms begun = sim_now(s); sim_switches_at(s, behind) == 0; sim_run(s, EVERY_MS)) {
@@ -267,7 +270,8 @@ static void install_without_tail(sim *s, sim_client *ann, const char *behind)
     sim_lose_none(s);
 }
 
-/* Stores that are low on space stop retaining the log. A receiver without a log tail then needs a second snapshot. */
+/* Stores that are low on space stop retaining the log. A receiver that has not fetched its log tail (the committed
+ * entries that follow the snapshot) then needs a second snapshot. */
 TEST(low_disk_space_releases_the_retained_log)
 {
     char behind[32];
@@ -312,7 +316,8 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
         sim_send(ann, "bob", text_of(BIG));
         sim_run(s, 10);
     }
-    /* Both stores drop the log after the offered index, and then the log after the snapshot's own index. */
+    /* Each of the two stores gives up retaining its log at most twice: first the entries after the index that it
+     * offered, and then the entries after the snapshot's own index. */
     assert_in_range(sum(s, behind, "parley_store_log_holds_dropped_total"), 2, 4);
     install_without_tail(s, ann, behind);
     keep_writing(s, ann, behind, 8000, 40000);
@@ -365,7 +370,7 @@ TEST(rebuild_finishes_however_far_the_log_moves)
     scenario_end(&s);
 }
 
-/* A purge compacts the log even if a lagging replica has asked for it. */
+/* A purge of deleted text compacts the log, even if a lagging replica has asked the store to retain the log. */
 TEST(rebuild_finishes_although_a_purge_compacts_the_log)
 {
     char behind[32];

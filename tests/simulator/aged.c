@@ -102,7 +102,8 @@ static bool is_expired(const sim_node *n, store_kv_iter *it, uint64_t before, me
     return key.data[0] == 'x' || !is_last || store_retention_rules_has_content(entry);
 }
 
-/* Returns true if a copy still has the text of a message that has expired on the chat's shard. */
+/* Returns true if a shard's copy of a message still has its text, although the message has expired on the chat's
+ * shard. */
 static bool copy_has_expired_text(sim *s, store_fsm *fsm, place at, mesh_arena *arena)
 {
     Mesh__Entry *copy;

@@ -27,7 +27,7 @@ static bool is_member_after(const Client__Message *m, const char *user, bool mem
     }
 }
 
-/* Replays the chat's entries to find those that one user is entitled to. */
+/* Replays the chat's entries to find the entries that one user must receive. */
 static void find_entitled(const check *k, check_chat *chat, size_t u)
 {
     bool member = chat->direct && chat->n_people > 0 && (chat->people[0] == u || chat->people[1] == u);

@@ -64,7 +64,8 @@ static folded fold(const sim_client *c, const char *chat, uint64_t seq)
         if ((m->seq != seq && m->ref_seq != seq) || strcmp(m->chat, chat) != 0) {
             continue;
         }
-        if (m->seq == seq) { /* a copy of the message restarts the fold, because its changes are redelivered after it */
+        /* If the message itself arrives again, start over, because its changes are redelivered after it. */
+        if (m->seq == seq) {
             f.message = m;
             f.body = m->body;
             f.edited_ms = m->edited_ms;
@@ -109,8 +110,8 @@ static bool was_away(const check_chat *chat, size_t user, uint64_t seq)
     return i < chat->n;
 }
 
-/* Returns true if the user deleted the message for themselves while not a member. No entry reports that to the user's
- * devices. */
+/* Returns true if the user deleted the message for themselves while not a member. No entry reports such a deletion to
+ * the user's devices. */
 static bool hid_from_outside(const check *k, const check_chat *chat, const char *user, uint64_t seq)
 {
     bool asked = false;

@@ -46,7 +46,7 @@ typedef struct sim_node {
     unsigned disk_times;
     bool holding; /* a background flush of queued rows is scheduled */
     bool disk_held, disk_full, disk_broken;
-    bool disk_old;   /* the store started on a stale disk image and has neither detected that nor caught up */
+    bool disk_old;   /* the store started on a stale disk image, and has not yet detected the staleness or caught up */
     bool disk_broke; /* the disk failed since this boot, even if it was repaired before the process noticed */
     mesh_out *out;
     mesh_out *hints;           /* outgoing hint frames; routers only */
@@ -216,7 +216,7 @@ sim_us sim_latency(sim *s);
 sim_node *sim_node_find(sim *s, const char *name);
 sim_input *sim_node_input(sim_node *n, sim_input_kind kind); /* appends an input and schedules a turn */
 void sim_node_wake(sim_node *n, sim_us at);
-void sim_node_take_inputs(sim_node *n); /* node_in.c: processes one turn's share of the inputs */
+void sim_node_take_inputs(sim_node *n); /* node_in.c: processes as many inputs as fit in one turn */
 void sim_node_drop_inputs(sim_node *n);
 void sim_node_boot(sim_node *n);
 void sim_node_die(sim_node *n);

@@ -217,7 +217,8 @@ bool sim_disk_flush_all(sim_disk *disk)
     return flush_to(disk, UINT64_MAX);
 }
 
-/* Returns the ticket of the last sync batch that has rows outside the Raft log, or 0. */
+/* Returns the ticket of the last batch that requested a sync and has rows outside the Raft log. Returns 0 if there is
+ * no such batch. */
 static uint64_t last_wanted(const sim_disk *disk)
 {
     const queued *q = disk->newest;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SPINS_MAX 2000 /* consecutive immediate turns without input that count as a busy loop */
+#define SPINS_MAX 2000 /* a node is in a busy loop after this number of consecutive immediate turns without input */
 #define REOPEN_MS 1000
 
 sim_node *sim_node_find(sim *s, const char *name)

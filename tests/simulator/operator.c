@@ -20,7 +20,8 @@ typedef struct job { /* a membership change or leadership transfer; at most one 
     sim_node *store;  /* the target store; NULL transfers leadership to the most up-to-date replica */
     sim_node *before; /* the previous leader */
     mesh_ms until;    /* deadline of the current state */
-    uint64_t change;  /* the leader's last log index when the change was first seen; the change ends when it commits */
+    /* The leader's last log index when the change was first seen; the change is complete when this index commits. */
+    uint64_t change;
     mesh_ms stay_out;
     bool wipe;
 } job;

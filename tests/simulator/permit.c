@@ -16,7 +16,7 @@
 
 /* ---- rows ---- */
 
-/* Returns the state machine that owns the user's rows, or NULL if no leader is certain to own them. */
+/* Returns the state machine that owns the user's rows, or NULL if it is uncertain which leader owns them. */
 static store_fsm *rows_of(sim *s, const char *qid)
 {
     const char *leader = sim_leader(s, sim_shard(s, qid));
@@ -140,8 +140,8 @@ static bool may_hide(const Client__Request *request)
     }
 }
 
-/* Returns true if the user has a request that can restrict presence visibility (see may_hide) and that is pending or
- * completed within the last `late` ms. A presence event may then still reflect the old settings. */
+/* Returns true if a presence event may still reflect the user's old settings. This is the case while a request that can
+ * restrict visibility (see may_hide) is pending, and for `late` ms after it completes. */
 static bool just_changed(sim *s, const char *user, mesh_ms late)
 {
     for (const sim_op *op = s->ops; op; op = op->next_all) {

@@ -115,9 +115,10 @@ static void on_fault(sim_op *op, const Client__Error *e)
 static void check_sent(const sim_op *op, const Client__Sent *sent)
 {
     sim *s = op->by->s;
-    /* A former subscriber may not see any entry, so the ack of a repeated chat.leave describes none. */
+    /* A former subscriber is not allowed to see any entry, so the ack of a repeated chat.leave does not describe an
+     * entry. */
     bool left = op->by->channels && sent->dup && op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE;
-    /* A former member's request that changes nothing is acknowledged with an earlier entry, which may have expired. */
+    /* If a former member's request changes nothing, its ack refers to an earlier entry. That entry may have expired. */
     bool expired = s->aged && sent->dup && op->request->body_case != CLIENT__REQUEST__BODY_SEND;
     if (sent->state != CLIENT__SENT_STATE__SENT_STATE_SENT || !sent->seq || (!sent->message_id && !left && !expired)) {
         sim_violation(s, "%s got an ack without a seq or message ID", op->by->name);

@@ -59,7 +59,7 @@ typedef struct sim_conf {
     bool before;            /* configure a moderation webhook; see sim_moderation_silent */
     bool known;             /* set cluster.users to "known" */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
-    const char *old_node;   /* this node runs a release from before the cluster level, until sim_upgrade */
+    const char *old_node;   /* until sim_upgrade, this node runs a release that predates cluster levels */
 } sim_conf;
 
 /* ---- the cluster ---- */
@@ -88,7 +88,7 @@ const char *sim_violations(const sim *s);
 /* ---- fault injection; nodes are identified by name ---- */
 void sim_kill(sim *s, const char *node);    /* like kill -9; a store also loses a random part of its unsynced writes */
 void sim_start(sim *s, const char *node);   /* restarts the node with a new boot ID and the same disk */
-void sim_upgrade(sim *s, const char *node); /* gives the stopped sim_conf.old_node this release */
+void sim_upgrade(sim *s, const char *node); /* upgrades the stopped node sim_conf.old_node to this release */
 bool sim_alive(sim *s, const char *node);
 void sim_pause(sim *s, const char *node, mesh_ms ms); /* the node gets no turn for `ms` */
 void sim_busy(sim *s, const char *node, mesh_ms ms);  /* each message takes `ms` to process; 0 turns this off */
@@ -107,8 +107,8 @@ void sim_clock_jump(sim *s, mesh_ms by);
 void sim_net_slow(sim *s, unsigned times); /* multiplies all latencies; 1 is normal */
 /* Multiplies the latency between two nodes in both directions; 1 is normal. */
 void sim_link_slow(sim *s, const char *a, const char *b, unsigned times);
-/* How many of every 10,000 messages are lost, duplicated, or delayed by up to late_ms (and thereby reordered). Applies
- * only to the message types that tolerate it; see noise.c. All zero turns it off. */
+/* How many of every 10,000 messages are lost, duplicated, or delayed by up to late_ms (and thereby reordered). Noise
+ * applies only to the message types that tolerate it; see noise.c. All zero turns it off. */
 typedef struct sim_noise {
     unsigned lost, twice, late;
     mesh_ms late_ms;
@@ -282,7 +282,7 @@ sim_client *sim_clients(sim *s);                                          /* the
 void sim_hello(sim_client *c, const char *edge); /* connects (to any edge if NULL) and keeps reconnecting */
 void sim_bye(sim_client *c);                     /* closes the connection and stays offline */
 void sim_vanish(sim_client *c);                  /* drops the connection without the edge noticing */
-void sim_forget(sim_client *c, uint64_t back);   /* simulates losing the last `rewound` entries from local storage */
+void sim_forget(sim_client *c, uint64_t back);   /* simulates losing the last `back` entries from local storage */
 void sim_mute(sim_client *c, bool mute);         /* suspends or resumes acks */
 void sim_stall(sim_client *c, mesh_ms ms);       /* stops reading from the socket for `ms` */
 bool sim_live(const sim_client *c);
@@ -373,7 +373,8 @@ const char *sim_saw(sim_client *c);
  * no leader or the user's slot is being moved. */
 enum { SIM_MAY_ONLINE = 1, SIM_MAY_LAST_SEEN = 2, SIM_MAY_UNSURE = 4 };
 unsigned sim_may(sim *s, const char *user, const char *watcher);
-bool sim_hides_last_seen(sim *s, const char *user);     /* a user who hides it cannot see others' last seen either */
+/* A user who hides their last-seen time cannot see the last-seen times of others. */
+bool sim_hides_last_seen(sim *s, const char *user);
 uint64_t sim_invisible_since(sim *s, const char *user); /* wall time at which the user became invisible, or 0 */
 /* Reports a violation if the client received presence that it is not allowed to see. Call it for each user in each
  * presence frame. Set `online` if the frame shows a status or any state other than offline. last_seen_ms is 0 if the
@@ -431,10 +432,11 @@ typedef struct sim_call {
 const sim_call *sim_call_post(sim *s, const char *edge, const char *type, const char *body, const char *token);
 
 /* ---- backup and restore ---- */
-/* Settles the cluster and backs up all shards, replacing any earlier backup. Returns false if a slot is being moved or
- * a row is corrupt. */
+/* Runs sim_settle and backs up all shards, replacing any earlier backup. Returns false if a slot is being moved or a
+ * row is corrupt. */
 bool sim_backup_make(sim *s);
-/* Replaces one shard of the backup with its current rows, like a backup that reaches this shard later. */
+/* Replaces one shard of the backup with that shard's current rows, as if the backup had copied this shard later than
+ * the others. */
 bool sim_backup_again(sim *s, uint32_t shard);
 /* Restarts all nodes on data restored from the backup. Later changes are lost, and every client resyncs. Returns false
  * if there is no backup or a membership operation is in progress. */
@@ -446,7 +448,8 @@ void sim_settle(sim *s);
 void sim_check(sim *s); /* after sim_settle: verifies all guarantees as a client and reports violations */
 /* Checks that replicas with the same applied index hold the same non-Raft rows. May be called at any time. */
 void sim_check_replicas(sim *s);
-/* After sim_settle: checks that each copy of a message counts exactly the inbox rows that reference it. */
+/* After sim_settle: checks that the reference count of each message copy equals the number of inbox rows that reference
+ * the copy. */
 void sim_check_copies(sim *s);
 
 #define SIM_EPOCH_MS 1000000

@@ -247,7 +247,7 @@ void sim_client_cut(sim_client *c, uint16_t code)
     sim_trace(c->s, "%s: closed by %s with %u", c->name, c->edge, code);
     sim_client_offline(c);
     c->close_code = code;
-    /* without a second client, only this client's own earlier hello could have replaced it */
+    /* without a second client, only this client's own earlier hello could have replaced the session */
     if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) {
         sim_violation(c->s, "%s was closed as replaced, but no other client uses its device ID", c->name);
     }

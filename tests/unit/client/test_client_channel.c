@@ -1,4 +1,5 @@
-/* Tests notices, live posts and their gap repair, slow mode and hidden messages in a client session. */
+/* Tests channel notices, live posts and the repair of gaps between them, slow mode and hidden messages in a client
+ * session. */
 #include "tests/fixtures/client/client.h"
 #include "tests/fixtures/client/client_steps.h"
 
@@ -265,7 +266,8 @@ TEST_WITH(evicting_a_channel_ends_its_posts, setup, client_teardown)
 TEST_WITH(an_empty_entry_with_seq_0_only_advances_the_cursor, setup, client_teardown)
 {
     fixture *f = *state;
-    from_inbox(f, (Client__Message)CLIENT__MESSAGE__INIT); /* a notice for a client without the feature */
+    /* A channel notice, as a client without the feature receives it. */
+    from_inbox(f, (Client__Message)CLIENT__MESSAGE__INIT);
     from_inbox(f, **entries(1, 1));
     from_inbox(f, (Client__Message)CLIENT__MESSAGE__INIT);
     from_inbox(f, **entries(2, 2));

@@ -174,7 +174,7 @@ TEST_WITH(entry_of_another_era_is_a_gap, client_steps_setup, client_teardown)
     client_steps_hang_up(f);
     dial_and_welcome(f);
     client_steps_resync(f, ERA, 5);
-    client_steps_message(f, 6, "a", 1); /* sequence numbers restart in a new era */
+    client_steps_message(f, 6, "a", 1); /* sequence numbers restart when the inbox gets a new history (era) */
     assert_recorded(f, "resync@5 a/1 ");
 }
 

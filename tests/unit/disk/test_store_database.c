@@ -66,7 +66,8 @@ static void end(opened *o)
     run("rm -r", o->path);
 }
 
-/* With a full disk, the store waits between attempts to open the database, so that it can serve other work. */
+/* With a full disk, the store waits between attempts to open the database, so that it can do other work in the
+ * meantime. */
 TEST(slow_failed_open_is_retried_after_a_delay)
 {
     opened o;

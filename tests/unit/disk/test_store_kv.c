@@ -230,7 +230,7 @@ TEST(durable_writes_survive_sigkill)
             mesh_buf_fini(&out);
             assert_int_equal(has_a, has_b); /* batches are atomic */
             assert_true(has_a || t > told); /* durable batches are present */
-            assert_false(has_a && ended);   /* no batch survives after a lost one */
+            assert_false(has_a && ended);   /* if a batch is lost, no later batch survives */
             ended = ended || !has_a;
         }
         store_kv_close(&kv);

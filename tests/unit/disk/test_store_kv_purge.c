@@ -106,7 +106,8 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
         store_kv_compact_range(kv, 0, (uint32_t)'z' << 16);
     }
     put(kv, 0, STORE_KEY_TAIL << 8, NULL, false);
-    fill(kv, 'A', 1, 6, KV_COMPACT_BYTES / 16); /* keeps the tail out of the files of the tables with text */
+    /* Filler rows keep the log tail's row out of the LevelDB files that hold the tables with text. */
+    fill(kv, 'A', 1, 6, KV_COMPACT_BYTES / 16);
     put(kv, 'm', 7, "deleted", true);
     assert_true(files_with(path, CANARY) > 0);
     run_purge(kv);
@@ -114,13 +115,15 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
     store_kv_close(&kv);
 }
 
-/* A copy is in the slot of its chat, and trimming deletes it without a purge. If the inbox then moves away or expires,
- * the purging batch touches only the slot of the user. */
+/* A shard's copy of a message is stored in the slot of the message's chat. Trimming an inbox deletes the copy without a
+ * purge. If the inbox later moves away or expires, the batch that requests the purge touches only the user's slot. The
+ * purge must still remove the copy from the files. */
 TEST(purge_removes_deleted_copies_of_any_slot)
 {
     const char *path = kv_steps_dir_named("copies");
     store_kv *kv = kv_log_steps_new(path);
-    for (unsigned deletes = 0; deletes < 2; deletes++) { /* the other rows keep this one in files of its own */
+    /* The filler rows around the canary row keep it in separate LevelDB files. */
+    for (unsigned deletes = 0; deletes < 2; deletes++) {
         fill(kv, 'X', 10, 25, KV_COMPACT_BYTES / 16);
         put(kv, 'X', 26, deletes ? NULL : CANARY, false);
         fill(kv, 'X', 27, 32, KV_COMPACT_BYTES / 16);

@@ -171,7 +171,7 @@ static void wait_until_purged(trio *t, size_t i)
     assert_int_equal(files_with(trio_path(t, i, path), CANARY), 0);
 }
 
-/* A view, as a backup holds one, blocks the purge of LevelDB's files. */
+/* An open view of the database, such as the view that a backup holds, blocks the purge of LevelDB's files. */
 TEST(lag_grows_while_the_purge_is_blocked_and_returns_to_zero)
 {
     conversation k;

@@ -1,5 +1,5 @@
 /* Tests how a restore reconciles shards that were backed up at different times: inboxes that are ahead of or behind
- * their chats, moving slots and the era. */
+ * their chats, moving slots, and the era (the ID of an inbox's history). */
 #include "mesh/msg/ring.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
@@ -349,7 +349,8 @@ TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fi
         assert_true(i == 0 || (moved->state == STORE_SLOT_HELD && moved->era == 0));
         store_key_ring(&key);
         const Mesh__Ring *row = get(kv, &key, &mesh__ring__descriptor, arena);
-        assert_int_equal(row->epoch, FENCE); /* the next epoch will exceed every fence and ring */
+        /* The next ring epoch will exceed every earlier epoch, including the fences of the slots. */
+        assert_int_equal(row->epoch, FENCE);
         assert_int_equal(row->n_routers, 0);
         assert_int_equal(row->n_map, 1); /* slots outside all ranges belong to shard 0 */
         store_key_applied(&key);

@@ -1,4 +1,5 @@
-/* Tests the ring epoch and fences that a salvaged store starts with when the rest of the cluster has moved on. */
+/* Tests the ring epoch and the fences that a salvaged store starts with when the rest of the cluster has moved on. A
+ * fence is the lowest ring epoch that a store accepts for a slot. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* Tests the result of a salvage: a store with a new era, and a replica that becomes a single-voter group. */
+/* Tests the result of a salvage. The store gets a new era, which invalidates the cursors of devices, and the replica
+ * becomes a Raft group with a single voter. */
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/consensus/consensus.h"

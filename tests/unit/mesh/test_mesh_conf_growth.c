@@ -1,4 +1,4 @@
-/* Tests adding nodes to the config of a running node, and the state that follows the node list. */
+/* Tests adding nodes to the config of a running node, and the state that depends on the node list. */
 #include <stdio.h>
 #include <string.h>
 
@@ -89,7 +89,8 @@ TEST(router_that_joined_the_ring_before_the_reload_gets_its_slots)
     ring.n_routers = 2;
     assert_int_equal(mesh_ring_set(late, &ring), MESH_OK);
     assert_int_equal(mesh_ring_set(informed, mesh_ring_message(late, arena)), MESH_OK);
-    assert_int_equal(mesh_ring_boot(informed, 4), 7); /* a node passes on the routers that it does not know */
+    /* A node forwards the whole ring, including routers that its config lacks. */
+    assert_int_equal(mesh_ring_boot(informed, 4), 7);
     assert_false(mesh_ring_nodes_added(late));
     assert_int_equal(grow(conf, "e1 r1 s0a operator r2"), MESH_OK);
     assert_true(mesh_ring_nodes_added(late));

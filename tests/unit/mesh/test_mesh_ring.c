@@ -265,7 +265,8 @@ TEST(only_the_first_ring_has_the_map)
     mesh_conf_destroy(&conf);
 }
 
-/* The recipients are split into shares, one per route (a router and a shard). Every user is in exactly one share. */
+/* The recipients are split into shares, one for each pair of a router and a shard. Every user is in exactly one
+ * share. */
 TEST(each_share_has_one_router_and_one_shard)
 {
     mesh_conf *conf = conf_new(false);

@@ -37,7 +37,7 @@ static size_t below(size_t limit)
 
 /* ---- random messages ---- */
 
-/* Returns numbers of every encoded length, and often those at which the length changes. */
+/* Returns numbers of every encoded length. It often picks the boundary values at which the length changes. */
 static uint64_t random_number(void)
 {
     return below(2) == 0 ? mesh_rand_next(&rng) >> below(64) : (UINT64_C(1) << 7 * below(10)) - below(2);
@@ -250,7 +250,7 @@ static void check_registered(const ProtobufCMessageDescriptor *desc)
     }
 }
 
-/* Otherwise protobuf-c would pack the type, and the other tests would compare the library with itself. */
+/* Without generated code, protobuf-c would pack the type, and the other tests would compare protobuf-c with itself. */
 TEST(every_type_has_generated_code)
 {
     for_each_type(check_registered);

@@ -223,7 +223,7 @@ TEST(late_rejection_of_an_old_token_keeps_the_new_token)
     push_fixture_job(f);
     push_fixture_answer(f, push_fixture_task(f).ticket, 200, ""); /* answer the request for a new access token */
     push_core_answered(f->core, second.ticket, &refused, 0, f->now, f->out);
-    assert_non_null(push_fixture_task(f).device); /* no pause, and no third token */
+    assert_non_null(push_fixture_task(f).device); /* no pause, and no request for a third access token */
 }
 
 TEST(jobs_of_a_disconnected_store_are_dropped)

@@ -119,7 +119,7 @@ TEST(adjacent_quiet_windows_are_merged)
     wishes.quiet = list;
     assert_int_equal(push_policy_quiet_until(&wishes, NULL, PUSH_FIXTURE_START),
                      PUSH_FIXTURE_START + 400 * 1000 + HOUR);
-    a.from = 0; /* two windows cover the whole week, so the message is held until it expires */
+    a.from = 0; /* two quiet periods cover the whole week, so the message is held until it expires */
     b.to = PUSH_WEEK_MIN;
     assert_true(push_policy_quiet_until(&wishes, NULL, PUSH_FIXTURE_START) > PUSH_FIXTURE_START);
 }

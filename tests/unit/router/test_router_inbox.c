@@ -105,7 +105,7 @@ TEST_WITH(append_skips_users_who_already_have_the_entry, steps_setup, router_tea
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->targets[0]->inbox_seq, 11);
     assert_int_equal(steps_confirmed(f)->n_gaps, 0);
 
-    f->era = 0; /* without an era, the inbox_seq values are ignored */
+    f->era = 0; /* without an era (the ID of the inbox's history), the inbox_seq values are ignored */
     deliver_to_two(f, 12, 4);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_APPEND)->append->n_users, 2);
 }

@@ -135,7 +135,7 @@ TEST_WITH(leader_of_an_old_term_is_ignored, retry_fixture_table_setup, retry_fix
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     assert_int_equal(router_leaders_leading(f->leaders, S1, 3), MESH_STALE);
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
-    assert_int_equal(router_leaders_leading(f->leaders, S2, 4), MESH_OK); /* a repeated field may occur twice */
+    assert_int_equal(router_leaders_leading(f->leaders, S2, 4), MESH_OK); /* the same announcement may arrive twice */
     assert_int_equal(router_leaders_changes(f->leaders), 0);
     router_leaders_refused(f->leaders, S2, S1, at(0));
     assert_int_equal(router_leaders_leading(f->leaders, S3, 5), MESH_OK);

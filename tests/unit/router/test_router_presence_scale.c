@@ -1,9 +1,10 @@
-/* Tests that a router's presence work follows the size of a ring change and the size of the cluster. */
+/* Tests that the amount of presence work at a router scales with the size of a ring change and the size of the
+ * cluster. */
 #include "router/hints.h"
 #include "router/presence.h"
 #include "tests/fixtures/router/router_steps.h"
 
-/* Makes the router send a frame to edge1, and returns the frame's bitmap of gained slots. */
+/* Makes the router send a frame to edge1, and returns the frame's bitmap of the slots that the router has gained. */
 static ProtobufCBinaryData gained_slots(fixture *f)
 {
     const mesh_turn turn = { f->now, f->out, f->arena };
@@ -35,7 +36,8 @@ TEST_WITH(frame_lists_the_slots_gained_since_the_previous_frame, steps_setup, ro
     }
     steps_set_ring(f, false);
     assert_gained(f, of_router2);
-    /* The slots leave and return between two frames. The router has dropped their subscriptions. */
+    /* Between two frames, the slots move to another router and back. This router has dropped their subscriptions in the
+     * meantime. */
     steps_set_ring(f, true);
     steps_set_ring(f, false);
     steps_set_ring(f, false);

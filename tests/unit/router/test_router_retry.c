@@ -216,7 +216,8 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
-    /* The bytes available to one shard: the shared half of the limit, plus the shard's eighth of the reserved half. */
+    /* The bytes available to one shard. Half of the limit is shared by all shards. The other half is reserved, and this
+     * shard gets an eighth of it. */
     const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9;
     uint64_t n = 0;
     uint64_t first = 0;

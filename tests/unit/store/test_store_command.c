@@ -174,10 +174,11 @@ TEST(feature_level_is_the_lowest_of_the_voters)
     Mesh__Replica msg = MESH__REPLICA__INIT;
     msg.shard = SHARD;
     msg.state = MESH__REPLICA_STATE__REPLICA_MEMBER;
-    assert_int_equal(store_group_level(stores, lead->cons), 0); /* no peer has reported its level */
+    assert_int_equal(store_group_level(stores, lead->cons), 0); /* no peer has reported its feature level */
     for (size_t i = 0; i < 3; i++) {
         msg.raft_id = g->r[i].id;
-        msg.level = STORE_GROUP_LEVEL + (uint32_t)i; /* peers of a later version do not raise the group's level */
+        /* Peers of a later version do not raise the group's feature level. */
+        msg.level = STORE_GROUP_LEVEL + (uint32_t)i;
         if (i != lead->self) {
             store_group_up(stores, (mesh_peer)i);
             assert_int_equal(store_group_receive(stores, (mesh_peer)i, &msg), MESH_OK);

@@ -1,4 +1,5 @@
-/* Tests the new era that a sole voter starts when the end of its log may be lost. */
+/* Tests that a sole voter starts a new era when the end of its log may be lost. A new era invalidates the cursors of
+ * all devices. */
 #include "mesh/version.h"
 #include "store/core_state.h"
 #include "store/lost_tail.h"

@@ -178,7 +178,7 @@ EDGE_TEST(posts_wait_while_all_viewers_are_checked_again)
     respond_from(w, ROUTER1, read, post_at(6));
     assert_post(w, id, 6);
 
-    announce(w, 7); /* a change of the rules can close an open room */
+    announce(w, 7); /* a change of the rules can revoke access to an open room */
     respond(w, page_with(7, MESH__ENTRY_KIND__ENTRY_RULES));
     respond(w, denying_alice(page_with(7, MESH__ENTRY_KIND__ENTRY_RULES)));
     assert_string_equal(read_output(w, id), ENDED);
@@ -282,7 +282,7 @@ EDGE_TEST(channel_requests_wait_for_the_cluster_level)
     world *w = *state;
     edge_session_id id = login_with(w, "phone", "channels");
     mesh_ring_destroy(&w->core->ring);
-    w->core->ring = mesh_ring_new(w->conf); /* a new ring has level 0 */
+    w->core->ring = mesh_ring_new(w->conf); /* a new ring has cluster level 0 */
     static const char *const requests[] = {
         "\"chat.create\",\"client_msg_id\":\"a\",\"channel\":true",
         "\"chat.convert\",\"client_msg_id\":\"a\",\"chat\":\"room\"",

@@ -295,7 +295,7 @@ EDGE_TEST(only_an_api_key_without_as_requests_admin_access)
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key);
 
     mesh_ring_destroy(&w->core->ring);
-    w->core->ring = mesh_ring_new(w->conf); /* a new ring has level 0 */
+    w->core->ring = mesh_ring_new(w->conf); /* a new ring has cluster level 0 */
     call(w, 4, "history", "{\"chat\":\"c\"}", key);
     expect_reply(w, 4, 503, "once every node of the cluster is upgraded");
 }

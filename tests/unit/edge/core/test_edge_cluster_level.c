@@ -73,7 +73,7 @@ static void make_key(world *w, bool admin, char key[EDGE_API_KEY_MAX + 1])
     edge_core_set_api_keys(w->core, &keys);
 }
 
-/* The level of a ring never falls, so replace the ring. */
+/* The cluster level of a ring never falls, so this function replaces the ring. */
 static void lower_level(world *w)
 {
     Mesh__RingNode router = MESH__RING_NODE__INIT, *routers = &router;

@@ -203,7 +203,7 @@ EDGE_TEST(large_reads_are_paced_by_backpressure)
         assert_int_equal(closed_with(w, id, &queued), 0);
         assert_int_equal(queued, 0); /* one response alone fills the send queue, so no other was queued */
     }
-    /* each read but the first was sent twice, because its first response found the queue full */
+    /* every read except the first was sent twice, because the send queue was full when its first response arrived */
     assert_int_equal(asked, 2 * READS - 1);
     assert_mesh_idle(w);
     /* with an empty queue, a request is forwarded immediately */

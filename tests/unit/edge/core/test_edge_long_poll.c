@@ -7,7 +7,7 @@
 typedef struct last { /* the client's position after its last poll */
     char session[17];
     uint64_t answer, inbox_seq;
-    uint64_t held; /* highest inbox_seq that is received but not stored yet */
+    uint64_t held; /* highest inbox_seq that the client has received but not stored yet */
 } last;
 
 static void poll(world *w, uint64_t caller, const char *token, const char *frames)
@@ -360,6 +360,6 @@ EDGE_TEST(late_poll_at_another_edge_does_not_end_a_newer_one)
     assert_int_equal(reply(w, 3, &has), 0);
     const Mesh__Msg *attach = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(attach->attach->attempt == 3 && !attach->attach->fresh);
-    fault(w, ROUTER1, attach->corr, FAULT_REPLACED); /* the other session is newer after all */
+    fault(w, ROUTER1, attach->corr, FAULT_REPLACED); /* the other edge's session turns out to be newer */
     assert_int_equal(reply(w, 3, &has), 409);
 }

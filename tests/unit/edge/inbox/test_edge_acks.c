@@ -41,7 +41,7 @@ EDGE_TEST(later_acks_join_a_delayed_ack_and_do_not_postpone_it)
     edge_session_id id = with_delayed_ack(w);
     advance_clock(w, EDGE_ACK_DELAY_MS / 2);
     receive_and_ack(w, id, 12);
-    assert_in_range(edge_turn(w), w->now.mono + 1, latest); /* the loop wakes for the ack */
+    assert_in_range(edge_turn(w), w->now.mono + 1, latest); /* the event loop wakes up in time to forward the ack */
     assert_mesh_idle(w);
     advance_clock(w, latest - w->now.mono);
     assert_acked(w, 12);

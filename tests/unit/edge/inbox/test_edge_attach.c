@@ -30,7 +30,8 @@ EDGE_TEST(attach_is_retried_until_it_succeeds)
         assert_true(again->attach->fresh);
         corr = again->corr;
     }
-    /* Of these attach errors, only disk_full is reported to the client, because it lasts until an operator fixes it. */
+    /* Of these attach errors, only disk_full is reported to the client, because a disk stays full until an operator
+     * intervenes. */
     const char *told = read_output(w, id);
     assert_non_null(strstr(told, "\"disk_full\""));
     assert_null(strstr(strstr(told, "\"disk_full\"") + 1, "\"error\""));

@@ -101,11 +101,12 @@ EDGE_TEST(session_heads_reveal_a_lost_last_entry)
     heads(w, ROUTER1, id, 10);
     heads(w, ROUTER1, id, 11);
     edge_turn(w);
-    assert_mesh_idle(w); /* no reattach after one head report: entry 11 may still be in flight */
+    /* No reattach after a single report of the inbox head, because entry 11 may still be in flight. */
+    assert_mesh_idle(w);
     live(w, ROUTER1, &id, 1, 11, "x");
     heads(w, ROUTER1, id, 12);
     edge_turn(w);
-    assert_mesh_idle(w); /* an entry arrived since the last head, so the session is not stalled */
+    assert_mesh_idle(w); /* an entry arrived since the last report of the inbox head, so the session is not stalled */
     send_json(w, id, "{\"type\":\"ping\",\"id\":3}");
     assert_non_null(
         strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":3,\"inbox_head\":12,\"server_time_ms\":1800000000000}"));
@@ -146,7 +147,8 @@ EDGE_TEST(session_missing_from_router_heads_reattaches)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    for (uint64_t seq = 11; seq <= 13; seq++) { /* a head or an entry shows that the router has the session */
+    /* A report of the inbox head, or an entry, shows that the router has the session. */
+    for (uint64_t seq = 11; seq <= 13; seq++) {
         advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);
         heads(w, ROUTER1, id, seq - 1);
         advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);

@@ -182,7 +182,7 @@ EDGE_TEST(session_heads_reveal_lost_updates)
     fault(w, ROUTER1, corr, FAULT_UNAVAILABLE);
     assert_mesh_idle(w);
     read_output(w, id);
-    state_heads(w, id, 5, false); /* the router's next head report triggers a retry */
+    state_heads(w, id, 5, false); /* the router's next periodic report of the state head triggers a retry */
     corr = reads_after(w, 4);
     advance_clock(w, 6000);
     assert_string_equal(read_output(w, id), ""); /* the client gets no error when the read times out */

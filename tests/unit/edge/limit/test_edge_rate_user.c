@@ -81,8 +81,8 @@ EDGE_TEST(sessions_of_a_user_share_one_token_bucket)
     send_burst(w, ids[0], 0);
     send_burst(w, ids[1], 0);
     send_from_both(w, ids, 20, n);
-    /* The bursts above left the token bucket below zero, so the total may fall short of 20 seconds' worth by up to
-     * BURST. */
+    /* The bursts above left the token bucket below zero. The total may therefore be up to BURST less than the rate
+     * allows in 20 seconds. */
     assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE);
     assert_true(n[0] > 20 * RATE / 3 && n[1] > 20 * RATE / 3);
 }
@@ -276,6 +276,6 @@ TEST(a_limit_accepts_an_earlier_time)
     assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1000, &after_ms));
     assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 999, &after_ms));
     assert_false(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1000,
-                                        &after_ms)); /* no millisecond refills the bucket twice */
+                                        &after_ms)); /* the bucket is not refilled twice for the same millisecond */
     assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1001, &after_ms));
 }

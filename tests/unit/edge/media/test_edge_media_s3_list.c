@@ -30,8 +30,8 @@ TEST(object_names_are_extracted_from_a_listing)
     mesh_buf_fini(&far);
 }
 
-/* The next page of a listing starts after the last name of this one. If that name stayed escaped, the next page could
- * start too early, and the listing would never end. */
+/* The next page of a listing starts after the last name of the current page. If that name stayed escaped, the next page
+ * could start too early, and the listing would never end. */
 TEST(xml_entities_in_names_are_decoded)
 {
     static const char *const names[][2] = {

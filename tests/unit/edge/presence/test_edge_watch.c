@@ -103,10 +103,10 @@ EDGE_TEST(watch_subscribes_and_delivers_permitted_updates)
     hint(w, (frame){ .number = 3, .user = "default/bob", .state = OFFLINE, .seen = 60000 });
     assert_string_equal(read_output(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"offline\","
                                             "\"last_seen_ms\":60000}]}\n");
-    hint(w, (frame){ .number = 4, .user = "default/cyd", .state = ONLINE }); /* alice has no permission for cyd */
+    hint(w, (frame){ .number = 4, .user = "default/cyd", .state = ONLINE }); /* alice may not see cyd's presence */
     assert_string_equal(read_output(w, id), "");
     advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
-    assert_left(w, "default/cyd", 0); /* no watcher on this edge has a permission for cyd */
+    assert_left(w, "default/cyd", 0); /* no watcher on this edge may see cyd's presence */
 }
 
 EDGE_TEST(new_watch_list_replaces_the_old_one)
@@ -124,7 +124,8 @@ EDGE_TEST(new_watch_list_replaces_the_old_one)
     watch = w->sent[0].msg->watch; /* cyd is unsubscribed */
     assert_string_equal(watch->user, "default/cyd");
     assert_int_equal(watch->n_watchers + watch->n_users + watch->left.len, 0);
-    hint(w, (frame){ 2, "default/dan", ONLINE, 0, id, 1, ALL, NULL }); /* a result for the previous list */
+    /* A permission result for the previous watch list. */
+    hint(w, (frame){ 2, "default/dan", ONLINE, 0, id, 1, ALL, NULL });
     assert_string_equal(read_output(w, id), "");
     hint(w, (frame){ .number = 3, .session = id, .list = 2, .may = ALL });
     assert_string_equal(read_output(w, id),
@@ -427,7 +428,8 @@ EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
     assert_int_equal(asked, CLIENTS);
 }
 
-/* Sends a frame of router1 with a new epoch. Returns the number of subscriptions that the edge then renews. */
+/* Sends a hint frame from router1 with a new ring epoch. Returns the number of subscriptions that the edge then
+ * renews. */
 static size_t renewed_by_epoch(world *w, uint64_t number, uint8_t *gained, size_t size)
 {
     Mesh__Hints hints = MESH__HINTS__INIT;
@@ -456,7 +458,8 @@ EDGE_TEST(new_epoch_renews_only_the_slots_that_the_router_gained)
     assert_int_equal(renewed_by_epoch(w, 3, gained, sizeof gained), 1);
     assert_string_equal(w->sent[0].msg->watch->user, "default/cyd");
     assert_true(w->sent[0].msg->watch->again);
-    assert_int_equal(renewed_by_epoch(w, 4, NULL, 0), 3); /* a router of an earlier release */
+    /* A router of an earlier release sends no bitmap of gained slots. */
+    assert_int_equal(renewed_by_epoch(w, 4, NULL, 0), 3);
     assert_int_equal(renewed_by_epoch(w, 5, gained, 1), 3);
 }
 

@@ -68,7 +68,7 @@ TEST(admin_access_needs_an_admin_key_of_the_chats_tenant_and_its_own_user)
         history.chat = read.key = write.key = send.chat;
         assert_int_equal(call_with_key(r, &read, cases[i].key_user, cases[i].admin)->body_case,
                          cases[i].allowed ? MESH__MSG__BODY_PAGE : MESH__MSG__BODY_FAULT);
-        ASSERT_KIND(fixture_call(r, &read), FAULT); /* the access ends with its request */
+        ASSERT_KIND(fixture_call(r, &read), FAULT); /* an API key grants access only to its own request */
         assert_int_equal(call_with_key(r, &write, cases[i].key_user, cases[i].admin)->body_case,
                          cases[i].allowed ? MESH__MSG__BODY_SENT : MESH__MSG__BODY_FAULT);
     }

@@ -66,7 +66,7 @@ TEST(group_name_is_validated_before_commit)
     fixture_destroy(r);
 }
 
-/* A replica below level 6 would skip such an entry, and its rows would diverge. */
+/* A replica below feature level 6 would skip such an entry, and its rows would diverge. */
 TEST(wide_values_are_not_logged_below_cluster_level_6)
 {
     harness *r = fixture_ready();

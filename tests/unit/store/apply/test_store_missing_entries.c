@@ -176,7 +176,8 @@ static void three_follows_one(harness *r)
     assert_int_equal(again->users[0]->prev, 1);
 }
 
-/* A slot move brought two pending deliveries to this shard. The chat entry of one of them is missing. */
+/* A slot move brought two pending deliveries to this shard. One of the deliveries refers to a chat entry that is
+ * missing. */
 TEST(pending_deliveries_skip_a_missing_entry)
 {
     const char *chat;

@@ -13,8 +13,8 @@ static store_slot *slot_on(harness *r, const char *qid)
     return &r->core->fsm->slots[mesh_id_slot(r->core->fsm->hash_key, qid)];
 }
 
-/* Starts to move the slot to shard 1, and sends all its present rows there. The old shard does not get the response to
- * the last part, so it keeps serving the slot. */
+/* Starts to move the slot to shard 1, and sends all the slot's current rows there. The old shard does not get the
+ * response to the last batch of rows, so it keeps serving the slot. */
 static void copy_rows(const cast *c, const char *qid)
 {
     pair_begin_copy(c->p, qid, 1);
@@ -42,8 +42,8 @@ static void post_fillers(const cast *c, unsigned n)
     }
 }
 
-/* Returns the number of parts that the old shard sends while the slot is frozen. During the first `bursts` parts, the
- * slot is written faster than it is copied. */
+/* Returns the number of parts (batches of rows) that the old shard sends while the slot is frozen. During the first
+ * `bursts` parts, the slot is written faster than it is copied. */
 static unsigned parts_in_pause(unsigned fillers, unsigned bursts)
 {
     cast c = cast_new(1, 0);
@@ -95,7 +95,8 @@ TEST(changes_during_the_copy_survive_restarts_of_both_shards)
     pair_destroy(c.p);
 }
 
-/* The test deletes a row without a journal record and changes the era, as a salvage from an older copy does. */
+/* The test simulates a salvage from older data. It deletes a row without recording that in the slot's journal, and
+ * changes the shard's era (the ID of its inbox history). */
 TEST(copy_starts_again_if_the_old_shard_gets_a_new_era)
 {
     cast c = cast_new(1, 0);
@@ -160,7 +161,8 @@ TEST(inbox_rows_that_are_deleted_during_the_copy_release_their_copies)
     pair_destroy(c.p);
 }
 
-/* A former member's inbox gets no row for these changes, so they write nothing to the slot that is being copied. */
+/* A deletion or an erasure adds no row to a former member's inbox. These changes therefore write nothing to the slot
+ * that is being copied. */
 TEST(copied_inbox_of_a_former_member_loses_deleted_text_and_erased_names)
 {
     for (int erases = 0; erases < 2; erases++) {
@@ -186,7 +188,8 @@ TEST(copied_inbox_of_a_former_member_loses_deleted_text_and_erased_names)
     }
 }
 
-/* The retention scan reaches the chat during the copy, but not yet the inboxes. */
+/* While the slot is being copied, the retention scan has expired the chat's messages but has not yet reached the
+ * inboxes. */
 static void check_expiry_reaches_copied_inbox(cast c, bool is_last)
 {
     const char *user = fixture_qualify(c.home, c.members[0]);
@@ -204,7 +207,7 @@ static void check_expiry_reaches_copied_inbox(cast c, bool is_last)
     store_leader_log(c.home->core, &msg);
     fixture_run(c.home);
     assert_int_equal(change_count_rows_with(c.home, CANARY), 0);
-    /* Confirm the announcement while the old shard still serves the inbox. */
+    /* Confirm the delivery that announces the expiry, while the old shard still serves the inbox. */
     for (; c.p->seen[0] < c.home->n_seen; c.p->seen[0]++) {
         const Mesh__Msg *sent = c.home->seen[c.p->seen[0]].msg;
         if (sent->body_case == MESH__MSG__BODY_DELIVER) {
@@ -233,7 +236,8 @@ TEST(expiry_reaches_the_first_slot_that_leaves_a_single_shard)
     check_expiry_reaches_copied_inbox(cast_new_grown(1), false);
 }
 
-/* The first part is delayed until the chat's shard has deleted all entries, so it creates a copy there. */
+/* The first batch of the inbox's rows is delayed until the chat's shard has deleted all entries. When the batch
+ * arrives, it creates a copy of the deleted message on that shard. */
 TEST(inbox_that_moves_to_the_shard_of_a_deleted_chat_loses_its_text)
 {
     cast c = cast_new(1, 1);
@@ -270,7 +274,8 @@ TEST(copied_inbox_loses_text_that_is_deleted_on_a_third_shard)
     pair_destroy(c.p);
 }
 
-/* The test plants a row below the position that the deletion has reached. Only a scan that starts again finds it. */
+/* The test inserts a row before the key that the deletion has reached. The deletion would find that row only if its
+ * scan started again from the beginning. */
 TEST(deletion_of_a_moved_slot_continues_at_its_last_key)
 {
     cast c = cast_new(1, 0);

@@ -289,7 +289,7 @@ TEST(incoming_slot_keeps_its_order_and_era)
     assert_true(appended->appended->results[0]->era == ERA);
     const char *ann = user_with_local_chat(r);
     assert_true(fixture_send_direct(r, ann, ann, "later than all that came")->id > UINT64_C(1) << 62);
-    /* a late copy of the first part, wrongly marked as the last */
+    /* a late duplicate of the first batch of rows, wrongly marked as the last batch */
     t = give_part(r, bob, 1, none, mesh_buf_slice(&first), true)->slot_taken;
     assert_true(t->whole);
     assert_int_equal(fixture_inbox(r, bob, 0, 10)->head, 4);
@@ -302,7 +302,7 @@ TEST(incoming_slot_keeps_its_order_and_era)
 }
 
 /* The rows that a log entry writes are not readable until that entry ends. An append is therefore rejected if it shares
- * a log entry with the last part of an incoming slot. */
+ * a log entry with the last batch of rows of an incoming slot. */
 TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 {
     harness *r = sharded();

@@ -1,5 +1,6 @@
 /* Tests deferred deliveries. If a router or shard confirms nothing, its deliveries are deferred while all others
- * continue. When it recovers, they arrive in order, once each and at full speed. */
+ * continue. When the router or shard recovers, the deferred deliveries arrive in order, once each and at full speed. A
+ * route is a pair of one router and one destination shard. */
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
 #include "tests/fixtures/store/outbox.h"
@@ -27,7 +28,7 @@ static void assert_failure_is_isolated(behaviour m)
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE_AGE_MS) > 8000);
     assert_int_equal(p->confirmed[1], 0);
     unsigned while_sick = p->sent[1];
-    /* Most of these deliveries were sent before the route to shard 1 was marked unhealthy. */
+    /* Most of these deliveries were sent before the route (the router and destination shard) was marked unhealthy. */
     assert_in_range(while_sick, 1200, m == SILENT ? 3000 : 8000);
     post_pass(p, 60000);
     assert_in_range(p->sent[1] - while_sick, 20, 50); /* only probe deliveries are sent, every 8 s */
@@ -56,7 +57,7 @@ TEST(full_router_shortens_the_health_timeout)
     static char text[8001];
     memset(text, 'x', sizeof text - 1);
     post *p = post_new(false);
-    post_message(p, true, 0); /* a route that has confirmed everything gets a larger window */
+    post_message(p, true, 0); /* a route that has confirmed everything may have more deliveries in flight */
     post_work(p);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < STORE_OUTBOX_FLIGHT_MAX / 8000 + 100; i++) {
@@ -98,8 +99,8 @@ TEST(in_flight_deliveries_are_limited)
     post_destroy(p);
 }
 
-/* Each step of this test is one round trip. If the recovered route kept sending only probe deliveries, clearing its
- * backlog would take hundreds of steps. */
+/* Each step of this test is one round trip. If the recovered route (a router and destination shard) kept sending only
+ * probe deliveries, clearing its backlog would take hundreds of steps. */
 TEST(recovered_route_returns_to_full_speed)
 {
     const unsigned n = 3000;
@@ -211,8 +212,8 @@ TEST(reconnected_router_gets_its_backlog_immediately)
     post_destroy(p);
 }
 
-/* After the router reconnects, a route is assumed to be healthy, but it may not use the router's whole in-flight limit
- * at once. */
+/* After the router reconnects, its route to each shard is assumed to be healthy. However, a route must not use the
+ * router's whole in-flight limit at once. */
 TEST(route_starts_slowly_after_a_reconnect)
 {
     post *p = post_new(false);

@@ -1,4 +1,5 @@
-/* Tests deferred deliveries (see test_store_outbox_deferred.c) while users move between routers and shards. */
+/* Tests deferred deliveries (see test_store_outbox_deferred.c) while users move between routers and shards. A route is
+ * a pair of one router and one destination shard. */
 #include "mesh/version.h"
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
@@ -130,8 +131,8 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
     post_assert_whole(p, p->there[who], p->said[USERS + who]);
     post_pass(p, 3000);
     assert_int_equal(backlog_to(p, 0), 0);
-    /* The backlog count of shard 1 still includes the moved user's deliveries. The old route discards them only when it
-     * loads them. */
+    /* The backlog count of shard 1 still includes the moved user's deliveries. The route to shard 1 discards these
+     * deliveries only when it loads them from disk. */
     assert_int_equal(backlog_to(p, 1), 2400);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), 2400);
     assert_in_range(post_metric(p, STORE_M_OUTBOX_WINDOW), 1, STORE_OUTBOX_PROBES);
@@ -152,8 +153,8 @@ static void send_to(post *p, const unsigned *users, size_t n_users, unsigned n)
     }
 }
 
-/* When users change router, their backlog is merged in order into the backlog of the new route, so that no delivery
- * finds a gap in an inbox. The backlog is not scanned while the route is failing. */
+/* When users change router, their backlog is merged in order into the backlog of their new route (router and shard). No
+ * delivery therefore finds a gap in an inbox. The backlog is not scanned while the route is failing. */
 TEST(backlog_keeps_its_order_when_users_change_router)
 {
     unsigned users[USERS];
@@ -234,7 +235,8 @@ TEST(emptied_route_becomes_healthy)
     post_destroy(p);
 }
 
-/* An unhealthy route has two probe deliveries in flight. The recipient of one of them moves to another shard. */
+/* An unhealthy route (a router and destination shard) has two probe deliveries in flight. The recipient of one probe
+ * moves to another shard. */
 TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
 {
     post *p = post_new(false);
@@ -257,14 +259,15 @@ TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
     post_destroy(p);
 }
 
-/* A store of level 5 overwrites the end of an entry that has unknown fields, and then cannot read the inbox row. */
+/* If an entry has fields that a store of feature level 5 does not know, that store overwrites the end of the entry. It
+ * then cannot read the inbox row. */
 TEST(deliveries_have_no_new_fields_below_cluster_level_6)
 {
     pair *p = pair_new();
     harness *r = p->shards[0];
     const char *chat = pair_name_on_shard(p, "room", 0), *ann = pair_name_on_shard(p, "ann", 0);
     Mesh__Attach attach = MESH__ATTACH__INIT;
-    fixture_attach(r, &attach, ann, "phone"); /* raises the level of this shard */
+    fixture_attach(r, &attach, ann, "phone"); /* raises the feature level of this shard */
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     assert_int_equal(store_core_cluster_level(r->core), 0);
     fixture_create(r, ann, chat, "c", pair_name_on_shard(p, "bob", 1), MESH__HISTORY_RULE__HISTORY_ALL);

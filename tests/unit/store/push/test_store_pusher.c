@@ -59,7 +59,7 @@ TEST(job_without_a_response_is_retried)
     const Mesh__Msg *again = fixture_wait_job(r, STORE_PUSH_TIMEOUT_MS + 1000, NULL);
     assert_in_range(r->now.mono - at, STORE_PUSH_TIMEOUT_MS, STORE_PUSH_TIMEOUT_MS + 200);
     assert_true(again->corr != job->corr);
-    fixture_push_result(r, FIXTURE_P1, job, SENT, 0); /* a late success still advances the push position */
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0); /* a late success still marks the messages as pushed */
     fixture_push_result(r, FIXTURE_P1, again, NONE, 0);
     fixture_clear_seen(r);
     fixture_sleep(r, SOON);
@@ -164,8 +164,9 @@ TEST(new_leader_finds_all_pending_notifications)
     fixture_destroy(r);
 }
 
-/* The push position normally advances when a notification is sent. A user who reads everything gets no notifications,
- * so that user's position is advanced periodically. */
+/* The push position records how far a user's inbox has been handled for notifications. It normally advances when a
+ * notification is sent. A user who reads everything gets no notifications, so that user's position is advanced
+ * periodically. */
 TEST(push_position_advances_for_a_user_who_reads_everything)
 {
     harness *r = fixture_with_phone();

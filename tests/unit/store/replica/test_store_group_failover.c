@@ -251,7 +251,7 @@ TEST(failed_snapshot_is_requested_again)
 
 /* A replica can have a higher term but a shorter log than the others. This happens if it started an election for a
  * leadership transfer and its messages were lost. When it responds to a pre-vote of an earlier term, the Raft library
- * omits the higher term. Unless we add that term, the only replica that can win the election never learns it. */
+ * omits the higher term. Unless we add that term, the only replica that can win the election never learns the term. */
 TEST(election_succeeds_if_the_shorter_log_has_a_higher_term)
 {
     group *g = group_new(3, 21);

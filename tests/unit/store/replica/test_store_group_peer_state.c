@@ -189,7 +189,7 @@ TEST(spare_requests_no_votes)
         assert_int_equal(store_group_remove(leader(f->g)->cons, f->g->r[out].name, f->g->now), MESH_OK);
         stale_run(f, 500);
         memset(f->votes, 0, sizeof f->votes);
-        stale_run(f, 5000); /* The spare gets no heartbeats, so a voter in its place would start an election. */
+        stale_run(f, 5000); /* The spare gets no heartbeats. If it were a voter, it would start an election. */
         assert_int_equal(f->votes[out], 0);
         stale_stop(f, out);
         stale_start(f, out);

@@ -61,7 +61,8 @@ static void world_destroy(world *w)
 
 /* ---- sending ---- */
 
-/* Asserts that each outgoing message requests a hold at `index`. Returns a bitmask of the recipients. */
+/* Asserts that each outgoing message asks its recipient to retain the log at `index` (a hold). Returns a bitmask of the
+ * recipients. */
 static unsigned hold_recipients(world *w, uint64_t index)
 {
     unsigned peers = 0;
@@ -120,7 +121,7 @@ static mesh_err receive_hold(world *w, mesh_peer from, uint32_t shard, uint64_t 
     return store_log_retention_receive(w->hold, from, &msg, first, w->now);
 }
 
-/* Returns the lowest index of all active holds. */
+/* Returns the lowest index of all active holds (requests to retain the log). */
 static uint64_t lowest(world *w, uint64_t first)
 {
     store_log_hold holds[MESH_REPLICAS_MAX];

@@ -1,4 +1,5 @@
-/* Tests how the receiver of a log tail validates responses and chooses its source. */
+/* Tests how the receiver of a log tail (the committed entries that follow a snapshot) validates responses and chooses
+ * its source. */
 #include "store/replica/tail.h"
 #include "tests/fixtures/fixture.h"
 

@@ -47,7 +47,8 @@ TEST(undelivered_message_is_reported_once)
     fixture_sleep(r, (MISSED_S - 1) * 1000);
     assert_null(fixture_find_webhook_job(r));
     const Mesh__Msg *job = fixture_wait_webhook_job(r, MISSED_S * 1000 / STORE_WEBHOOKS_UNDELIVERED_SCANS + 1000);
-    assert_int_equal(job->hook_job->n_news, 2); /* ann lacks bob's message, and cat lacks both */
+    /* ann has not received bob's message, and cat has received neither message. */
+    assert_int_equal(job->hook_job->n_news, 2);
     assert_string_equal(job->hook_job->news[0]->user, "default/ann");
     assert_int_equal(job->hook_job->news[0]->seq, 3);
     assert_string_equal(job->hook_job->news[1]->user, "default/cat");

@@ -343,7 +343,8 @@ TEST(no_request_loads_all_subscribers)
     harness *r = channel_with("");
     Mesh__Rules rules = MESH__RULES__INIT;
     rules.post = MEMBER;
-    rules.notify = MESH__NOTIFY__NOTIFY_MENTIONS; /* the notification pass reads the row of each waiting subscriber */
+    /* Notifying subscribers would read the row of each one that waits for a notice. */
+    rules.notify = MESH__NOTIFY__NOTIFY_MENTIONS;
     ASSERT_KIND(change_rules(r, "ann", "c", rules), SENT);
     add_numbered(r, 1000);
     store_key key;

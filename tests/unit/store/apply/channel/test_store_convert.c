@@ -1,9 +1,10 @@
-/* Tests conversions between groups and channels, and promotions. Most tests keep the members on another shard than the
- * chat, so that their inboxes depend on `prev` checks and copies. */
+/* Tests conversions between groups and channels, and promotions. In most tests the members are not on the chat's shard.
+ * Their inboxes then depend on the gap check (`prev`, the seq of the previous entry) and on their shard's copies of the
+ * messages. */
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/subscribers.h"
 
-/* Formats the seqs of the chat entries in the user's inbox, without notices: "1 2 5". */
+/* Formats the seqs of the chat entries in the user's inbox, without channel notices: "1 2 5". */
 static const char *inbox_seqs(const cast *c, const char *user)
 {
     const Mesh__InboxPage *page = fixture_inbox(pair_of(c->p, fixture_qualify(c->home, user)), user, 0, 100);
@@ -209,7 +210,7 @@ TEST(a_growth_with_large_notices_adds_the_users_on_the_retry)
     fixture_destroy(r);
 }
 
-/* A scan does not see the rows of the current log entry, so it would miss cat. */
+/* A scan of the subscribers does not see rows that the current log entry wrote, so the scan would miss cat. */
 TEST(converting_back_is_retried_if_the_same_log_entry_added_a_subscriber)
 {
     harness *r = fixture_ready();

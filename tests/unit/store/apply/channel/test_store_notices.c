@@ -1,4 +1,6 @@
-/* Tests the notices of channel subscribers: the queue, the pass, unread counts, mentions and push notifications. */
+/* Tests channel notices, the inbox items that tell a subscriber of new posts, mentions and membership changes. Covers
+ * the queue of waiting subscribers, the periodic pass that notifies them, unread counts, mentions and push
+ * notifications. */
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/common/entry.h"
 #include "store/channel_passes.h"
@@ -32,7 +34,7 @@ typedef struct audience {
     const char *bob;
 } audience;
 
-/* Lets the next pass start, and delivers its notices. */
+/* Lets the next notification pass over the waiting subscribers start, and delivers its notices. */
 static void run_pass(audience *c)
 {
     for (mesh_ms ms = 0; ms <= STORE_NOTICE_PASS_EVERY_MS; ms += 250) {
@@ -250,7 +252,7 @@ TEST(a_deletion_or_an_edit_withdraws_a_mention)
     delete_post(&c, 5);
     post_as(c.chats, "ann", c.bob, 0); /* seq 11 */
     delete_post(&c, 11);
-    c.p->lost = 3; /* the mention arrives again after its withdrawal */
+    c.p->lost = 3; /* lost confirmations make the mention arrive again after it was withdrawn */
     pair_settle(c.p);
     assert_int_equal(listed(&c)->unread, 1);
     assert_int_equal(listed(&c)->mentions, 0);
@@ -373,7 +375,7 @@ TEST(a_pass_is_paced_and_survives_a_restart_and_a_slot_move)
     assert_int_equal(fixture_rows(c.chats, "N") + fixture_rows(c.bobs, "N"), 0);
 }
 
-/* Appends a notice to bob's inbox, as a router does. Its count is last_seq - 1. */
+/* Appends a notice to bob's inbox, as a router does. The notice's message count is last_seq - 1. */
 static const Mesh__AppendResult *append_notice(harness *r, Mesh__NoticeReason reason, uint64_t last_seq,
                                                uint64_t roster_version)
 {

@@ -167,7 +167,7 @@ TEST(link_admits_users_until_it_is_used_up_expires_or_is_revoked)
         assert_int_equal(seen->member_count, 3);
         assert_null(seen->last);
         assert_int_equal(join(r, "dan", 1)->chat_list->chats[0]->role, MESH__ROLE__ROLE_MEMBER);
-        ASSERT_KIND(join(r, "dan", 1), CHAT_LIST); /* a member does not use the link up */
+        ASSERT_KIND(join(r, "dan", 1), CHAT_LIST); /* joining again as a member does not count as a use of the link */
         ASSERT_KIND(join(r, "eve", 1), CHAT_LIST);
         ASSERT_KIND(history(r, "eve"), PAGE);
         ASSERT_FAULT(join(r, "fay", 1), FAULT_NOT_FOUND);
@@ -308,7 +308,7 @@ TEST(ban_list_is_paginated_and_a_full_table_drops_ended_bans)
     fixture_destroy(r);
 }
 
-/* Acts as the router for all deliveries that the store has sent, including those that they cause. */
+/* Acts as the router for all deliveries that the store has sent, and for any further deliveries that they trigger. */
 static void relay_all(harness *r)
 {
     for (size_t i = 0; i < r->n_seen; i++) {
@@ -336,7 +336,8 @@ TEST(ban_deletes_only_the_users_messages_in_several_steps)
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
         set_role(r, "bob", MESH__ROLE__ROLE_ADMIN); /* exempt from the post rate */
         uint64_t other = post(r, "cat")->sent->seq;
-        /* This request changes nothing, so its dedupe row refers to cat's message. */
+        /* This request changes nothing, so its deduplication row refers to the chat's last entry, which is cat's
+         * message. */
         ASSERT_KIND(fixture_edit(r, "bob", "g", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "zoe"), SENT);
         for (size_t i = 0; i < sizeof seqs / sizeof *seqs; i++) {
             seqs[i] = post(r, "bob")->sent->seq;

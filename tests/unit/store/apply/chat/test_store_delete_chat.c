@@ -1,4 +1,5 @@
-/* Tests chat_delete, and the removal of message metadata, on the chat's shard and in the copies of another shard. */
+/* Tests chat_delete and the removal of message metadata, both on the chat's shard and in another shard's copies of the
+ * messages. */
 #include "store/apply/chat/delete_chat.h"
 #include "store/core_state.h"
 #include "store/recovery/restore_copies.h"

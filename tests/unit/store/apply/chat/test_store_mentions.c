@@ -31,7 +31,7 @@ static uint32_t listed(harness *r)
     return answer->user_chat_page->chats[0]->mentions;
 }
 
-/* Delivers a notice from the chat's store that bob has read up to seq. */
+/* Delivers a notice (an update between shards) in which the chat's store reports that bob has read up to seq. */
 static void read_up_to(harness *r, uint64_t seq)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;

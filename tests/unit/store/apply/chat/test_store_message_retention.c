@@ -156,7 +156,7 @@ TEST(requests_for_expired_messages_find_nothing)
     ASSERT_FAULT(change_reply(r, "bob", chat, 1, "to what?"), FAULT_NOT_FOUND);
     ASSERT_FAULT(change_edit(r, "ann", chat, 1, "what?"), FAULT_NOT_FOUND);
     ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "something else"),
-                SENT); /* the first use of this ID has expired */
+                SENT); /* the first use of this client_msg_id has expired */
     assert_int_equal(fixture_send_direct(r, "bob", "ann", "on it goes")->seq, 10);
     assert_int_equal(stat(r, STORE_M_ABSENT), 0);
     assert_int_equal(store_core_error(r->core), MESH_OK);
@@ -381,7 +381,7 @@ static void pass_both(pair *p, unsigned days)
     pair_settle(p);
 }
 
-/* The copies of a long and of a short text go with the inbox rows that reference them. */
+/* A shard's copies of a long text and of a short text are deleted together with the inbox rows that reference them. */
 TEST(copies_on_other_shards_also_expire)
 {
     pair *p = pair_new();

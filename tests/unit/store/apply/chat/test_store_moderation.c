@@ -95,8 +95,8 @@ TEST(retry_of_a_moderated_edit_gets_the_first_ack)
     fixture_destroy(r);
 }
 
-/* Sends what an edge sends after the webhook has rejected a group name: a check, by the request's deduplication hash,
- * of whether an earlier attempt was already stored. */
+/* Sends what an edge sends after the webhook has rejected a group name. The message asks the store whether an earlier
+ * attempt with the same deduplication hash was already stored. */
 static Mesh__Msg *rejected_name(harness *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
 {
     mesh_buf scratch = { 0 };

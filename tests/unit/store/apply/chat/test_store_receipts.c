@@ -128,7 +128,7 @@ TEST(hidden_read_receipts_reach_only_the_users_own_devices)
     assert_int_equal(fixture_chat_state(r, "bob", chat)->read_seq, 1);
     assert_string_equal(fixture_receipts(r, "ann", chat, 1), "bob:got");
 
-    fixture_send_direct(r, "cat", "bob", "hello"); /* a chat created after the setting */
+    fixture_send_direct(r, "cat", "bob", "hello"); /* a chat created after the setting changed */
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "cat", "bob"), 1), DONE);
     assert_int_equal(fixture_chat_state(r, "cat", fixture_direct(r, "cat", "bob"))->others_read_seq, 0);

@@ -130,7 +130,8 @@ TEST(hide_read_setting_reaches_chats_on_other_shards)
     pair_destroy(c.p);
 }
 
-/* The state feed, the receipts and pending notices move with their slot and keep their sequence numbers. */
+/* The state feed, the receipts and pending notices (updates for other shards) move with their slot and keep their
+ * sequence numbers. */
 TEST(state_feed_and_receipts_move_with_their_slot)
 {
     cast c = cast_new();
@@ -157,8 +158,8 @@ TEST(state_feed_and_receipts_move_with_their_slot)
     pair_destroy(c.p);
 }
 
-/* The notice that marks the chat as a message request can arrive after the delivery receipt. Even then, the sender must
- * not see a receipt. */
+/* The notice (an update between shards) that marks the chat as a message request can arrive after the delivery receipt.
+ * Even then, the sender must not see a receipt. */
 TEST(message_request_shows_no_receipt_if_its_notice_is_late)
 {
     cast c = cast_new();
@@ -189,7 +190,8 @@ TEST(message_request_shows_no_receipt_if_its_notice_is_late)
     pair_destroy(c.p);
 }
 
-/* Covers a router that reports a gap for a notice, and a notice with the wrong recipient. Neither has any effect. */
+/* Covers two invalid cases for a notice (an update between shards): a router reports a gap for it, or it has the wrong
+ * recipient. Neither case has any effect. */
 TEST(invalid_notices_change_nothing)
 {
     cast c = cast_new();

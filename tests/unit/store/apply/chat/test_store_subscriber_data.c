@@ -64,7 +64,8 @@ TEST(webhook_ends_with_the_latest_state_of_each_subscriber)
     edit(r, "bob", MESH__EDIT_OP__EDIT_LEAVE, "");
     job = fixture_wait_webhook_job(r, 1000);
     assert_only_event(job, MESH__HOOK_KIND__HOOK_LEFT, "default/bob");
-    edit(r, "ann", MESH__EDIT_OP__EDIT_ADD, "bob"); /* at the same seq, while `left` is in flight */
+    /* bob rejoins at the same seq, while the `left` event is in flight. */
+    edit(r, "ann", MESH__EDIT_OP__EDIT_ADD, "bob");
     fixture_respond_webhook(r, job, true, "");
     job = fixture_wait_webhook_job(r, 1000);
     assert_only_event(job, MESH__HOOK_KIND__HOOK_JOINED, "default/bob");
@@ -263,7 +264,7 @@ TEST(expiry_deletes_reactions_and_dedupe_rows_in_bounded_steps)
     fixture_keep_days(r, "30");
     fixture_pass_days(r, 2);
     assert_int_equal(fixture_rows(r, "r"), 1);
-    assert_int_equal(fixture_rows(r, "d"), 2); /* the young post and its reaction */
+    assert_int_equal(fixture_rows(r, "d"), 2); /* the post that has not expired, and its reaction */
     fixture_destroy(r);
 }
 

@@ -79,7 +79,7 @@ TEST(attach_with_the_higher_attempt_wins)
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
     ASSERT_GENERATION(hello(r, 11, 5), 3); /* accepted, because the device's session has been silent for a minute */
-    ASSERT_GENERATION(hello(r, 12, 6), 4); /* session 12 no longer owns the row */
+    ASSERT_GENERATION(hello(r, 12, 6), 4); /* session 12 no longer owns the device row */
     fixture_destroy(r);
 }
 

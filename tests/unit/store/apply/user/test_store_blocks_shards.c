@@ -74,7 +74,8 @@ TEST(leaving_a_chat_reaches_the_users_shard)
     assert_true(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
     ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "m", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    fixture_send_direct(c.bobs, c.ann, c.bob, "three"); /* sent before the notice that ann left again has arrived */
+    /* Sent before the chat's shard has learned that ann left again. */
+    fixture_send_direct(c.bobs, c.ann, c.bob, "three");
     pair_settle(c.p);
     assert_false(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "1 3");

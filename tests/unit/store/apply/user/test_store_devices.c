@@ -288,8 +288,8 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
     }
     fixture_ack(r, "bob", "phone", 500);
     assert_int_equal(fixture_rows(r, "i"), 600);
-    /* The device was sent 400 entries but acknowledged only 160, so its cursor is 160. It stays fewer than
-     * STORE_INBOX_ABSENT_ROWS entries behind, so only the age limit applies. */
+    /* The device was sent 400 entries but acknowledged only 160, so its cursor is 160. The device stays fewer than
+     * STORE_INBOX_ABSENT_ROWS entries behind, so only the age limit trims its rows. */
     Mesh__Attach again = MESH__ATTACH__INIT;
     again.has_cursor = true;
     again.era = era;

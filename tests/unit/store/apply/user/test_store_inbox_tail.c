@@ -1,4 +1,5 @@
-/* Tests that an ack writes the same rows whether it uses the inbox tail or reads the inbox. */
+/* Tests that an ack writes the same rows whether it uses the cache of the newest inbox rows (the inbox tail) or reads
+ * the inbox. */
 #include "tests/fixtures/store/state.h"
 
 #include "store/apply/user/apply_inbox.h"
@@ -15,7 +16,7 @@ typedef struct replica {
     uint64_t head, acked;
 } replica;
 
-/* The shard owns the slots up to bob's. */
+/* Creates a store whose shard owns all slots up to and including bob's slot. */
 static replica begin(bool cached, uint64_t seed)
 {
     harness *r = fixture_new();

@@ -132,7 +132,8 @@ TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
     fixture_with_router(r);
     fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(last_deliver(r)->era, 0);
-    for (uint64_t boot = 12; boot < 24; boot++) { /* the ring's epoch overtakes the fence */
+    /* Raises the ring's epoch above the slot's fence (its minimum epoch). */
+    for (uint64_t boot = 12; boot < 24; boot++) {
         fixture_lease(r, FIXTURE_R1, boot, false);
         fixture_run(r);
     }

@@ -102,7 +102,7 @@ TEST(blocked_users_router_is_notified_until_it_confirms)
     assert_true(n > 1);
     fixture_clear_seen(r);
     router = (relay){ 0 };
-    restart(r); /* the notice is still pending after a restart */
+    restart(r); /* the notification is still pending after a restart */
     delivery_relay_for(r, &router, 10000);
     assert_int_equal(count_notifications(r, "bob"), 1);
     assert_int_equal(delivery_pending(r), 0);
@@ -138,8 +138,8 @@ TEST(user_can_choose_the_audience)
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "1 0 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "2 1 0");
-    /* Only dan may see ann's online status. Her last seen time is visible to known users, and there the exception list
-     * can only exclude users, so listing dan does not let him see it. */
+    /* Only dan may see ann's online status. Her last seen time is visible to known users. With that rule, the exception
+     * list can only exclude users, so listing dan does not let him see the time. */
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 2 1");
     ASSERT_KIND(fixture_block_and_deliver(r, "ann", "dan", true), DONE);

@@ -136,7 +136,7 @@ TEST(cached_lists_are_limited)
     store_recents_destroy(&all);
 }
 
-/* Appends an entry without a regular message before it to zoe's inbox. */
+/* Appends an entry to zoe's inbox. The entry's message count is 0, as if the chat had no regular message yet. */
 static void append_old(harness *r, unsigned n, uint64_t seq, Mesh__EntryKind kind, uint64_t ts_ms)
 {
     char chat[16];

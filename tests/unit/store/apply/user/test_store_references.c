@@ -1,4 +1,5 @@
-/* Tests inbox rows as references: a shard keeps one copy of a message, and late deliveries do not change it. */
+/* Tests inbox rows that reference a message instead of containing it. A shard keeps one copy of the message, and late
+ * deliveries do not change that copy. */
 #include "store/core_state.h"
 #include "tests/fixtures/store/copies.h"
 
@@ -56,11 +57,13 @@ TEST(seq_reused_after_a_salvage_replaces_the_copy)
     far_append(r, reused, "cat");
     far_append(r, lost, "bob");
     assert_string_equal(change_text(r, cast_entry_at(r, "cat", 1)), "new");
-    assert_int_equal(cast_entry_at(r, "bob", 1)->body.len, 0); /* bob's row is for another message */
+    /* bob's row refers to the lost message, not to the new one. */
+    assert_int_equal(cast_entry_at(r, "bob", 1)->body.len, 0);
     assert_int_equal(change_count_rows_with(r, CANARY), 0);
 }
 
-/* bob joined after message 1, so the shard knows only a change to it. The salvage loses both entries. */
+/* bob joined after message 1, so his shard has received only a change to that message. A salvage then loses both the
+ * message and the change. */
 TEST(change_lost_in_a_salvage_does_not_apply_to_the_next_message_with_that_seq)
 {
     for (unsigned deletes = 0; deletes < 2; deletes++) {
@@ -87,7 +90,8 @@ TEST(deletion_that_overtakes_its_message_still_wins)
     assert_true(cast_entry_at(r, "cat", 1)->deleted);
 }
 
-/* 70 inboxes with 1,000 later rows each are more than a search of 65,536 rows can cover. */
+/* The test has 70 inboxes, each with 1,000 rows after the deleted message. A search that stopped after 65,536 rows
+ * would miss some of these inboxes. */
 TEST(deletion_reaches_every_inbox_however_many_entries_follow)
 {
     harness *r = fixture_ready();

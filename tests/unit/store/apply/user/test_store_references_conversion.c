@@ -1,4 +1,4 @@
-/* Tests the conversion of legacy inbox rows to references. */
+/* Tests the conversion of legacy inbox rows, which contain a message, to rows that reference a shared copy of it. */
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core_state.h"
@@ -15,7 +15,7 @@ TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
     assert_int_equal(change_count_rows_with(c.there, CANARY), 10);
     assert_int_equal(fixture_rows(c.there, "x"), 1);
     cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL);
-    cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL); /* this log entry runs the first step */
+    cast_attach(c.there, c.members[0], STORE_GROUP_LEVEL); /* this log entry runs the first step of the conversion */
     pair_restart(c.p, 1);
     assert_true(store_fsm_has_legacy_inboxes(c.there->core->fsm) && c.there->core->fsm->sweep.next.size > 0);
     fixture_sleep(c.there, 1000);
@@ -30,7 +30,8 @@ TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
     pair_destroy(c.p);
 }
 
-/* Rows from before STORE_GROUP_LEVEL_CONVERSATION have no links, so the legacy search does not find them. */
+/* Inbox rows written before STORE_GROUP_LEVEL_CONVERSATION are not linked to each other. The legacy search for a
+ * deleted message therefore does not find them. */
 TEST(conversion_applies_deletions_that_the_legacy_search_missed)
 {
     harness *r = fixture_ready();
@@ -46,7 +47,8 @@ TEST(conversion_applies_deletions_that_the_legacy_search_missed)
     assert_true(cast_entry_at(r, "bob", 1)->deleted);
 }
 
-/* Below level 6, an erasure removes the names from the last row of the user's inbox, whichever entry it is. */
+/* Below feature level 6, an erasure removes the names from the last row of the user's inbox, regardless of which entry
+ * that row holds. */
 TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
 {
     harness *r = fixture_ready();
@@ -76,7 +78,8 @@ TEST(unconverted_rows_do_not_serve_outdated_text)
     harness *r = fixture_ready();
     cast_attach(r, "bob", STORE_GROUP_LEVEL_APPS);
     cast_attach(r, "zed", STORE_GROUP_LEVEL_APPS);
-    for (uint64_t seq = 1; seq <= 2 * STORE_INBOX_SWEEP_ROWS; seq++) { /* these rows delay the conversion of zed's */
+    /* These rows delay the conversion of zed's inbox. */
+    for (uint64_t seq = 1; seq <= 2 * STORE_INBOX_SWEEP_ROWS; seq++) {
         Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "other"), seq, "ann", "filler");
         entry.ts_ms = FIXTURE_WALL;
         far_append(r, entry, "bob zed");
@@ -96,5 +99,5 @@ TEST(unconverted_rows_do_not_serve_outdated_text)
         fixture_sleep(r, 2000);
     }
     assert_int_equal(fixture_rows(r, "X"),
-                     2 * STORE_INBOX_SWEEP_ROWS + 2); /* none for the deleted message or its deletion */
+                     2 * STORE_INBOX_SWEEP_ROWS + 2); /* no copy for the deleted message or its deletion */
 }

@@ -1,4 +1,4 @@
-/* Tests that an erased user is removed from the copies in other shards. */
+/* Tests that an erased user is removed from the copies of messages that other shards keep. */
 #include "store/apply/slot_rows.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/copies.h"
@@ -34,7 +34,8 @@ TEST(name_of_an_erased_user_without_messages_leaves_the_copies)
     }
 }
 
-/* A copy with the name may have been deleted with its last reference, and still be in a file. */
+/* A message copy with the user's name may have been deleted together with its last reference. The name can then still
+ * be in a database file. */
 TEST(erased_user_starts_a_purge_even_if_no_copy_has_the_name)
 {
     cast c = cast_new(1, 1);
@@ -96,7 +97,8 @@ TEST(erased_user_leaves_the_mentions_of_copies_for_good)
     pair_destroy(c.p);
 }
 
-/* The old shard fills its copies from the chat's rows only at the end of the move. Those rows still have the name. */
+/* When a chat moves away, the old shard copies the messages that its inboxes reference. It does so only at the end of
+ * the move, from chat rows that still have the erased user's name. */
 TEST(erasure_during_a_move_of_the_chat_reaches_the_copies_left_behind)
 {
     cast c = cast_new(1, 0);

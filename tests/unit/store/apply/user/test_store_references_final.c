@@ -1,4 +1,4 @@
-/* Tests that old text leaves other shards after an expiry, an upgrade and a salvage. */
+/* Tests that old text is removed from other shards after an expiry, an upgrade and a salvage. */
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 #include "store/retention_scan.h"
@@ -104,7 +104,8 @@ TEST(changes_from_before_the_upgrade_reach_former_members)
     pair_destroy(c.p);
 }
 
-/* The salvage loses the entries from seq 2 on, so the next edit has a seq that is not higher than the lost one's. */
+/* The salvage loses the entries from seq 2 on. The next edit therefore gets a seq that is equal to or lower than the
+ * seq of the lost edit. */
 TEST(edit_after_a_salvage_replaces_a_lost_edit)
 {
     for (uint64_t seq = 2; seq <= 3; seq++) {

@@ -36,7 +36,7 @@ TEST(more_former_members_than_one_append_allows_are_updated_in_pages)
     cast_remove(&c, c.members[0]);
     store_chat *chat;
     assert_int_equal(store_chats_get(c.home->core->fsm->chats, c.chat, &chat), MESH_OK);
-    for (unsigned i = 0; i < MESH_GROUP_MAX + 10; i++) { /* their IDs sort before that of the real member */
+    for (unsigned i = 0; i < MESH_GROUP_MAX + 10; i++) { /* these IDs sort before the ID of the real member */
         char like[16];
         store_member *member;
         snprintf(like, sizeof like, "b%u.", i);
@@ -49,7 +49,7 @@ TEST(more_former_members_than_one_append_allows_are_updated_in_pages)
     }
     unsigned before = c.p->deliveries;
     cast_done(&c, change_do(c.home, c.ann, c.group, DELETE, 2));
-    assert_int_equal(c.p->deliveries - before, 3); /* one for ann, and two pages */
+    assert_int_equal(c.p->deliveries - before, 3); /* one delivery for ann, and two pages of former members */
     assert_int_equal(cast_rows_with(&c, CANARY), 0);
     pair_destroy(c.p);
 }

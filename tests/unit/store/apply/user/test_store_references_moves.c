@@ -62,7 +62,8 @@ TEST(entry_that_expired_before_its_chat_moved_is_not_reported_as_missing)
     pair_destroy(c.p);
 }
 
-/* The rows are written as on a cluster with one shard, so they are not counted when the move starts. */
+/* The inbox rows are written as on a cluster with one shard. Their references to messages are therefore not yet counted
+ * when the move starts. */
 TEST(inbox_from_before_the_second_shard_survives_a_move_of_the_chat)
 {
     cast c = cast_new(1, 0);
@@ -115,7 +116,8 @@ TEST(membership_entry_keeps_its_names_when_the_chat_moves_away)
 
 /* ---- restore ---- */
 
-/* The rows of the chat are set back to before the edit and the last message, as in an earlier backup. */
+/* The test resets the chat's rows to their state before the edit and the last message, as restoring an earlier backup
+ * would. */
 TEST(restore_resets_copies_that_are_ahead_of_their_chat)
 {
     cast c = cast_new(1, 1);

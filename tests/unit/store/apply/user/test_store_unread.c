@@ -29,7 +29,8 @@ static uint64_t edit(harness *r, const char *chat, uint64_t seq, const char *men
     return seq_of(change_request(r, &change));
 }
 
-/* Checks bob's chat list, and the values that his connected client derives. `own` is the count of his last message. */
+/* Checks bob's chat list, and the values that his connected client derives. `own` is the `count` field of his last
+ * message. */
 static void expect(harness *r, const char *chat, uint64_t own, uint64_t unread, uint32_t mentions)
 {
     const Mesh__Summary *summary = fixture_summary(r, "bob", chat);
@@ -154,7 +155,8 @@ TEST(more_deletions_than_the_row_remembers_are_all_subtracted)
 
 #define SPAM 600 /* spans three leaves of the chat's index of deleted messages */
 
-/* Deletions, `for_me` deletions and partial reads race between two shards, and some notices arrive twice. */
+/* Deletions, `for_me` deletions and partial reads race between two shards. Some of the updates between the shards
+ * arrive twice. */
 TEST(a_spam_cleanup_is_exact_after_every_partial_read)
 {
     for (uint64_t seed = 1; seed <= 2; seed++) {
