@@ -78,7 +78,10 @@ function addIcons() {
   writeLicences('icons', [folder]);
 }
 
-/** Preloads the modules that main.js imports statically, to avoid an import waterfall. import() stays lazy. */
+/**
+ * Adds preload links for the modules that main.js imports statically, so that the browser fetches them in parallel.
+ * Modules that are loaded with import() are not preloaded.
+ */
 async function addPreloads() {
   const { metafile } = await esbuild.build({
     entryPoints: ['app/main.js'],

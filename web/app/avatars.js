@@ -19,7 +19,7 @@ function missingUsers() {
   for (const node of document.querySelectorAll('[data-face]')) {
     const user = node.getAttribute('data-face') ?? '';
     if (!user || fetched.has(user)) continue;
-    // Measure the row of a list, because the browser skips the layout inside rows that are off screen.
+    // Measure the enclosing list row, if any, because the browser does not lay out the content of off-screen rows.
     const { top, bottom } = (node.closest('li') ?? node).getBoundingClientRect();
     if (bottom > 0 && top < innerHeight) users.add(user);
   }

@@ -1,5 +1,5 @@
-// The icon set, Lucide (https://lucide.dev/icons). The build copies only the icons that the source names, so a name
-// must appear as a string literal in a call of this function or in an `icon` property.
+// Renders icons from the Lucide set (https://lucide.dev/icons). The build copies only the icons that it finds in the
+// source, so an icon's name must appear as a string literal in a call of icon() or in an `icon` property.
 import { html } from './lit.js';
 
 /**

@@ -22,7 +22,7 @@ import { errorMessage, textOf } from './format.js';
 const HOUR_MS = 3600000;
 const FOR_EVER_MS = 8.64e15; // the largest valid Date
 const REASON_MAX = 500;
-const PREVIEW_MAX = 140; // characters of a message in the question before it is forwarded
+const PREVIEW_MAX = 140; // characters of a message that the confirmation for forwarding shows
 const PRESS_MS = 500;
 const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 

@@ -27,7 +27,7 @@ const MARKS = {
   delivered: icon('check-check'),
   read: icon('check-check'),
 };
-const MARK_SPACE = '\u2003\u2002'; // as wide as a mark
+const MARK_SPACE = '\u2003\u2002'; // as wide as a message's status icon
 const LONG = 3000; // longer messages are collapsed to this many characters
 
 /** @type {Set<string>} IDs of long messages that the user has expanded. */

@@ -171,7 +171,8 @@ export class Model {
   }
   /** @param {Message} message */
   #learnNames({ sender, senderName, users = [], userNames = [], quote, forwarded }) {
-    // A message carries the names of its time, which must not undo the user's own rename.
+    // A message carries the names that users had when it was sent. Ignore the current user's name in it if a name is
+    // already known, so that an old message does not undo a rename.
     const learn = (user = '', name = '') =>
       (user === this.me && this.names.isKnown(user)) || this.names.learn(user, name);
     learn(sender, senderName);

@@ -107,8 +107,9 @@ const fold = (/** @type {string} */ text) =>
 const wordsOf = (/** @type {string} */ text) => text.split(/[^\p{L}\p{N}]+/u).filter(Boolean);
 
 /**
- * Returns the users for whom each word of `text` starts a word of their name or ID, ignoring case and accents. The
- * order is: the exact ID, whole IDs or names, names that start with the text, and the rest.
+ * Returns the users that match `text`, ignoring case and accents. A user matches if each word of `text` is the start of
+ * a word in the user's name or ID. The exact ID comes first, then IDs and names that equal the text, then names that
+ * start with the text, then the rest.
  * @param {Names} names
  * @param {string} text
  * @param {string[]} [users] The candidates.

@@ -32,8 +32,8 @@ const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 
 export const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
 export const hasWebPush = () => Boolean(key && 'PushManager' in globalThis);
 /**
- * Returns true if the settings should offer notifications. This includes plain HTTP pages, so that they can explain
- * that notifications need HTTPS.
+ * Returns true if the settings should offer notifications. It is also true on plain HTTP, so that the settings can
+ * explain that notifications need HTTPS.
  */
 export const offersNotifications = () => canNotify() || !isSecureContext;
 const isMine = () => readRegistration()?.user === model.me;

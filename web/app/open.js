@@ -6,8 +6,8 @@ import { $, showToast } from './text.js';
 import { t } from './texts.js';
 
 /**
- * The state of a history entry. `nobody` is an unknown user ID, shown instead of a chat. `depth` is the number of
- * Back steps to the chat list.
+ * The state of a history entry. The `nobody` field holds an unknown user ID, whose placeholder is shown instead of a
+ * chat. `depth` is the number of Back steps to the chat list.
  * @typedef {{chat?: string, nobody?: string, panel?: import('./model.js').Panel, depth?: number}} Place
  */
 

@@ -34,7 +34,8 @@ function place(popup, at) {
   const { width, height } = popup.getBoundingClientRect();
   const top = at.bottom + GAP + height <= innerHeight ? at.bottom + GAP : at.top - GAP - height;
   popup.style.top = `${Math.max(GAP, Math.min(top, innerHeight - height - GAP))}px`;
-  // Open from an element towards the center of the page, and from the mouse pointer in the reading direction.
+  // A popup anchored to an element extends towards the center of the page. A popup at the mouse pointer extends in the
+  // reading direction.
   const left = (direction === 'rtl') === at.width > 0 ? at.left : at.right - width;
   popup.style.left = `${Math.max(GAP, Math.min(left, innerWidth - width - GAP))}px`;
 }

@@ -20,7 +20,7 @@ import { errorMessage } from './format.js';
 export const $ = (id) =>
   /** @type {Id extends keyof Elements ? Elements[Id] : HTMLElement} */ (document.getElementById(id));
 
-/** Returns the ID of the textarea in use: that of the open thread while it has the focus, or else that of the chat. */
+/** Returns the ID of the textarea in use: the thread's composer if it has the focus, and otherwise the chat's. */
 export const composerId = () => (document.activeElement?.id === 'thread-text' ? 'thread-text' : 'text');
 export const composerBox = () => $(composerId());
 

@@ -36,7 +36,7 @@ export interface PeopleBoxOptions {
   placeholder: string;
   /** Shows the suggestions permanently below the input, as in a dialog. */
   isInline?: boolean;
-  /** True for a text that the enclosing form handles on Enter. */
+  /** Returns true if Enter should pass this text to the enclosing form instead of selecting a user. */
   isOwnText?: (text: string) => boolean;
   /** Called on Backspace in the empty input. */
   removeLast?: () => void;

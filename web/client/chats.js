@@ -307,9 +307,9 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.rules = summary.rules;
   chat.picture = summary.picture;
   chat.metadata = summary.metadata;
-  // If the summary's last message is already cached, keep the cached copy, because inbox entries keep its reactions
-  // current. The summary does not say which reaction entries its copy includes, so using that copy could count a
-  // reaction twice.
+  // If the summary's last message is already cached, keep the cached message, because inbox entries keep its reactions
+  // current. The summary does not say which reactions it already includes, so a reaction could be counted twice if the
+  // summary's version were used.
   if (!chat.last || chat.last.seq !== summary.last?.seq) chat.last = summary.last ?? null;
   chat.count = count;
 }

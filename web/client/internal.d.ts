@@ -126,7 +126,7 @@ export interface ChatRecord {
   unavailable: boolean;
   /** True if the chat's details cannot be derived from its entries, so its summary must be fetched again. */
   outdated?: boolean;
-  /** After the other user was blocked or unblocked: how many more times to fetch the summary until it shows that. */
+  /** After a block or unblock of the other user: the remaining attempts to fetch a summary that shows the change. */
   rechecks?: number;
   importedMs?: number;
   request: boolean;

@@ -275,8 +275,8 @@ export class Mutations {
   }
 
   /**
-   * Records that the entry of one of the user's own messages is being stored. The message stays in `pending` until
-   * arrived() is called, because the cache has the entry before the application receives it.
+   * Records that the inbox entry for a message that the user sent is being stored. The cache has the entry before the
+   * application receives it, so the message stays in `pending` until arrived() is called.
    * @param {Message} entry
    */
   arriving({ clientMsgId }) {

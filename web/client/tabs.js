@@ -17,9 +17,9 @@ const TICK_MS = 1000;
 const PAUSE_MS = 100;
 const sleep = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
 const LEADER_TIMEOUT_MS = 6000; // a tab takes over if the leader is silent for this long
-// Events that the leader tab also accepts from the engine of another tab. During a change of leader, the previous
-// engine may still emit events. It has already persisted their data, so the new engine will not emit these again.
-// Other events of the previous engine are dropped, because the new engine's snapshot includes their effect.
+// Events that the leader tab also accepts from the engine of another tab. While the leader changes, the previous engine
+// may still emit these events. It has already persisted their data, so the new engine will not emit them again. All
+// other events of the previous engine are dropped, because the new engine's snapshot includes their effect.
 const FORWARDED = new Set(['message', 'changed']);
 
 /** Runs an engine that is not shared, as in Node. */

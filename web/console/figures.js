@@ -11,8 +11,8 @@
  */
 
 /**
- * A cluster is down if some users cannot send messages because a tier or a shard is missing. A new shard owns no slots,
- * so it serves no user yet.
+ * Returns the overall state of the cluster. The cluster is down if some users cannot send messages because a tier or a
+ * shard is missing. A new shard does not count, because it owns no slots (hash partitions of the users) yet.
  * @param {Cluster} cluster
  */
 export function verdictOf({ nodes, shards, problems }) {
@@ -41,7 +41,7 @@ export function parseMetrics(text) {
 }
 
 /**
- * Returns NaN if there are no samples, because a node that does not respond has not reported zero.
+ * Adds up the samples. Returns NaN if there are none, so that a node that does not respond is not shown as zero.
  * @param {Sample[]} [samples]
  */
 export const sum = (samples = []) => (samples.length > 0 ? samples.reduce((all, { value }) => all + value, 0) : NaN);

@@ -46,7 +46,7 @@ function showHealth(cluster) {
 
 let hasAskedForReports = false;
 
-/** The audit log records each read of the reports, so they are not polled. */
+/** Loads the reported messages. They are not polled, because the audit log records each read. */
 async function loadReports() {
   hasAskedForReports = true;
   try {

@@ -1,4 +1,4 @@
-// Renders the info panel's settings for notifications, slow mode, open access and conversion.
+// Renders the info panel's settings: notifications, slow mode, open access, and conversion between group and channel.
 import { formatDuration } from '../format.js';
 import { html, live, nothing } from '../lit.js';
 import { model } from '../model.js';

@@ -117,7 +117,8 @@ function pauseOthers({ target }) {
 /** @typedef {{file: File, small?: Attachment}} Pair A file and its thumbnail. */
 
 /**
- * Returns true if the file is shown as an image. Until its message is sent, that needs a local copy.
+ * Returns true if the file is shown as an image. While the message is still being sent, the image can be shown only if
+ * this tab has a local preview of it.
  * @param {Pair} pair
  * @param {{chat: string, seq: number}} [at]
  */

@@ -45,7 +45,7 @@ export const filesFor = (chat) => chosen.get(chat) ?? [];
 
 /** Returns the key under which the files for a thread's composer are selected, in place of a chat ID. */
 export const threadKey = (/** @type {string} */ chat, /** @type {number} */ root) => `${chat}\n${root}`;
-/** Returns the ID of one of the composer's elements. Those of a thread's composer have a prefix. */
+/** Returns the DOM ID of an element of the composer `key`. In a thread's composer, the IDs have a prefix. */
 const idIn = (/** @type {string} */ key, /** @type {string} */ id) => (key.includes('\n') ? `thread-${id}` : id);
 const focusComposer = (/** @type {string} */ key) => $(idIn(key, 'text'))?.focus();
 
@@ -80,8 +80,8 @@ const isFromCamera = (/** @type {File} */ file) =>
   typeOf(file).startsWith('video/') || /\.(hei[cf]|avif|jpe?g|tiff?|dng|cr[23]|nef|arw|mov|mp4|3gp)$/i.test(file.name);
 
 /**
- * Returns the photo without its location. Returns null if the file may have a location, but there is no such copy that
- * the server accepts. Returns undefined for other files.
+ * Returns a copy of the photo with its location removed. Returns null if the file may contain a location, but no copy
+ * that the server accepts could be created. Returns undefined for other files.
  * @param {File} file
  */
 async function usableCopy(file) {

@@ -15,7 +15,7 @@ import { isPicture, isViewable, save, withThumbnails } from './attachments.js';
 const PAGE = 200; // messages per history request
 const PAGES_MAX = 10; // pages that one step reads to find the next photo
 const SWIPE_PX = 50;
-const FORWARD = direction === 'rtl' ? -1 : 1; // the step that leads to the right
+const FORWARD = direction === 'rtl' ? -1 : 1; // the step (1 or -1) that moves to the item on the right
 
 /** @param {Message[]} messages */
 const itemsOf = (messages) =>
@@ -41,7 +41,7 @@ class Viewer {
   constructor({ lines, first, last, atStart, atEnd }, seq, ref) {
     this.items = itemsOf(lines);
     this.item = /** @type {Item} */ (this.items.find(({ message, file }) => message.seq === seq && file.ref === ref));
-    /** The seq beyond which history is still unread, for each direction; 0 if there is no more. */
+    /** For each direction, the seq from which to load more history; 0 if there is no more. */
     this.edges = { [-1]: atStart ? 0 : first, 1: atEnd ? 0 : last };
   }
 
@@ -139,7 +139,8 @@ class Viewer {
   listen(/** @type {AbortSignal} */ signal) {
     const viewer = $('viewer');
     const toRight = (/** @type {boolean} */ isRight) => this.go(/** @type {Step} */ (isRight ? FORWARD : -FORWARD));
-    const isOnVideo = (/** @type {Event} */ e) => e.target instanceof HTMLVideoElement; // it seeks with both
+    // A video player uses arrow keys and swipes for seeking, so the viewer ignores them there.
+    const isOnVideo = (/** @type {Event} */ e) => e.target instanceof HTMLVideoElement;
     /** @type {Touch | null} */
     let start = null;
     const pressed = (/** @type {KeyboardEvent} */ e) => {

@@ -1,5 +1,6 @@
 // The URLs of chats (#c=CHAT) and messages (#c=CHAT&m=SEQ). They use the fragment, so that any static server can serve
-// the app and no chat ID reaches its logs. `#chat=` is taken: notifications use it for a hash of the chat ID.
+// the app and no chat ID reaches the server's logs. The key is `c` because notifications already use `#chat=`, for a
+// hash of the chat ID.
 
 /** @typedef {{chat: string, seq: number}} Address `seq` is 0 in the address of a chat. */
 

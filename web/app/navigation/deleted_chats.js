@@ -1,6 +1,6 @@
-// Deletes a group that the user has left from the chat list. The server keeps such a chat, so the app marks it with a
-// private tag, which reaches all of the user's devices. The tag names the last message, so that the chat is listed
-// again if the user rejoins. Does not use the DOM.
+// Removes a group from the chat list after the user has left it. The server keeps the chat, so the app marks it as
+// deleted with a private tag, which is synced to all of the user's devices. The tag identifies the chat's last message,
+// so that the chat is listed again if the user rejoins. Does not use the DOM.
 
 /** @typedef {Pick<import('../../client/index.js').Chat, 'role' | 'tags' | 'last'>} Chat */
 
@@ -11,7 +11,7 @@ export const isDeletedFromList = ({ role, tags, last }) =>
   role === 'none' && tags.some((tag) => tag.startsWith(PREFIX) && Number(tag.slice(PREFIX.length)) >= (last?.seq ?? 0));
 
 /**
- * Returns the chat's tags with the mark added.
+ * Returns the chat's tags, plus the tag that marks the chat as deleted.
  * @param {Chat} chat
  */
 export const tagsAfterDeletion = ({ tags, last }) => [

@@ -1,5 +1,5 @@
-// The buttons that appear next to a message under the mouse pointer. The message menu has the same actions, so the
-// keyboard and screen readers are offered only the button that opens it.
+// The buttons that appear next to a message under the mouse pointer. The message menu has the same actions, so keyboard
+// and screen reader users can reach only the button that opens that menu.
 import { reply } from '../composer.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';

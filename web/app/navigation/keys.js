@@ -7,7 +7,8 @@ const TAKES_KEYS = 'textarea, select, input:not([type=checkbox], [type=radio], [
 let isInPanel = false; // the user last clicked or focused the side panel
 
 /**
- * Returns true for Ctrl or Command with this letter. A layout without Latin letters is matched by the key's position.
+ * Returns true if the event is Ctrl or Command plus this letter. On a keyboard layout without Latin letters, the key's
+ * physical position is compared instead.
  * @param {KeyboardEvent} e
  * @param {string} letter
  */

@@ -7,7 +7,10 @@ import { parseFragment, urlOf } from './address.js';
 
 /** @typedef {import('./address.js').Address} Address */
 
-/** @type {{to: Address, from: string} | null} A link that waits for its chat, and the chat that was open then. */
+/**
+ * A link that is waiting to be opened. `from` is the chat that was open when the user followed the link.
+ * @type {{to: Address, from: string} | null}
+ */
 let waiting = null;
 
 /**
@@ -36,7 +39,7 @@ function openWaiting() {
 
 /** @param {Address} to */
 function follow(to) {
-  $('popup').close(); // a menu or question belongs to the chat that was open
+  $('popup').close(); // an open menu or confirmation applies to the previous chat
   waiting = { to, from: model.openId };
   model.changed();
 }
@@ -44,7 +47,7 @@ function follow(to) {
 function followAddressBar() {
   const to = parseFragment(location.hash);
   if (!to || history.state?.chat === to.chat) return; // open.js restores its own history entries
-  // This entry becomes the chat list, so that Back leads there from the chat.
+  // Turn the current history entry into the chat list, so that Back leads from the linked chat to the list.
   history.replaceState(null, '', urlOf());
   follow(to);
 }

@@ -39,7 +39,8 @@ function choose({ id }) {
 }
 
 export function openSwitcher() {
-  // The results change only when the user types, so that a new message cannot move another chat under Enter.
+  // The results change only when the user types. Otherwise a new message could reorder them just before the user
+  // presses Enter, and the wrong chat would open.
   let found = search('');
   let active = 0;
 

@@ -30,7 +30,7 @@ async function add(form) {
   picker.box.setProblem('');
   try {
     await model.client.addMembers(chat, picker.chosen);
-    // In a channel, no entry lists the added subscribers, so reload the member list.
+    // A channel sends no chat entry when subscribers are added, so reload the member list.
     if (model.client.chat(chat)?.channel) model.members.load(chat);
     if (open === form) open = null;
     $('add-people')?.focus();

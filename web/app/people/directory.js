@@ -11,7 +11,7 @@ const WAIT_MS = 3000; // how long a caller waits for the server
 
 /** @type {Set<string>} IDs that do not exist. The server reports this only if users must be registered. */
 export const missing = new Set();
-let hasDirectory = true; // until the server says otherwise
+let hasDirectory = true; // set to false if the server rejects user search as unsupported
 /** @type {Promise<void> | null} */
 let loadingMembers = null;
 
@@ -65,12 +65,12 @@ async function loadRecentMembers() {
   const groups = model.client.chats
     .filter(({ kind, channel, role }) => kind === 'group' && !channel && role !== 'none')
     .sort((a, b) => (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0));
-  // One request at a time leaves room for the user's own requests.
+  // Send one request at a time, so that these lookups do not crowd out the user's own requests.
   for (const { id } of groups.slice(0, GROUPS_MAX)) if (!model.members.has(id)) await model.members.load(id);
 }
 
 /**
- * Asks the server for the people that the text may mean. Never fails.
+ * Asks the server for the users that match the text. Never fails.
  * @param {string} text
  */
 export async function search(text) {

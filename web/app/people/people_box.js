@@ -1,5 +1,5 @@
-// A combobox that suggests people by name or ID. Enter takes the highlighted suggestion. The text itself is offered
-// as an unknown user ID if nobody matches it, or if it starts with @.
+// A combobox that suggests people by name or ID. Enter selects the highlighted suggestion. If no user matches the text,
+// or if the text starts with @, the text itself is offered as an unknown user ID.
 import { USER_ID } from '../form.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
@@ -16,7 +16,7 @@ export class PeopleBox {
   text = '';
   /** An error or warning about the input. Typing clears it. */
   problem = '';
-  #picked = ''; // the user that the arrow keys selected, who stays selected when more results arrive
+  #picked = ''; // the user selected with the arrow keys; the selection is kept when more results arrive
   #isOpen = false;
   #timer = 0;
   /** @type {{text: string, done: Promise<void>, isDone: boolean} | null} The latest search on the server. */
@@ -82,12 +82,12 @@ export class PeopleBox {
   async #take(user) {
     const { text } = this;
     if (!isKnown(user)) await lookUp(user);
-    if (text !== this.text) return; // the user has typed on, or pressed Enter twice
+    if (text !== this.text) return; // the user has continued typing, or pressed Enter twice
     this.clear();
     this.#o.take(user);
   }
 
-  /** Takes the highlighted suggestion. If nobody matches yet, waits for the server first. */
+  /** Selects the highlighted suggestion. If no user matches yet, waits for the server's search results first. */
   async submit() {
     const { text } = this;
     if (this.#picked) return this.#take(this.#picked);
@@ -97,7 +97,7 @@ export class PeopleBox {
     if (user) await this.#take(user);
     else this.setProblem(t.nobodyCalled(this.#query));
   }
-  /** True if Enter has something to take. */
+  /** True if the user has typed a text or highlighted a suggestion, so that Enter can submit it. */
   get hasInput() {
     return Boolean(this.#query || this.#picked);
   }

@@ -15,7 +15,8 @@ export async function copyProfileLink() {
 }
 
 /**
- * Opens the chat with the user. Asks first if it does not exist, because the other user sees a new chat.
+ * Opens the direct chat with the user. If the chat does not exist yet, asks for confirmation first, because the other
+ * user will see the new chat.
  * @param {string} user
  */
 export async function openProfileLink(user) {

@@ -75,7 +75,7 @@ export function unknownPeerWarning(chat) {
 
 // ---- the placeholder chat ----
 
-let draft = { user: '', text: '' }; // the typed text, which moves on to the real chat
+let draft = { user: '', text: '' }; // the typed text, which is carried over to the real chat
 
 /** @param {string} user */
 async function turnTo(user) {

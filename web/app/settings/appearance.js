@@ -18,7 +18,7 @@ const store = (key, value) => (value === 'auto' ? browserStorage.removeItem(key)
 /** @param {string} value */
 function chooseTheme(value) {
   store('theme', value);
-  // The browser sends this event only to the other tabs.
+  // The browser sends the `storage` event only to other tabs, so dispatch it in this tab too.
   dispatchEvent(new StorageEvent('storage', { key: 'theme', newValue: value }));
   model.changed();
 }

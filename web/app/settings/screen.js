@@ -1,4 +1,5 @@
-// The settings screen: a modal dialog with a list of sections next to the open section. A phone shows one of the two.
+// The settings screen: a modal dialog with a list of sections next to the open section. A phone shows either the list
+// or the section.
 import { icon } from '../icons.js';
 import { html, render, repeat } from '../lit.js';
 import { hasPassword } from '../login.js';
@@ -82,7 +83,8 @@ export function show(id) {
 
 model.onChange(() => dialog.open && draw());
 dialog.addEventListener('close', () => model.changed());
-// Only a press on the backdrop closes the screen. A click also fires when a text selection is dragged out of it.
+// Close the screen when the backdrop is pressed. `click` is not used, because it also fires when the user drags a text
+// selection out of the dialog.
 dialog.addEventListener('mousedown', (e) => e.target === dialog && dialog.close());
 // On a phone, Escape and the system's Back gesture first return to the list.
 dialog.addEventListener('cancel', (e) => {

@@ -19,7 +19,7 @@ export const emojiLibrary = new OnDemand(async (query) => {
   return createEmojiLibrary(await response.json());
 });
 
-/** Returns true if the cursor is inside code, where a name stays as typed. */
+/** Returns true if the cursor is inside Markdown code, where a :name: is not replaced with an emoji. */
 function isInCode() {
   const { value, selectionStart } = composerBox();
   return (value.slice(0, selectionStart).match(/`+/g)?.length ?? 0) % 2 === 1;

@@ -14,7 +14,7 @@ import { searchEmoji, withTone } from './emoji_search.js';
 const COLUMNS = 8; // as in text.css
 const RECENT_MAX = 2 * COLUMNS;
 const FOUND_MAX = 12 * COLUMNS;
-const COMMON_VERSION = 13.1; // supported browsers run on systems that have these emoji
+const COMMON_VERSION = 13.1; // all supported systems can draw the emoji up to this Unicode Emoji version
 const HANDS = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿'];
 /** The categories by their number in the data. Number 2 holds components, such as hair styles. */
 const GROUPS = /** @type {const} */ ([
@@ -59,8 +59,8 @@ function use(entry) {
 }
 
 /**
- * Removes the emoji that are too new for the device's font. Such a font draws a box or several parts, which differ in
- * width from an old emoji, or it draws nothing.
+ * Removes the emoji that are too new for the device's font. For such an emoji, the font draws nothing, a box or several
+ * separate glyphs. The last two cases are detected by comparing the width with that of an old emoji.
  * @param {Emoji[]} all
  */
 function drawable(all) {

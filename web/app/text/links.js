@@ -3,7 +3,8 @@
 /** @typedef {{start: number, end: number, href: string, text: string}} Link */
 
 const CJK = '\\p{scx=Han}\\p{scx=Hiragana}\\p{scx=Katakana}\\p{sc=Hangul}\\p{sc=Thai}';
-// linkify-it expects spaces around a link. It gets a copy of the text in which these matches are blanked.
+// linkify-it expects spaces around a link. It therefore receives a copy of the text in which the matches of these
+// patterns are replaced with spaces.
 const BOUNDARIES = [
   // Quotes, CJK and Arabic punctuation, emoji, and invisible characters that could disguise an address.
   /["`«»‘’“”„…،؛؟\u3000-\u3004\u3008-\u3020\uff01-\uff0f\uff1a-\uff20\uff5b-\uff65\p{Cf}\p{Extended_Pictographic}]/gu,

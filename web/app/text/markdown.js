@@ -14,7 +14,7 @@ const NESTING_MAX = 20;
 const LANGUAGE = /^[\w+#.-]{0,20}$/;
 
 /**
- * Adapts the block rules to chat, where each typed line is meant as a line.
+ * Adapts Markdown's block rules to chat messages, in which every typed line break is intentional.
  * @param {MarkdownIt} md
  */
 function configureBlocks(md) {
@@ -54,7 +54,7 @@ function configureInline(md) {
     const { src, pos } = state;
     const links = remaining.get(state) ?? findLinks(src).reverse();
     remaining.set(state, links);
-    while ((links.at(-1)?.start ?? pos) < pos) links.pop(); // these were inside code
+    while ((links.at(-1)?.start ?? pos) < pos) links.pop(); // skip the links that were inside code
     const link = links.at(-1);
     if (link?.start === pos) {
       Object.assign(state.push('link', 'a', 0), { content: link.text, info: link.href });
@@ -63,7 +63,8 @@ function configureInline(md) {
     }
     const pair = src.slice(pos, pos + 2);
     if (/^\\[*_~`]/.test(pair)) {
-      // A backslash disables a marker. It is hidden only if the escape occurs twice, which keeps C:\*.txt intact.
+      // A backslash escapes a marker. The backslash is hidden only if the same escape occurs at least twice in the
+      // text, so that a path such as C:\*.txt stays intact.
       state.pending += src.indexOf(pair) === src.lastIndexOf(pair) ? pair : pair[1];
       state.pos += 2;
       return true;

@@ -36,7 +36,8 @@ export const hasReactors = ({ chat, reactions = [] }) => reactions.length > 0 &&
 /** @type {OnDemand<typeof import('./reactors.js')>} */
 const finder = new OnDemand((query) => importModule('./reactors.js', query));
 /**
- * A message object is replaced when its reactions change.
+ * Caches who reacted to each message. A cached result cannot become stale, because the message object is replaced when
+ * its reactions change.
  * @type {WeakMap<Message, Promise<import('./reactors.js').Reactors[]>>}
  */
 const lookups = new WeakMap();

@@ -48,7 +48,8 @@ export async function findReactors({ seq, reactions = [] }, me, readPage) {
       else others.add(sender);
     }
     const users = [...(mine ? [me] : []), ...others];
-    // More users than the count means that a removal lies in the unread range, so none of the others is certain.
+    // If more users were found than the count allows, one of them removed the reaction in an entry that was not
+    // fetched. That could be any of the other users, so list none of them.
     const certain = users.length > count ? users.slice(0, Number(Boolean(mine))) : users;
     return { reaction, users: certain, unknown: count - certain.length };
   });

@@ -78,7 +78,7 @@ async function searchDevice(isFirst) {
   model.changed();
 }
 
-/** Continues the search on the server until it has filled the page. A response can be empty although more follow. */
+/** Continues the search on the server until the page is full. A response can be empty even if more results follow. */
 async function searchServer() {
   const mine = remote;
   Object.assign(mine, { isBusy: true, isOffline: false });
@@ -175,7 +175,8 @@ function result({ chat: id, seq, sender, tsMs = 0, body = '', attachments = [] }
     .map(({ name = '', preview }) => (preview ? '' : sanitizeName(name)))
     .filter((name) => marks(name, words).length > 0)
     .map((name) => html`<span class="found-file">${icon('paperclip')} <bdi>${marked(name)}</bdi></span>`);
-  const plain = plainText(body); // only the start of a long message, which may not contain the match
+  // For a long message, plainText() returns only the start, which may not contain the match.
+  const plain = plainText(body);
   const isMatchLost = marks(plain, words).length === 0 && marks(body, words).length > 0;
   const text = body ? marked(isMatchLost ? body : plain) : files.shift();
   return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(id, seq)}><span class="top"><b dir="auto">${title}</b> <time>${formatTimestamp(tsMs)}</time></span><span

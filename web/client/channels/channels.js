@@ -61,10 +61,10 @@ export class Channels {
   }
 
   /**
-   * Returns the optional fields of a chat's `focus` frame, or null to send no frame. `known` is the last seq that
-   * the client has, and it stops the server from repeating its initial `posts` event. Otherwise every long poll that
-   * starts a new session would return at once. After a lost connection `known` is omitted, because the client needs
-   * the member count in that initial event.
+   * Returns the optional fields of a chat's `focus` frame, or null to send no frame. `known` is the last seq that the
+   * client has. It stops the server from repeating its initial `posts` event, which would make every long poll that
+   * starts a new session return at once. After a lost connection `known` is omitted, because the client needs the
+   * member count in that initial event.
    * @param {string} id
    */
   focusFields(id) {

@@ -26,8 +26,8 @@ export function applyRemoval(chat) {
  * @param {number} inboxSeq
  */
 export function applyNotice(chat, { reason, name, role = 'none', count = 0, memberCount }, inboxSeq) {
-  // A `roster` notice for a channel that the user was not in means that the user has just joined. Count the earlier
-  // posts as read.
+  // A `roster` notice reports a change of membership. If the user was not in the channel before, the user has just
+  // joined, so count the earlier posts as read.
   if (reason === 'roster' && (chat.order === 0 || chat.role === 'none')) chat.seen = Math.max(chat.seen, count);
   chat.channel = true;
   chat.order = Math.max(chat.order, inboxSeq);

@@ -107,8 +107,8 @@ class BuiltInWebSocket {
 }
 
 /**
- * Returns the WebSocket class for a URL. The class of this package serves Node versions without a built-in one, and
- * URLs with credentials or a fragment, which the built-in one does not support.
+ * Returns the WebSocket class for a URL. This package's own class is used if Node has no built-in WebSocket. It is also
+ * used for a URL with credentials or a fragment, which the built-in class does not support.
  * @param {string} url
  */
 export function nodeSocketClass(url) {

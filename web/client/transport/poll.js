@@ -118,9 +118,9 @@ class Poll {
   }
 
   async #request() {
-    // `patient` asks the server to hold its response until it has more to send than a `welcome`. It is set only if
-    // the previous response contained a `welcome`. The first `welcome` must arrive promptly, because it makes the
-    // session resend its unanswered frames. Later ones can wait, because this request already carries those frames.
+    // `patient` asks the server to hold its response until it has more to send than a `welcome`. It is set only if the
+    // previous response contained a `welcome`. The first `welcome` must arrive promptly, because it makes the session
+    // resend its unanswered frames. A later `welcome` can wait, because this request already carries those frames.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
