@@ -1,7 +1,6 @@
-// Runs seeded random operations against a real server. At each checkpoint, a client that was connected throughout and a
-// client that was offline must show the same chats and messages as a new client, field by field.
-//
-// SEEDS=N runs N seeds, and SEED=N replays one.
+// Runs seeded random operations against a real server. At each checkpoint, two clients are compared field by field with
+// a newly logged-in client: one that was connected throughout, and one that was offline. All three must show the same
+// chats and messages.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../../web/client/node.js';

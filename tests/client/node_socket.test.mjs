@@ -1,5 +1,5 @@
 // The WebSocket transport on Node. Node 22.5 and later run these tests with the built-in WebSocket, and earlier
-// versions with the one in the package. Both must behave alike.
+// versions with the package's own WebSocket client. Both must behave alike.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { hasSubscribers } from 'node:diagnostics_channel';

@@ -1,5 +1,5 @@
-// Runs the last SDK without channels against the current server. It must keep working in direct chats and groups when
-// notices arrive and when a group is converted.
+// Runs the last SDK version that had no channel support against the current server. That SDK must keep working in
+// direct chats and groups when it receives channel notices, and when a group is converted to a channel.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';

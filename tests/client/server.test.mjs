@@ -25,7 +25,8 @@ async function all(items) {
   return list;
 }
 
-// Starts a proxy. `steps` handle its first requests, and the last one handles the rest. Returns a Backend that uses it.
+// Starts a proxy, and returns a Backend that uses it. Each of `steps` handles one request, in order. The last step also
+// handles all further requests.
 async function proxy(t, steps, options) {
   const bodies = [];
   const server = createServer(async (request, response) => {

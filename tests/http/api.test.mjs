@@ -391,7 +391,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   );
   assert.throws(() => assertMatches(schemaOf('send'), { client_msg_id: 'm', body: 'hi' }, 'send'), /anyOf/);
   assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(257) }, 'profile'), /256/);
-  // The document accepts what the server accepts: 64 characters of two code points each, and an empty optional ID.
+  // The schema must accept what the server accepts: 64 characters of two code points each, and an empty optional ID.
   await call('contact.add', { user: 'ann', name: 'e\u0301'.repeat(64) });
   const sent = await call('send', { chat: '', to: 'ann', client_msg_id: 'o-ignored', body: 'hi', colour: 'red' });
   assert.deepEqual(sent.ignored_fields, ['colour']);
@@ -523,7 +523,7 @@ for (const [version, open] of Object.entries(eventSources)) {
 test('an EventSource keeps reconnecting while the edge is full', async (t) => {
   const full = await startServer({ settings: { EDGE_MAX_SOCKETS: 4 } });
   t.after(() => full.kill().then(() => full.stop()));
-  // A full edge stops listening, and rejects the connections in its backlog. Pause it to fill the backlog.
+  // A full edge stops listening and rejects the connections in its backlog. Pause the server to fill the backlog.
   full.child.kill('SIGSTOP');
   const sockets = Array.from({ length: 5 }, () => net.connect(full.port, '127.0.0.1').on('error', () => {}));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));

@@ -159,15 +159,15 @@ class Column {
     this.fixture.stored = now;
   }
 
-  // Checks that the allowed requests of a non-member or removed member copied no secret into data that this user can
-  // read.
+  // Runs after the allowed requests of a non-member or removed member. Checks that those requests did not copy a secret
+  // into data that this user can read.
   async #checkOwnView() {
     const { state, chats, ownHistory } = await this.fixture.snapshot();
     this.#checkLeaks('after the allowed requests', { state, chats, ownHistory });
   }
 
-  // Sends the rows one by one, and checks that each write changes the snapshot. This proves that the snapshot would
-  // also reveal a write that was wrongly allowed.
+  // Sends the rows one by one, and checks that each write changes the snapshot of the fixture's data. This proves that
+  // the snapshot would also reveal a write that was wrongly allowed.
   async #sendAudited(list) {
     for (const row of list) {
       await this.#send([row]);
@@ -190,9 +190,9 @@ class Column {
   async run() {
     const { fixture, transport, credential } = this;
     const isPost = !transport.session && !transport.get;
-    // Password hashing is slow, so the user gets a password only if this column needs one: for POST requests with a
-    // valid user token or an audited API key. The audited key needs it because the snapshot detects a password change
-    // by the revoked tokens, and setting a first password revokes none.
+    // Password hashing is slow, so the user gets a password only for POST requests with a valid user token or an
+    // `audited` API key (see credentials.mjs). With that key, a password change must show in the snapshot. The snapshot
+    // sees only the tokens that the change revokes, and setting a first password revokes none.
     if (isPost && !credential.rejected && (!credential.permissions || credential.audited)) await fixture.setPassword();
     fixture.stored ??= await fixture.snapshot();
     if (transport.receiveOnly) return this.#receive().then(() => true);

@@ -39,7 +39,7 @@ async function open(user, chat, features = ['events', 'channels']) {
   return session;
 }
 
-/** Repeats an event until it reaches the session, because a focus takes effect in the background. */
+/** Repeats an event until the session receives it, because the session's `focus` takes effect asynchronously. */
 const reach = (session, chat, name) =>
   server.until(name, async () => (await ok('admin', 'chat.event', { chat, name })) && received(session, name).length);
 

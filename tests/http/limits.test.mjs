@@ -75,8 +75,8 @@ test('the connection share of a tenant is based on the file descriptor limit', a
 test('tenant limits are reloaded on SIGHUP and do not affect other tenants', async (t) => {
   const own = await startServer({ settings: { CLUSTER_TENANTS: 'default acme' } });
   t.after(() => own.stop());
-  // A new store enforces quotas only after it has written the cluster's feature level to its log. The self-check that
-  // the server runs at startup causes that write, so wait for the check's session to end.
+  // A new store enforces quotas only after it has written the cluster level (the version of store behaviour in use) to
+  // its log. The server's self-check at startup causes that write, so wait for the check's session to end.
   await own.logged(/event=session_ended .*parley-probe/);
   const conf = join(own.data, 'cluster.conf');
   const plain = readFileSync(conf, 'utf8');

@@ -314,7 +314,7 @@ test('files are uploaded to and downloaded from an S3 bucket through signed URLs
   );
   assert.match(server.log, /media_overwritable/);
   assert.ok(server.log.length > 0 && !server.log.includes(bucket.key.secretAccessKey));
-  // only the file: reference markers need media.s3_clean
+  // The bucket holds only the file, because reference markers are written only if media.s3_clean is enabled.
   assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]);
 });
 
@@ -324,8 +324,9 @@ const idOf = (days, legacy) =>
   (legacy ? '0' : 'm') +
   randomBytes(12).toString('hex').slice(1);
 
-// Fills the bucket with files and markers for a cleanup test. Returns `stay`, the names that must survive the cleanup,
-// and `deleted`, the file that must get a `.gone` marker.
+// Fills the bucket for a cleanup test, with files and reference markers (objects that record that a message uses a
+// file). Returns `stay`, the names that must survive the cleanup, and `deleted`, the file that must get a `.gone`
+// marker.
 async function fill(bucket, server) {
   const marker = async (id, deleted, legacy) => {
     // Sends a message that stands for a use of file `id`, and deletes the message if `deleted` is set. Returns the name
@@ -442,7 +443,7 @@ async function checkCleanup(bucket) {
   const forwarded = await fetch(await link(server, 'cyd', { ...file, chat: forward.chat, seq: forward.seq }));
   assert.equal(await forwarded.text(), 'cat');
 
-  // The marker of a long user ID does not fit into one path segment.
+  // With a long user ID, the name of the reference marker does not fit into one path segment.
   const long = { to: longId('ann'), client_msg_id: 'long', forward: { chat: file.chat, seq: file.seq } };
   const { chat, seq } = await call(server, 'ann', 'send', long);
   const sent = await call(server, longId('ann'), 'send', { ...long, to: 'bob', forward: { chat, seq } });

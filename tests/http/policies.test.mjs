@@ -18,7 +18,7 @@ const keys = {};
 const moderated = [];
 const sockets = [];
 let cluster, hook, url;
-let oldGroup; // of the tenant `default`, which gets the policy group_presence in the last test
+let oldGroup; // a group of the tenant `default`; the last test turns on group_presence for that tenant
 
 const command = (...args) =>
   execFileSync(cluster.binary, [...args, '--data', cluster.data], {
@@ -208,7 +208,7 @@ test('with group_presence, the members of a small group see each other while the
   await buyer.sees('seller', 'offline');
   const { chat } = await ok(keys.shop, 'chat.create', { members: ['buyer', 'seller'] });
   await buyer.sees('seller', 'online');
-  // Eight more users cover both shards, and make the group as large as it may be.
+  // Eight more users cover both shards, and bring the group to its maximum size.
   await Promise.all(others.map((user) => connect(token(user))));
   await ok(keys.shop, 'chat.add', { chat, members: others });
   for (const user of others) await buyer.sees(user, 'online');

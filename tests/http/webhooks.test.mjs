@@ -216,8 +216,8 @@ test('a rejected event is retried and does not delay other chats', async () => {
   await expectStatus(/^app .*last error .* ago: answered 500$/m);
 });
 
-// The example's receiver has not been running so far, which must not have delayed the other webhooks. This test runs
-// early because the retry backoff of the example's webhook doubles for as long as its receiver is down.
+// The example's receiver has been down until now, and that must not have delayed the other webhooks. This test runs
+// early, because the retry delay of the example's webhook keeps doubling while the receiver is down.
 test('the receiver in the webhooks guide works and receives missed events', async () => {
   const dir = join(cluster.data, 'example');
   const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];

@@ -234,8 +234,8 @@ export class Client {
     this.ack();
   }
 
-  // Handles a pong. If the server's inbox head stays ahead of the cursor for 8 pongs and the cursor does not advance,
-  // an entry was lost in transit, so the client reconnects.
+  // Handles a pong, which reports the last position in the server's inbox. If that position stays ahead of the cursor
+  // for 8 pongs and the cursor does not advance, an entry was lost in transit, so the client reconnects.
   pong(event) {
     const stuck = (event.inbox_head ?? 0) > (this.cursor?.inbox_seq ?? 0) && this.cursor?.inbox_seq === this.lastSeen;
     this.behind = stuck ? this.behind + 1 : 0;

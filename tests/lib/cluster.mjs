@@ -57,7 +57,8 @@ async function reserve(port) {
 }
 
 // Returns a free port for the edges. Also reserves two ranges of `nodes` ports: one for node links at port + 1000, and
-// one for hints at port + 2000. All these ports are below the kernel's ephemeral range.
+// one for hints (updates that may be lost, such as typing indicators) at port + 2000. All these ports are below the
+// kernel's ephemeral range.
 export async function freePort(nodes) {
   for (let tries = 0; tries < 200; tries++) {
     const port = 20000 + Math.floor(Math.random() * 10000);

@@ -141,7 +141,8 @@ export class Load {
   }
 
   // Compares the history with the acks, and each device's inbox with the history. Returns the number of messages.
-  // mayResync: the test changed the store's era, so a resync is not an error.
+  // mayResync: a resync is not an error, because the test invalidated all cursors by changing the store's era (the ID
+  // of its inbox history).
   async check({ mayResync = false } = {}) {
     const chats = await checkHistory(
       this.cluster,

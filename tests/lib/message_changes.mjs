@@ -7,7 +7,8 @@ import { randomUUID } from 'node:crypto';
 import { Client } from './client.mjs';
 import { until } from './cluster.mjs';
 
-// Slots depend on a random key. With two shards, all readers are in the group's shard in 1 of 256 runs.
+// A random hash key assigns users to shards. With two shards and eight readers, only 1 run in 256 has every reader on
+// the same shard as the group.
 const READERS = Array.from({ length: 8 }, (_, i) => `reader${i}`);
 const FORMER = READERS.slice(0, 4); // the readers that are removed from the second group
 const AUTHOR = 'author';
@@ -138,7 +139,8 @@ export class MessageChanges {
     return clients.reduce((sum, client) => sum + client.entries.length, 0);
   }
 
-  // Returns a check that passes once every store has reported an empty outbox. Other load may keep refilling them.
+  // Returns a check that passes once every store has reported an empty outbox (its queue of pending deliveries) at
+  // least once. Other load may keep refilling the outboxes.
   outboxesWereEmpty() {
     const waiting = new Set(this.cluster.names('store'));
     return () => {

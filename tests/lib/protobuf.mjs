@@ -51,7 +51,7 @@ export class ProtobufSocket extends Raw {
     this.send(frame(OP.binary, sized(field(number, body))));
   }
 
-  // Returns the `body` of the next Event in which it is the field `number`.
+  // Waits for the next Event whose `body` is the field `number`, and returns that body.
   async next(number) {
     for (;;) {
       if (this.#unread.rest.length === 0) {

@@ -1,4 +1,5 @@
-// Computes the slot of a user or chat, as mesh_id_slot() does: the top 12 bits of the ID's SipHash-2-4.
+// Computes the slot (hash partition) of a user or chat, as mesh_id_slot() does: the top 12 bits of the ID's
+// SipHash-2-4.
 const wrap = (n) => BigInt.asUintN(64, n);
 
 // hashKey: the setting cluster.hash_key. id: a qualified ID such as "default/ann".

@@ -72,8 +72,8 @@ function isSigned(request, url, key) {
 
 const PAGE = 7; // names per list response; small, so that tests cover pagination
 
-// S3 may return fewer names than requested, or none, although more follow. With `short`, the pages of a listing have
-// one name and no name in turn.
+// S3 may return fewer names than requested, or none, even if more follow. `short` simulates this: the pages of a
+// listing alternate between one name and no name.
 function list(objects, query, short) {
   const token = query.get('continuation-token');
   const [page, after] = token ? JSON.parse(atob(token)) : [0, query.get('start-after') ?? ''];

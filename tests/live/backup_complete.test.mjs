@@ -52,7 +52,7 @@ async function post(type, token, fields) {
 }
 async function start() {
   for (const name of cluster.names()) cluster.start(name);
-  await cluster.wait(); // tests only one shard
+  await cluster.wait(); // this checks only one shard, so wait for the others below
   await until('every shard serves', () => command('cluster', 'status', '--data', cluster.data).status === 0);
 }
 

@@ -209,7 +209,7 @@ test('long polling receives posts', async () => {
   const poller = new Poller(cluster, 'dan');
   const hello = poller.hello.bind(poller);
   poller.hello = () => ({ ...hello(), features: ['channels'] });
-  // Each poll may start a new session on the other edge, so each one carries the focus.
+  // Each poll may start a new session on the other edge, so each poll repeats the `focus` frame.
   const lastSeq = () => postsOf(poller).at(-1)?.last_seq ?? 0;
   const poll = () => poller.poll({ type: 'focus', chat, known: lastSeq() });
   while (lastSeq() === 0) await poll();

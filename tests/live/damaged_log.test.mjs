@@ -95,8 +95,8 @@ test('a missing empty log file stops neither the store nor salvage', async () =>
   assert.equal(await countMessages(), sent);
 });
 
-// Stops the server with old LevelDB files and a Raft log that has five more messages, as after a crash. Returns the
-// log's size before those messages, and bob's cursor after them.
+// Stops the server and leaves its data as after a crash: the Raft log has five messages that the LevelDB files lack.
+// Returns the log's size before those messages, and bob's cursor after them.
 async function stopWithUnappliedEntries() {
   const old = join(server.data, 'old');
   await catchUp(); // without a known device, bob would get a resync in any case

@@ -190,7 +190,8 @@ describe('with a free-space watermark', () => {
     await assert.rejects(talk.send(), (error) => error.event.name === 'disk_full', 'the next send is also rejected');
     const { messages } = await talk.bob.history(talk.chat);
     assert.equal(messages.length, talk.recorder.acks);
-    // The attach writes a row, so the store may reject it now. The client must log in once space is available.
+    // Registering a session writes a row, so the store may reject this login now. The client must log in once space is
+    // available.
     const late = new Client(cluster, 'bob', { device: 'late' });
     late.start().catch(() => {});
     assert.ok(((await talk.ann.request('chats')).chats ?? []).length === 1);

@@ -1,4 +1,4 @@
-// Tests that a request that is delayed at one edge has no effect on newer requests that went to another edge.
+// Tests that a request delayed at one edge does not affect newer requests that went to another edge.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Cluster, freePort, sleep, until } from '../lib/cluster.mjs';

@@ -40,8 +40,8 @@ async function passes(line, env) {
   return result;
 }
 
-// Passes each delivered text through change(event, client), which returns the events to forward. It also splits every
-// WebSocket message into two fragments.
+// Starts a proxy that passes each delivered text through change(event, client), which returns the events to forward.
+// The proxy also splits every WebSocket message into two fragments.
 async function tamperingProxy(change) {
   const server = net.createServer((client) => {
     const edge = net.connect(cluster.port, '127.0.0.1');

@@ -1,5 +1,6 @@
 // Tests long polling behind a load balancer without sticky sessions, where each poll reaches a different edge. No
-// message may be lost, duplicated or delayed. An idle client may cost at most one attach per response.
+// message may be lost, duplicated or delayed. An idle client may cause at most one attach (the registration of a
+// session with its router and store) per response.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Client } from '../../web/client/node.js';
@@ -40,8 +41,8 @@ async function write(cluster, to, n) {
 const attaches = (cluster) =>
   [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
 
-// Checks how many polls and attaches an idle client causes, and then the latency and order of messages. `received`
-// collects the numbers of the messages that the user `to` receives.
+// Checks how many polls and attaches (session registrations) an idle client causes, and then the latency and order of
+// messages. `received` collects the numbers of the messages that the user `to` receives.
 async function check({ cluster, gateway }, to, received) {
   let begun = now();
   let before = { polls: gateway.polls, attaches: attaches(cluster) };

@@ -111,7 +111,8 @@ function salvage(to) {
   return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1) };
 }
 
-// Runs the store on a salvaged copy. The copy has a new era, so connected devices may get a resync from now on.
+// Runs the store on a salvaged copy. The copy has a new era (the ID of its inbox history), which invalidates all
+// cursors. Connected devices may therefore get a resync from now on.
 async function runsOn(copy) {
   rmSync(store, { recursive: true });
   renameSync(copy, store);

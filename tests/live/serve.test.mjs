@@ -128,7 +128,8 @@ test('a data directory can be copied and moved, even with the absolute paths of 
   );
   renameSync(join(top, data), join(top, 'moved'));
   const copied = join(top, 'copy', 'cluster.conf');
-  const withoutPage = join(top, 'sources'); // a web_dir without the app, like web/ in a config from an earlier release
+  // A web_dir that lacks the app, as when a config from an earlier release points to web/.
+  const withoutPage = join(top, 'sources');
   mkdirSync(withoutPage);
   writeFileSync(copied, readFileSync(copied, 'utf8').replace(/web_dir = .*/, `web_dir = "${withoutPage}"`));
   for (const dir of ['copy', 'moved']) {

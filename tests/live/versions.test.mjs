@@ -185,7 +185,7 @@ test('the next release runs alongside this one and raises the level only when al
   );
   await green();
   await until('the level rises', () => level() === now + 1, 60000, details);
-  await restart(other, parley); // a downgrade is possible because nothing was written at the new level
+  await restart(other, parley); // a downgrade is possible because nothing was written at the new cluster level
   await green();
   await until('the level falls', () => level() === now, 60000, details);
   await expectAcks();

@@ -53,7 +53,7 @@ function pair(name, url, more) {
   people.sent = 0;
   people.details = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
   people.talk = async (upto) => {
-    // Wait until both clients are connected, because one of them does not print messages sent before it started.
+    // Wait until both clients are connected, because one of the clients does not print messages sent before it started.
     await until(
       'both clients are connected',
       () => people[0].out.includes(`-- @${lib} --`) && people[1].out.includes('(from here)'),

@@ -1,7 +1,7 @@
-// Plants bugs in a temporary copy of the tree and verifies that each checker reports them in each folder. The folders come
-// from `git ls-files`, so new ones are covered automatically.
-// By default cppcheck and clang-tidy get their bugs in one source per folder. With LINT_TEST_FULL=1 (`make check-long`) they
-// get them in every source, and the slow tests of tsc and clang's analyzer run too.
+// Plants bugs in a temporary copy of the tree and verifies that each checker reports them in each folder. The folders
+// come from `git ls-files`, so new ones are covered automatically.
+// By default, the bugs for cppcheck and clang-tidy are planted in one source file per folder. With LINT_TEST_FULL=1
+// (`make check-long`), they are planted in every source file, and the slow tests of tsc and clang's analyzer run too.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';

@@ -25,7 +25,7 @@ async function setUp() {
   ({ chat: cafe } = await call(ann, 'createGroup', 'Le Café', ['bob']));
   await call(bob, 'send', { chat: team, body: 'lunch?' });
 }
-/** Defines a test that starts in the group Team. The tests share two browser contexts. */
+/** Defines a test that starts in the group "Team". The tests share two browser contexts. */
 const inTeam = (name, run) =>
   test(name, async () => {
     ready ??= setUp();

@@ -13,8 +13,8 @@ export const data = tempDir('web');
 let server;
 export let browser, base;
 const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages twice as fast, but has no notifications
-// Full Chromium loads two hidden pages for the address bar of each window. Only the last --disable-features counts, so
-// this one repeats Playwright's list.
+// Full Chromium loads two hidden pages for the address bar of each window, unless those features are disabled. Chromium
+// uses only the last --disable-features argument, so ours must repeat the features that Playwright disables.
 const { chromiumSwitches } = createRequire(import.meta.url)(
   './node_modules/playwright-core/lib/server/chromium/chromiumSwitches.js',
 );
@@ -79,8 +79,8 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
 }
 
 /**
- * Opens the direct chat with a user ID, or creates a group with several, such as "bob cat". It skips the people picker,
- * which new_chat.test.mjs covers, so the users need not have logged in.
+ * Opens the direct chat with one user ID, or creates a group from several IDs, such as "bob cat". It bypasses the
+ * people picker, so the users need not have logged in. new_chat.test.mjs covers the picker.
  */
 export async function startChat(page, who) {
   await page.evaluate(

@@ -195,7 +195,7 @@ test('a re-added member sees the missed messages without reopening the chat', as
   await ivy.page.press('#add-who', 'Enter');
   await ivy.page.getByRole('button', { name: 'Add to group' }).click();
   await openChat(lea.page, 'Ivy, jon');
-  // although the inbox entry that added lea lists no other members
+  // The count must be right even though the inbox entry that added lea lists no other members.
   await lea.page.locator('#chat-detail', { hasText: '4 members' }).waitFor();
   await close(ivy, jon, lea);
 });

@@ -1,4 +1,5 @@
-// The fake server with one channel, of which every user is a subscriber. It sends notices, `heads` and live `posts`.
+// A fake server with one channel, to which every user subscribes. It sends channel notices (inbox entries that announce
+// a change), `heads` responses and live `posts` events.
 import { Server } from './server.mjs';
 
 export const CHANNEL = 'g:news';

@@ -2,7 +2,7 @@
 import { until } from '../../lib/cluster.mjs';
 import { randomFrom } from './world.mjs';
 
-// The long texts exceed the length of a quote, and have characters of 1 to 4 bytes at the limit.
+// The long texts are truncated when a reply quotes them. The characters at the cut are 1 to 4 bytes long.
 const TEXTS = ['hi', 'lunch?', 'x'.repeat(300), `a${'é'.repeat(300)}`, '語'.repeat(300), `a${'😀'.repeat(300)}`];
 // The operations do not check permissions first, so the server rejects some of them.
 const EXPECTED_ERRORS = new Set(['denied', 'not_found', 'invalid']);
@@ -121,7 +121,7 @@ export class Workload {
       ts_ms: start + i,
     }));
     const { messages } = await this.#backend('chat.import', { chat, messages: old });
-    // A membership change after the import must not move the chat.
+    // A membership change after the import must not move the chat in the chat list.
     if (user !== other) await this.#backend('chat.remove', { client_msg_id: `${id}-end`, chat, members: [other] });
     this.#chats.push({ id: chat, messages: messages.map(({ seq }, i) => ({ seq, sender: members[i] })) });
     return { chat, seq: messages.at(-1).seq };

@@ -5,10 +5,10 @@
 //   revoked         only the store knows that the token is invalid
 //   permissions     it is an API key with these permissions
 //   readOnly        it is a read-only user token
-//   relation        to the fixture's chats: 'owner' (the default), 'outsider' or 'removed'
+//   relation        its relation to the fixture's chats: 'owner' (the default), 'outsider' or 'removed'
 //   foreign         it belongs to a user with the same ID in another tenant
-//   slow            it also sends the slow rows
-//   audited         the snapshot must change after each of its successful writes
+//   slow            it also sends the requests that requests.mjs marks as `slow`
+//   audited         the snapshot of the fixture's data must change after each of its successful writes
 import { OTHER_TENANT } from './server.mjs';
 
 export const PERMISSIONS = ['read', 'send', 'manage', 'import', 'users', 'export', 'erase', 'as'];

@@ -68,8 +68,8 @@ export class Fixture {
     if (relation === 'removed') await this.#as(peer, 'read', { chat: this.chat, seq: this.late.seq });
   }
 
-  // Removes the user from the chats. The user is still an admin at that time, so most requests would wrongly succeed if
-  // the server kept the role.
+  // Removes the user from the chats. The user is an admin when removed, so if the server kept that role by mistake,
+  // most requests would wrongly succeed.
   async #removeUser() {
     const { user, peer } = this;
     await Promise.all(

@@ -16,7 +16,7 @@
 //   stores     a success changes the snapshot of the fixture
 //   outsider   the error for a user who never was a member of the chat; absent: it succeeds
 //   removed    the error for a removed member; absent: it succeeds
-//   quietOnSession  on a session, it succeeds without effect for those two
+//   quietOnSession  on a session, it succeeds without effect for an outsider or a removed member
 //   reveals    a member's response contains the secret text
 //   error      the error that an authorized caller receives
 //   slow       it is public and hashes a password, so only some credentials send it
@@ -118,8 +118,8 @@ export const rows = [
 
   // The user's own state
   row('read', 'done', at('early'), OWN_STATE, PAST_MEMBERS),
-  // A removed member gets the same error for a message sent after the removal as for one that does not exist, so the
-  // error does not reveal the last seq.
+  // A removed member gets the same error for a message sent after the removal as for a message that does not exist. The
+  // error therefore does not reveal the chat's last seq.
   row('read of a late message', 'done', at('late'), OWN_STATE, PAST_MEMBERS, { removed: 'invalid' }),
   row('read beyond the end', 'done', inChat({ seq: 1000 }), OWN_STATE, PAST_MEMBERS, { error: 'invalid' }),
   row('chat.mute', 'done', inChat({ until_ms: Date.UTC(2100, 0, 1) }), OWN_STATE, PAST_MEMBERS),

@@ -1,5 +1,5 @@
-// Rebuilds a replica while the log moves far beyond what the other stores retain, and checks that leadership then
-// returns to it. No message may be lost, duplicated or reordered.
+// Rebuilds a replica while so much is written that the other stores trim their logs far past the start of the rebuild.
+// Checks that the rebuilt replica then becomes the leader again. No message may be lost, duplicated or reordered.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { Load } from '../../lib/load.mjs';
 
 const TEXT_BYTES = 12000;
 const TEXTS = 1200; // 14 MB, which take 14 s to copy at 1 MiB/s
-const BYTES_PER_MS = 400; // the write rate; the retained log then covers a restart of 5 s
+const BYTES_PER_MS = 400; // at this write rate, the retained log is long enough for a store that is down for 5 s
 let cluster, load, ann;
 
 before(async () => {

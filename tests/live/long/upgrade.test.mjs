@@ -1,6 +1,6 @@
 // Rolling upgrade from the previous version under load, with 2 shards of 3 stores, 3 routers and 2 edges. Then a
-// downgrade, which must be rejected if this version raised the log level or the data format (proto/README.md,
-// "Versions").
+// downgrade, which must be rejected if this version raised the cluster level or the data format
+// (proto/README.md, "Versions").
 //
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
@@ -378,7 +378,8 @@ step('devices that were offline during the upgrade receive only current text', a
   log(`offline devices received ${await changes.checkCatchUp('after-roll')} entries`);
 });
 
-// Downgrades all nodes. Unless the level was raised, this version writes nothing that the previous one cannot read.
+// Downgrades all nodes. Unless this version raised the cluster level, it writes nothing that the previous version
+// cannot read.
 async function downgrade() {
   install(previous);
   await done(previous, 'cluster', 'roll');
