@@ -1,5 +1,5 @@
-/* Carries one session's frames over a WebSocket, or over long polling if WebSocket is blocked. The session is
- * unaware of the choice, which client/fallback.h makes.
+/* Carries one session's frames over a WebSocket, or over long polling if WebSocket is blocked. client/fallback.h
+ * chooses between the two, and the session is unaware of the choice.
  *
  * While polling, the transport periodically tries a WebSocket. Once a ping succeeds on it, the session switches to
  * it and sends a new hello. The application sees no disconnect and nothing is lost: the session resends its pending

@@ -6,7 +6,7 @@
 #include "edge/session/core_state.h"
 #include "mesh/conf/facts.h"
 
-/* The capacity that is expected of an edge whose operator has not set edge.max_sockets. */
+/* The number of client sockets that an edge is expected to support if the operator has not set edge.max_sockets. */
 #define SOCKETS_EXPECTED 10000
 
 /* mesh_facts_print has already reported the file if it is unreadable. */

@@ -30,7 +30,7 @@ void mesh_loop_unwatch_fd(mesh_loop *loop, int fd); /* call before closing fd */
 /* Like mesh_loop_watch_fd, and sets *flag before each turn in which fd may be readable. The caller clears it. The flag
  * must stay valid until mesh_loop_unwatch_fd. */
 void mesh_loop_watch_flag(mesh_loop *loop, int fd, bool *flag);
-/* if a turn starts at least this long after the previous one, every such flag is set */
+/* if an iteration starts at least this long after the previous one, every watched descriptor is marked as readable */
 #define MESH_LOOP_PAUSE_MS 50
 /* Called at the end of each iteration, before the loop blocks. Returns true if there is work that no file descriptor
  * will signal; the next iteration then starts immediately. A loop has at most MESH_LOOP_READY such callbacks,
@@ -54,7 +54,7 @@ bool mesh_loop_stopping(void);
 void mesh_loop_stop_all(void); /* same effect as SIGTERM */
 /* For custom SIGHUP handlers: if the terminal has closed, stops all loops and returns true. */
 bool mesh_loop_hangup(void);
-void mesh_loop_request_reload(void); /* any other SIGHUP has this effect */
+void mesh_loop_request_reload(void); /* same effect as a SIGHUP while the terminal has not closed */
 bool mesh_loop_take_reload(void);    /* returns true once after a reload was requested */
 
 #endif

@@ -1,4 +1,4 @@
-/* Fetches the avatars that the chat list of a resync lacks. */
+/* Fetches the avatars that are missing from the chat list of a resyncing session. */
 #include "router/chat_avatars.h"
 
 #include <string.h>

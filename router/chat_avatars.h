@@ -1,5 +1,6 @@
-/* Adds the avatars of peers on other shards to the chat list of a resync. A summary has profile_elsewhere set while its
- * avatar is pending. */
+/* Adds avatars to the chat list that a session gets when it resyncs (reloads its state). This is needed for direct
+ * chats whose other user is stored on another shard. A chat's summary has profile_elsewhere set while its avatar is
+ * pending. */
 #ifndef ROUTER_CHAT_AVATARS_H
 #define ROUTER_CHAT_AVATARS_H
 

@@ -45,8 +45,9 @@ void router_hints_flush(const mesh_turn *turn, router_core *core); /* sends the 
 /* Skips one number in the sequence of hint frames for this edge. The edge then assumes that a frame was lost, and
  * sends its subscriptions again. */
 void router_hints_skip(router_core *core, mesh_peer edge);
-/* Call after a ring change. Records the slots that this router has gained. It may have dropped subscriptions to them
- * while it was not their owner, so the next frame to each edge lists them. */
+/* Call after a ring change. Records the slots that this router has gained, and lists them in the next hint frame to
+ * each edge. The edges need that list because the router may have dropped their subscriptions while it did not own
+ * those slots. */
 void router_hints_ring(router_core *core);
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);

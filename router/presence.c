@@ -296,8 +296,8 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        /* The store now has the user's new last-seen time. The router publishes that time by itself only if it has
-         * loaded the user's status. It has not, so make the edges resubscribe, which fetches the time from the store.
+        /* The store now has the user's new last-seen time. The router cannot publish that time by itself, because it
+         * has not loaded the user's status. Instead, make the edges resubscribe, which fetches the time from the store.
          */
         router_presence_invalidate(core, user);
     }

@@ -47,7 +47,8 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_tail_request tail;
-    /* The log tail that is stored in `kv`: a lower bound of its first key (0 if it is empty), and its last index. */
+    /* The range of the log tail (store/replica/tail.h) that is stored in `kv`. tail_first is at most the index in its
+     * first key, or 0 if no tail is stored. tail_end is the index of its last entry. */
     uint64_t tail_first, tail_end;
     store_log_retention *retain;
     /* True if a lagging replica asked this store to keep its log, and the request was dropped because the log
@@ -70,9 +71,10 @@ struct store_core {
     /* A pending durability check: once the kv write sample_ticket is durable, so are the rows up to log index
      * sample_applied. */
     uint64_t sample_applied, sample_ticket;
-    uint64_t trimmed;                  /* the index passed to the last store_consensus_trim */
-    bool new_era_due, new_era_applied; /* progress of the new era after a lost log tail (store/lost_tail.h) */
-    mesh_ms forget_ms;                 /* time limit for purging deleted text (store.forget_s) */
+    uint64_t trimmed; /* the index passed to the last store_consensus_trim */
+    /* progress of starting a new history ID (era) after the end of the log was lost (store/lost_tail.h) */
+    bool new_era_due, new_era_applied;
+    mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
     mesh_err error;
     mesh_buf scratch;
@@ -171,9 +173,10 @@ void store_snapshot_count(store_core *core);
 
 /* ---- snapshot_tail.c ---- */
 void store_snapshot_tail_open(store_core *core); /* finds the stored tail; call it once */
-/* Returns the index after which the rebuild needs further entries, or 0 if it cannot use any. */
+/* Returns the index after which this replica's rebuild needs further log entries, or 0 if it cannot use any. */
 uint64_t store_snapshot_tail_position(const store_core *core);
-/* Returns true if the rows can still advance without a new snapshot. core->cons must not be NULL. */
+/* Returns true if this replica can still catch up from the log tail, without fetching a new snapshot. core->cons must
+ * not be NULL. */
 bool store_snapshot_tail_continues(const store_core *core);
 mesh_ms store_snapshot_tail_turn(store_core *core); /* returns the next deadline */
 /* Handles a TailAsk or TailEntries from another store of the shard. Errors: MESH_MALFORMED. */

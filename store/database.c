@@ -244,9 +244,9 @@ static void fail(store_database *d, int status)
     mesh_loop_stop(d->loop);
 }
 
-/* Like open_once, but if the data is corrupt and other replicas exist, quarantines it and opens an empty database. The
- * only store of a shard instead tries to do without a damaged log file. Also returns MESH_FULL if there are too many
- * quarantines (logged). */
+/* Like open_once, but handles corrupt data. If the shard has other replicas, quarantines the data and opens an empty
+ * database. If this is the shard's only store, tries instead to open the database without its damaged Raft log file.
+ * Also returns MESH_FULL if there are too many quarantines (logged). */
 static mesh_err open_or_quarantine(store_database *d, mesh_time now, char *why)
 {
     mesh_err err = open_once(d, now, why);

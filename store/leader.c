@@ -125,7 +125,8 @@ static void log_genesis(store_core *core, bool renew)
     store_leader_log(core, &msg);
 }
 
-/* Starts a new era if one is due (store/lost_tail.h). During a rolling upgrade, it waits for the feature level. */
+/* Starts a new history ID (era) if the end of the log may have been lost (store/lost_tail.h). During a rolling upgrade,
+ * this is postponed until the shard has reached the required feature level. */
 static void log_new_era(store_core *core)
 {
     if (core->new_era_due && core->fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {

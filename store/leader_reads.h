@@ -14,9 +14,9 @@
 /* Queues a read until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the queue would
  * exceed STORE_READS_MAX bytes. */
 MESH_MUST mesh_err store_leader_reads_add(store_core *core, mesh_peer from, mesh_slice packed);
-/* Returns true if a read has no log entry to wait for yet. */
+/* Returns true if some queued reads have not been assigned a log entry to wait for yet. */
 bool store_leader_reads_unstamped(const store_core *core);
-/* Makes those reads wait for the entry at `index`, which was just submitted. */
+/* Makes the reads that have no log entry yet wait for the entry at `index`, which was just submitted. */
 void store_leader_reads_stamp(store_core *core, uint64_t index);
 /* Serves the reads that wait for an entry up to `index`, which was just applied. */
 void store_leader_reads_answer(store_core *core, uint64_t index);

@@ -1,10 +1,10 @@
-/* Reads and deletes the row that records a lost log tail. */
+/* Reads and deletes the marker row that says that the end of the Raft log may have been lost. */
 #include "store/lost_tail.h"
 
 bool store_lost_tail_noted(store_kv *kv)
 {
     mesh_buf value = { 0 };
-    mesh_err err = store_kv_get(kv, STORE_KV_LOST_TAIL_KEY, &value); /* a read error fails the handle */
+    mesh_err err = store_kv_get(kv, STORE_KV_LOST_TAIL_KEY, &value); /* a read error puts kv into the failed state */
     mesh_buf_fini(&value);
     return err == MESH_OK;
 }

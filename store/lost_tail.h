@@ -1,17 +1,18 @@
 /* Handles entries that may be missing from the end of the Raft log (STORE_KV_LOST_TAIL_KEY).
  *
- * A torn write looks the same whether a crash interrupted it or the disk lost it after it was acknowledged. In the
- * second case, new inbox entries would reuse positions that devices have already seen, and the devices would skip them.
- * A replica of a larger group receives the entries again. A sole voter cannot, so it starts a new era with its first
- * log entry (Genesis.renew), and every device of the shard resyncs. */
+ * An incomplete write at the end of the log has two possible causes, which look the same: a crash interrupted the
+ * write, or the disk lost it after it was acknowledged. In the second case, new inbox entries would reuse positions
+ * that devices have already seen, and the devices would skip them. A replica of a larger group receives the entries
+ * again from the other replicas. A sole voter cannot, so it starts a new history ID (era) with its first log entry
+ * (Genesis.renew), and every device of the shard resyncs. */
 #ifndef STORE_LOST_TAIL_H
 #define STORE_LOST_TAIL_H
 
 #include "store/kv/kv.h"
 
 bool store_lost_tail_noted(store_kv *kv);
-/* Deletes the note, if any. Call it after the rows of the new era are queued, so that it is not durable before
- * they are. */
+/* Deletes the marker row, if any. Call this after the rows of the new era are queued, so that the deletion does not
+ * become durable before those rows. */
 void store_lost_tail_clear(store_kv *kv);
 
 #endif

@@ -37,13 +37,16 @@ typedef struct store_purge_state {
     mesh_ms due;      /* time of the next purge step; the first is due at startup */
     bool merging;     /* a LevelDB purge is running and must be polled */
     mesh_ms merge_at; /* time of the next store_kv_purge call */
-    /* Text that was deleted before these times has left the log, and LevelDB's files. Valid while `pending` is set. */
+    /* Text that was deleted before log_clean_at is no longer in the Raft log. Text that was deleted before
+     * tables_clean_at is no longer in LevelDB's files. Both are valid while `pending` is set. */
     mesh_ms log_clean_at, tables_clean_at;
-    mesh_ms rewritten_at, merge_began_at; /* their next values, once the current step 3 or LevelDB purge completes */
+    /* The next values of log_clean_at and tables_clean_at. They take effect when the current step 3 and the current
+     * LevelDB purge complete. */
+    mesh_ms rewritten_at, merge_began_at;
 } store_purge_state;
 
-/* Returns an upper bound on the age of the oldest deletion whose text is still in a file, or 0 if there is none. The
- * age counts from the start of the process at the earliest. */
+/* Returns an upper bound on the age of the oldest deletion whose text is still in a file, or 0 if there is none. A
+ * deletion from before the start of the process counts as if it happened at that start. */
 mesh_ms store_purge_lag(const store_purge_state *state, mesh_ms now);
 
 #endif

@@ -141,8 +141,9 @@ mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_s
     return err;
 }
 
-/* Returns true if the database is the only voter of its group, in this cluster. Without a configuration in the intact
- * part of the log, the config file decides, and it lists no other store. */
+/* Returns true if the database belongs to this cluster and is the only voter of its Raft group. If the intact part of
+ * the log has no Raft configuration, the database counts as the only voter, because the config file lists no other
+ * store for the shard. */
 static bool is_own(const mesh_conf *conf, store_kv *kv, const store_raft_summary *summary)
 {
     char why[256], *cluster = NULL;

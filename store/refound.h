@@ -1,5 +1,6 @@
-/* Replaces a replica's Raft log with a new single-voter group that has the same rows. Salvage does this to its copy.
- * The only store of a shard does it at startup if log entries that it has already applied are damaged. */
+/* Replaces a replica's Raft log with a new single-voter group that has the same rows. Salvage does this to its copy. A
+ * store that is the only one of its shard also does it at startup, if the damage to its log affects only entries that
+ * it has already applied. */
 #ifndef STORE_REFOUND_H
 #define STORE_REFOUND_H
 
@@ -8,8 +9,9 @@
 #include "store/kv/kv.h"
 
 typedef struct store_refounded {
-    uint64_t proven, unproven; /* numbers of unapplied command entries that were, and were not, provably committed */
-    uint64_t index;            /* the last applied entry */
+    /* Numbers of command entries that were not applied yet: those that were provably committed, and all others. */
+    uint64_t proven, unproven;
+    uint64_t index; /* the last applied entry */
 } store_refounded;
 
 /* Reads the applied index from the rows and calls store_consensus_inspect with it. Errors: as
@@ -20,9 +22,9 @@ MESH_MUST mesh_err store_refound_inspect(store_kv *kv, store_raft_summary *summa
  * store_kv_error. */
 MESH_MUST mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_summary *summary, bool cut,
                                  store_kv *kv, store_refounded *n, char *why, size_t why_size);
-/* Repairs the closed database of a shard's only store if nothing but log entries that its rows already reflect is
- * damaged, or if the empty last log file is missing. Logs the repair. Errors: MESH_NO_SPACE; MESH_CORRUPT if the
- * database has other damage. */
+/* Repairs the closed database of a store that is the only one of its shard. Two kinds of damage can be repaired:
+ * damaged log entries that were already applied to the rows, and a missing empty last log file. Logs the repair.
+ * Errors: MESH_NO_SPACE; MESH_CORRUPT if the database has other damage. */
 MESH_MUST mesh_err store_refound_damaged_log(const mesh_conf *conf, mesh_peer self, const char *path,
                                              store_kv_options options);
 

@@ -121,7 +121,7 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
         return false;
     }
     if (!row->redelivered && store_redelivery_is_enabled(f->e->fsm)) {
-        f->first = row->redelivery_seq; /* an Expire also runs the steps of this pass */
+        f->first = row->redelivery_seq; /* an Expire also runs one step of the chat's redelivery pass */
         return true;
     }
     uint32_t days = store_retention_rules_period(row->keep_days, row->previous_keep_days, row->keep_from_ms, f->now_ms);

@@ -31,11 +31,11 @@ struct store_slot_move {
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
-    /* the copy of a slot that is still served */
+    /* The next two fields apply while a slot is copied and this shard still serves it. */
     store_slot_journal_part sent; /* the part of the journal that the pending request covers */
-    bool caught_up;               /* the slot can be frozen */
-    /* True if a slot that arrived from another shard may still have pending deliveries (table 'w') that must be
-     * moved into the outbox, or stale copies. */
+    bool caught_up;               /* the target shard has caught up, so the slot can be frozen */
+    /* True if a slot that arrived from another shard may still need work: its pending deliveries (table 'w') must be
+     * moved into the outbox, or this shard's stale copies of its chat entries must be removed. */
     bool owed;
     /* The remaining fields drive a periodic check of the slot map. The map must assign to this shard every slot that
      * the shard has received. */
@@ -93,7 +93,8 @@ void store_slot_move_applied(store_slot_move *slot_move)
         begin(slot_move, slot);
     } else if (slot_move->caught_up && !store_slot_is_copying(&fsm->slots[slot])) {
         slot_move->caught_up = false;
-        slot_move->due = slot_move->corr == 0 ? 0 : slot_move->due; /* the pause has begun, so do not wait */
+        /* the slot is now frozen and its requests are paused, so send the last part without delay */
+        slot_move->due = slot_move->corr == 0 ? 0 : slot_move->due;
     }
 }
 
@@ -135,7 +136,8 @@ static bool is_mapped(const store_slot_move *slot_move)
     return mesh_ring_shard(slot_move->fsm->ring, slot_move->slot) != slot_move->fsm->shard;
 }
 
-/* Returns the first slot that has arrived and whose copies are not removed yet, or MESH_SLOTS if there is none. */
+/* Returns the first slot that has arrived, but for which this shard still has stale copies of chat entries. Returns
+ * MESH_SLOTS if there is none. */
 static mesh_slot find_stale_copies(const store_fsm *fsm)
 {
     mesh_slot slot = 0;
@@ -349,7 +351,8 @@ static void on_taken(store_slot_move *slot_move, const Mesh__SlotTaken *t, mesh_
         mesh_buf_put(&slot_move->after, t->after.data, t->after.len);
     }
     slot_move->caught_up = copying && (t->whole || (kept && slot_move->sent.last));
-    /* If the outbox backlog delays the freeze, further parts keep the target shard up to date. */
+    /* Keep sending parts after the target shard has caught up. A backlog in the outbox can delay freezing the slot, and
+     * the target must stay up to date until then. */
     slot_move->due = now.mono + (slot_move->caught_up ? STORE_SLOT_RETRY_MS : 0);
 }
 

@@ -156,8 +156,9 @@ uint64_t store_snapshot_retain(store_core *core)
     store_log_hold holds[MESH_REPLICAS_MAX];
     uint64_t first = store_consensus_min_catch_up_index(core->cons), dropped = STORE_LOG_RETENTION_NONE;
     size_t n = store_log_retention_holds(core->retain, first, core->now, holds);
-    /* A snapshot session retains the log until its receiver's own request arrives. Only that request shows whether the
-     * receiver can do without the entries, so only a request counts as dropped. */
+    /* A snapshot transfer retains the log until its receiver sends its own request to keep the log. Only that request
+     * shows whether the receiver can do without the entries. Therefore only a request, and never a transfer, is
+     * recorded in `dropped`. */
     uint64_t kept = store_transfer_oldest(core->transfer);
     kept = kept != STORE_TRANSFER_NONE && kept >= first && may_keep(core, kept) ? kept : STORE_LOG_RETENTION_NONE;
     for (size_t i = 0; i < n; i++) {

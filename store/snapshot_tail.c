@@ -1,9 +1,11 @@
-/* Fetches and applies the log tail of a rebuild (store/replica/tail.h).
+/* Fetches and applies the log tail: the committed entries that follow a fetched snapshot (store/replica/tail.h).
  *
- * While the snapshot is being fetched, the tail goes into the incoming database. After the switch there are two cases:
+ * While the snapshot is being fetched, the tail goes into the incoming database. After the store has switched to that
+ * database, there are two cases:
  *   - The leader still has the log after the snapshot. Raft sends it, and the tail is deleted unused.
  *   - The leader offers a newer snapshot, which pauses Raft. The tail is then applied and extended until the rows reach
- *     that snapshot's index, so store/snapshot.c only has to replace the log. This may repeat with a shorter distance.
+ *     that snapshot's index, so store/snapshot.c only has to replace the log. This may repeat, with fewer entries to
+ *     catch up.
  *
  * Only a replica whose rows may be ahead of its log (store_consensus_is_ahead) applies entries outside Raft. */
 #include "mesh/num.h"
@@ -42,13 +44,15 @@ uint64_t store_snapshot_tail_position(const store_core *core)
 bool store_snapshot_tail_continues(const store_core *core)
 {
     mesh_peer peers[MESH_REPLICAS_MAX];
-    /* Right after the switch, the leader's offer can arrive before the status that shows which peers serve a tail. */
+    /* Right after the switch to the snapshot's database, the leader's next snapshot offer can arrive before any peer's
+     * status. It is then not known yet whether a peer can serve a tail, so assume that one can. */
     bool undecided = store_group_peers_at_level(core->group, 0, peers) == 0;
     return store_consensus_is_ahead(core->cons) && (core->tail_end > core->fsm->applied || undecided ||
                                                     !store_tail_exhausted(&core->tail, sources(core, peers)));
 }
 
-/* Applies one stored row per turn, so that the event loop stays responsive. Returns the next deadline. */
+/* Applies one stored row per event loop iteration, so that the event loop stays responsive. Returns the next
+ * deadline. */
 static mesh_ms replay(store_core *core)
 {
     uint64_t applied = core->fsm->applied;
@@ -58,7 +62,7 @@ static mesh_ms replay(store_core *core)
     if (store_kv_full(core->kv)) {
         return core->now.mono + FULL_RETRY_MS;
     }
-    mesh_arena *arena = mesh_arena_new(); /* applying an entry uses core->arena */
+    mesh_arena *arena = mesh_arena_new(); /* a separate arena, because applying an entry uses core->arena */
     mesh_err err = store_tail_replay(core->kv, applied, arena, store_leader_committed, core);
     mesh_arena_destroy(&arena);
     if (err != MESH_OK) {

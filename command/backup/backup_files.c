@@ -36,7 +36,8 @@ static int save(saver *s, const char *from, const char *name)
     if (s->failed) {
         return 0;
     }
-    /* Edges can write to media.dir. A link there must not put another user's file among the uploads. */
+    /* Do not follow symbolic links among the uploads. Edges can write to media.dir, so a link there could point to
+     * another OS user's file, which must not get into the backup. */
     bool follow = strncmp(name, "media/", 6) != 0;
     mesh_err err = cmd_contents_copy(from, follow, cmd_contents_path(to, "%s/%s", s->files->dir, name), hex);
     if (err == MESH_OK) {
@@ -189,7 +190,7 @@ static void save_media(saver *s)
     }
 }
 
-/* ---- the whole ---- */
+/* ---- the entry points ---- */
 
 bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup)
 {
@@ -237,7 +238,7 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
 
 bool cmd_backup_files_clear(const char *dir)
 {
-    /* The list is created first and deleted last, so without it there is nothing to delete. */
+    /* The `contents` file is created first and deleted last. If it does not exist, there is nothing to delete. */
     static const char *const names[] = { "secrets", "files", "media", CMD_CONTENTS_CONF, CMD_CONTENTS_LIST };
     char path[MESH_FILE_PATH];
     if (access(cmd_contents_path(path, "%s/" CMD_CONTENTS_LIST, dir), F_OK) != 0) {

@@ -3,7 +3,8 @@
  * Each shard has its own worker process. Threads would not do, because all LevelDB databases of a process share one
  * compaction thread. A worker first polls its shard's leader for the index of the last applied log entry. It then
  * copies the shard from a store that has reached that index: a follower if possible, or else the leader. The backup
- * therefore contains everything that was acknowledged before the command started. Finally it reads every row back. */
+ * therefore contains everything that was acknowledged before the command started. Finally the worker reads every row
+ * back. */
 #include "command/backup/backup_shards.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
-/* `parley backup`: online backup. Copies the shards, then this host's files, and writes the manifest last. In that
- * order, the backup has the attachments of all its messages. */
+/* `parley backup`: online backup. Copies the shards, then this host's files, and writes the manifest last. The files
+ * are copied after the shards, so that the backup has the attachments of all its messages. */
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -42,8 +42,9 @@ static void print_shards(const store_backup *backup)
     }
 }
 
-/* Checks that the shards fit together, adds this host's files, and writes the manifest. Of several partial backups,
- * only the one with shard 0 has the files. Returns false after printing an error. */
+/* Checks that the shards can be restored together, adds this host's files, and writes the manifest. If a backup is
+ * split into several partial backups, only the part with shard 0 gets the files. Returns false after printing an
+ * error. */
 static bool finish(backup_job *c)
 {
     char why[WHY_SIZE] = "";
@@ -109,8 +110,9 @@ static bool choose(backup_job *c, const char *shard, const char *from)
     return true;
 }
 
-/* Returns true if an unfinished backup can have this entry. A data directory also has cluster.conf and media, so these
- * count only next to the list of contents. */
+/* Returns true if an unfinished backup may have left a directory entry with this name. A data directory also has
+ * entries such as cluster.conf and media. Such names therefore count only if the backup's `contents` file exists too
+ * (has_list). */
 static bool is_ours(const char *name, bool has_list)
 {
     static const char *const names[] = { CMD_CONTENTS_LIST, CMD_CONTENTS_CONF, (CMD_CONTENTS_CONF CMD_CONTENTS_DRAFT),
@@ -142,8 +144,9 @@ static bool has_other_files(const char *path)
     return others;
 }
 
-/* Creates a shard's own destination, and links to it from the backup. The destination must be new, so that no other
- * backup is overwritten, unless an unfinished run of this backup created it. Returns false after printing an error. */
+/* Creates the separate directory for one shard, and links to it from the backup. The directory must not exist yet, so
+ * that no other backup is overwritten. The exception is a directory that an unfinished run of this backup created.
+ * Returns false after printing an error. */
 static bool link_shard(const backup_job *c, size_t shard)
 {
     char link[STORE_BACKUP_PATH], to[MESH_FILE_PATH], real[PATH_MAX], linked[PATH_MAX];

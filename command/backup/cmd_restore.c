@@ -1,5 +1,5 @@
 /* `parley restore`: drafts the new config, verifies the backup against it, and then writes the files, the config and
- * the stores (see store/recovery/restore.c). In that order, an interrupted restore can be run again. */
+ * the stores (see store/recovery/restore.c). This order allows an interrupted restore to be run again. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,7 +27,8 @@ typedef struct restore_job {
     bool cluster;         /* --cluster */
     store_backup *backup; /* all parts combined */
     char path[MESH_FILE_PATH], draft[MESH_FILE_PATH], home[MESH_FILE_PATH], keys[MESH_FILE_PATH];
-    mesh_buf own, saved, text; /* the existing config, the backup's and the new one; NUL-terminated */
+    /* the text of the existing config, of the backup's config and of the new config; each is NUL-terminated */
+    mesh_buf own, saved, text;
     cmd_restore_files files;
 } restore_job;
 
@@ -39,7 +40,8 @@ static bool failed(const char *path)
 
 /* ---- the backup ---- */
 
-/* Loads and combines the manifests, and verifies the files of the part that has them. */
+/* Loads and combines the manifests of all partial backups. Also verifies the config, secrets and uploaded files, which
+ * only one of the parts has. */
 static bool load(restore_job *r, const char *const *dirs, int n)
 {
     char why[WHY_SIZE] = "";
@@ -112,8 +114,8 @@ static void print_differences(const restore_job *r)
     }
 }
 
-/* Builds the new config in r->text. An existing config is extended. Without one, a cluster of one shard becomes a
- * directory for `parley serve` unless --cluster is given, and any other backup keeps its config. */
+/* Builds the new config in r->text. If a config already exists, it is extended. Otherwise the backup's config is used,
+ * with one exception: a backup of a single shard gets a config for `parley serve`, unless --cluster is given. */
 static bool draft_text(restore_job *r, bool has_conf)
 {
     char path[MESH_FILE_PATH], value[MESH_SETTING_MAX + 1];
@@ -134,13 +136,14 @@ static bool draft_text(restore_job *r, bool has_conf)
     if (has_conf && !r->files.same_cluster) {
         cmd_conf_text_merge(&r->text, (const char *)r->saved.data);
     }
-    /* The hash key determines under which database keys the rows are stored, so it must stay the same. */
+    /* The hash key must stay the same, because the database keys of the rows depend on it. */
     cmd_conf_text_set(&r->text, "cluster.hash_key", r->backup->hash_key);
     if (cmd_conf_text_get((const char *)r->text.data, "cluster.tenants", value) ||
         strcmp(r->backup->tenants, "default") != 0) {
         cmd_conf_text_set(&r->text, "cluster.tenants", r->backup->tenants);
     }
-    /* The backup's store.path may still hold the stores that were backed up. */
+    /* Do not take over store.path from the backup's config. That directory may still hold the stores that were backed
+     * up. */
     if (!cmd_conf_text_get(r->files.own, "store.path", value) &&
         cmd_conf_text_get((const char *)r->text.data, "store.path", value)) {
         cmd_conf_text_set(&r->text, "store.path", "");
@@ -160,7 +163,8 @@ static bool write_draft(const restore_job *r)
            failed(r->draft);
 }
 
-/* Replaces the config with r->text, and keeps its owner and mode. An unchanged config may be read-only. */
+/* Replaces the config with r->text, and keeps its owner and mode. An unchanged config is not rewritten, so it may be
+ * read-only. */
 static bool save_conf(const restore_job *r)
 {
     struct stat st;
@@ -283,7 +287,8 @@ static void choose_paths(restore_job *r, const char *conf_path, const char *keys
     const char *slash = strrchr(r->path, '/');
     cmd_contents_path(r->home, "%.*s", slash != NULL && slash != r->path ? (int)(slash - r->path) : 1,
                       slash != NULL ? r->path : ".");
-    /* The systemd units have the keys next to the config. By default they are in the data directory. */
+    /* An installation with systemd units keeps the node keys next to the config. Otherwise they are in the data
+     * directory. */
     const char *parent = cmd_data_exists(r->home, "keys") ? r->home : r->data;
     cmd_contents_path(r->keys, "%s%s", keys != NULL ? keys : parent, keys != NULL ? "" : "/keys");
     r->files = (cmd_restore_files){ .home = r->home, .keys = r->keys, .text = &r->text };

@@ -14,7 +14,7 @@
 bool cmd_conf_text_get(const char *text, const char *name, char value[MESH_SETTING_MAX + 1]);
 /* Replaces or adds a setting. For a path of three parts, the node or webhook must exist. */
 void cmd_conf_text_set(mesh_buf *text, const char *name, const char *value);
-/* Adds the settings, webhooks and tenants of `from` that text lacks. Does not add nodes or edge.host, because
+/* Adds to `text` the settings, webhooks and tenants that only `from` has. Does not add nodes or edge.host, because
  * those addresses may belong to other machines. */
 void cmd_conf_text_merge(mesh_buf *text, const char *from);
 

@@ -39,20 +39,20 @@ const char *cmd_contents_dir_of(const mesh_setting *setting);
 
 /* Computes the digest of a regular file. Returns false and sets errno on error. */
 bool cmd_contents_digest(const char *path, char hex[STORE_BACKUP_HEX]);
-/* Copies a regular file with its modification time, on which the retention of uploads depends. Creates the parent
- * directories of `to` and replaces `to` atomically, but does not sync. Stores the digest in hex. Sets errno on error.
- * Without `follow`, `from` must not be a symbolic link.
- * Errors: MESH_NOT_FOUND if `from` cannot be read for any reason; MESH_IO if `to` cannot be written. */
+/* Copies a regular file. The copy keeps the modification time, because the retention of uploads depends on it. Creates
+ * the parent directories of `to` and replaces `to` atomically, but does not sync. Stores the file's digest in `hex`.
+ * Sets errno on error. Without `follow`, `from` must not be a symbolic link. Errors: MESH_NOT_FOUND if `from` cannot be
+ * read for any reason; MESH_IO if `to` cannot be written. */
 MESH_MUST mesh_err cmd_contents_copy(const char *from, bool follow, const char *to, char hex[STORE_BACKUP_HEX]);
 /* Syncs the file system that contains dir, which is much faster than syncing many small files. Returns false after
  * printing an error. */
 bool cmd_contents_sync(const char *dir);
 
-/* Calls visit for each line of dir/contents until it returns false. Returns false if visit did, or after printing an
- * error. */
+/* Calls `visit` for each line of dir/contents, and stops when `visit` returns false. Returns false in that case, or
+ * after printing an error. */
 bool cmd_contents_each(const char *dir, bool (*visit)(void *arg, const cmd_contents_line *line), void *arg);
-/* Verifies the list and every file in it. A file that was deleted from secrets/ is only reported as missing, so that
- * the secrets can be kept elsewhere. Prints what is missing. Returns false after printing an error. */
+/* Verifies the `contents` file and every file that it lists. A file that was deleted from secrets/ is only reported as
+ * missing, so that the secrets can be kept elsewhere. Prints what is missing. Returns false after printing an error. */
 bool cmd_contents_check(const store_backup *backup, const char *dir);
 
 #endif

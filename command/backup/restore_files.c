@@ -69,7 +69,8 @@ static char *choose_path(const cmd_restore_files *f, const char *setting, const 
     return value[0] == '/' ? cmd_contents_path(out, "%s", value) : cmd_contents_path(out, "%s/%s", f->home, value);
 }
 
-/* Returns true if the operator's config of the same cluster has dropped the setting since the backup. */
+/* Returns true if the setting was removed since the backup: the existing config belongs to the same cluster, and the
+ * setting has no value. */
 static bool is_dropped(const cmd_restore_files *f, const mesh_conf *conf, const char *setting)
 {
     return f->same_cluster && mesh_conf_str(conf, setting)[0] == '\0';
@@ -143,7 +144,8 @@ static bool copy_media(void *arg, const cmd_contents_line *line)
     }
     cmd_contents_path(from, "%s/%s", job->f->dir, line->text);
     cmd_contents_path(to, "%s/%s", job->to, line->text + 6);
-    /* Uploads never change and their metadata only grows, so only a shorter file needs replacing. */
+    /* An uploaded file never changes, and its metadata file only grows. An existing file therefore needs replacing only
+     * if it is shorter than the backup's. */
     return (stat(to, &have) == 0 && stat(from, &want) == 0 && have.st_size >= want.st_size) || copy(from, to);
 }
 
@@ -173,9 +175,9 @@ static bool write_media(const cmd_restore_files *f, const mesh_conf *conf)
 
 /* ---- node keys ---- */
 
-/* Gives a node a key pair. Prefers the pair that the config names, then a secret key that is already in place, and
- * then a new pair. With `keep`, the config's public key stays in any case. Increments *lacking if the node has no
- * secret key for it. */
+/* Gives a node a key pair. First looks for the secret key that matches the config's public key, in the key directory
+ * and then in the backup. If there is none, increments *lacking and, unless `keep` is set, changes the config's public
+ * key. The new pair is based on the node's existing secret key file, or is generated if there is no such file. */
 static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, bool keep, size_t *lacking)
 {
     char from[MESH_FILE_PATH], to[MESH_FILE_PATH], name[MESH_FILE_PATH], saved[41], key[41];
@@ -206,8 +208,8 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, bo
     return true;
 }
 
-/* Returns true if the operator's config matches a secret key on this host. Its keys were then distributed and not lost,
- * and new ones would lock out the other hosts. */
+/* Returns true if a secret key on this host matches a public key in the existing config. In that case the node keys
+ * were not lost, but distributed to the hosts. Generating new keys would lock out the other hosts. */
 static bool has_own_key(const cmd_restore_files *f, const mesh_conf *conf)
 {
     char path[MESH_FILE_PATH], key[41];

@@ -64,8 +64,8 @@ typedef struct named_file {
     unsigned readers;
 } named_file;
 
-/* Returns entry i of the webhooks followed by the settings, or false after the last one. Entries that name no file have
- * no readers. */
+/* Sets *file to entry i of a list that has all webhooks and then all settings. Returns false if i is past the end. For
+ * an entry that names no file, file->readers is 0. */
 static bool file_at(const mesh_conf *conf, unsigned i, named_file *file)
 {
     if (i < mesh_conf_webhooks(conf)) {

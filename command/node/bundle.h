@@ -27,9 +27,9 @@ typedef struct cmd_bundle {
 bool cmd_bundle_open(cmd_bundle *bundle, const char *dir, const char *conf_dir);
 void cmd_bundle_close(cmd_bundle *bundle);
 
-/* Calls visit for each file that belongs into the bundle besides the config and the node keys, whether it exists or
- * not. `name` is its relative path. `readers` has bit 1 << R for each role R of this host that reads it. Stops and
- * returns false when visit does. */
+/* Calls `visit` for each file that belongs in the bundle, whether it exists or not, except for the config and the node
+ * keys. `name` is the file's relative path. `readers` has bit 1 << R for each role R of this host that reads the file.
+ * If `visit` returns false, stops and returns false. */
 typedef bool cmd_bundle_visit(void *arg, const char *name, unsigned readers);
 bool cmd_bundle_files(const cmd_bundle *bundle, cmd_bundle_visit *visit, void *arg);
 /* Returns true if nodes work without this file. */

@@ -105,7 +105,8 @@ static bool check_nodes(const installation *in)
                           bundle->nodes[i]->name, bundle->nodes[i]->endpoint);
             return false;
         }
-        /* Debian maps a host's own name to 127.0.1.1. */
+        /* Reject a host name that resolves only to a loopback address. For example, Debian maps a host's own name to
+         * 127.0.1.1. */
         if (elsewhere > 0 && !is_local(bundle->nodes[i]->endpoint, false)) {
             cmd_args_fail("%s would listen only on loopback, where other hosts cannot reach it: make the name in %s "
                           "resolve to this host's network address (see /etc/hosts)",
@@ -229,7 +230,8 @@ static bool make_parents(char *path)
     return ok;
 }
 
-/* Replaces a file in /etc/parley. It has its owner before it gets its name, because running nodes reload files. */
+/* Replaces a file in /etc/parley. The new file gets its owner and mode before it is renamed into place, because a
+ * running node may reload it at any time. */
 static bool put_file(const installation *in, const char *name, uid_t owner, unsigned mode)
 {
     char from[MESH_FILE_PATH], to[MESH_FILE_PATH], next[MESH_FILE_PATH];
@@ -294,8 +296,8 @@ static bool is_unused(const char *path)
     return unused;
 }
 
-/* Gives a role its data directory, and a drop-in that lets its units write there. An existing directory changes its
- * owner only if it is empty, as a new mount point is. */
+/* Creates a role's data directory, and a systemd drop-in file that lets the role's units write there. If the directory
+ * already exists, its owner is changed only if it is empty, as a new mount point is. */
 static bool put_data_dir(const installation *in, mesh_role role)
 {
     char path[MESH_FILE_PATH], text[3 * MESH_SETTING_MAX];

@@ -36,7 +36,8 @@ void cmd_suggest_consider(cmd_suggest *suggest, const char *name)
         return;
     }
     size_t distance = edit_distance(suggest->typed, typed_size, name, name_size);
-    /* One edit per three letters is a typo. So is the beginning of a name, from three letters on. */
+    /* Allow one edit per three typed letters. If the user typed at least three letters and the name starts with them,
+     * allow any distance. */
     size_t allowed = typed_size >= 3 && strncmp(suggest->typed, name, typed_size) == 0 ? name_size : typed_size / 3;
     if (distance <= allowed && (suggest->best == NULL || distance < suggest->distance)) {
         suggest->best = name;

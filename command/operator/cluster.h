@@ -32,7 +32,8 @@ mesh_peer cmd_cluster_node(const cmd_cluster *c, const char *name, mesh_role rol
 /* The operations below return an exit status: 0 on success, 1 on failure. */
 int cmd_cluster_status(cmd_cluster *c, bool json);
 int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer);
-/* Tells each running node whose config differs from the local one to load new nodes, and waits until none differs. */
+/* Tells each running node whose config differs from the local config to load the newly added nodes. Then waits until
+ * all running nodes report the same config. */
 int cmd_cluster_reload(cmd_cluster *c);
 /* Transfers the shard's leadership to the store named `to`. If `to` is "", the follower with the longest log becomes
  * leader. */

@@ -31,7 +31,7 @@ typedef struct size_tier {
 
 typedef struct size_plan {
     double mean_rate, peak_rate, delivery_rate, sockets, stored;
-    /* disk space of one message; of one copy of all data; of all replicas */
+    /* disk space: of one message, of one copy of all data, and of all replicas together */
     double message_bytes, copy_bytes, disk_bytes;
     size_tier tiers[SIZE_ROLES], total;
     double machines, for_cores, for_memory, for_disk;

@@ -45,7 +45,8 @@ static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const ch
     mesh_buf_fini(url);
 }
 
-/* Returns the user whose ban ends a signed URL of this request, or "" for a request with an API key. */
+/* Returns the user to name in a signed URL for this request. Banning that user invalidates the URL. Returns "" for a
+ * request with an API key. */
 static const char *url_user(const edge_ctx *ctx)
 {
     return ctx->session->by_key ? "" : ctx->session->user;

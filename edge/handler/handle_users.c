@@ -172,8 +172,8 @@ static bool on_card_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response
 void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 {
     const char *user = edge_upstream_qualify_user(ctx, card->user);
-    /* Only with `cluster.users = known` does a lookup reveal whether a user exists, so only then does it count
-     * towards the daily quota. */
+    /* Count the lookup toward the daily quota only with `cluster.users = known`. With other values, a lookup does not
+     * reveal whether a user exists. */
     bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
     if (user == NULL) {
         edge_upstream_invalid(ctx, edge_field_check_user(ctx, "user", card->user));

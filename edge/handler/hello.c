@@ -49,7 +49,8 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
         return EDGE_JWT_APP;
     }
     if (!edge_field_check_is_name(core, out->claims.name, MESH_USER_NAME_MAX)) {
-        /* Ignore a display name that not every node accepts. Older nodes would reject every request that carries it. */
+        /* Ignore the display name if some nodes of the cluster would not accept it. Those older nodes would reject
+         * every request that carries the name. */
         out->claims.name[0] = '\0';
     }
     out->until = now.mono + out->claims.exp_ms + core->token_rules.skew_s * 1000 - now.wall;

@@ -15,8 +15,8 @@ void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint
 {
     s->acked = inbox_seq;
     /* Send the ack without delay if the client waits for a response to it, is still catching up, or has used half of
-     * its credit. The router stops delivering at EDGE_CREDIT unacknowledged entries, so a delay could stall the last
-     * two cases. */
+     * its credit. The router stops delivering at EDGE_CREDIT unacknowledged entries, so in the last two cases a delay
+     * could stall delivery. */
     if (awaited || s->state != EDGE_LIVE || s->forwarded >= s->acked_sent + EDGE_CREDIT / 2) {
         edge_session_queue_ack(core, s);
     } else {

@@ -20,8 +20,9 @@
 #define EDGE_LOAD_SHED_MS 300   /* target for the maximum queueing delay */
 #define EDGE_LOAD_SHED_SLOW 250 /* a response slower than this many ms indicates queueing */
 #define EDGE_LOAD_SHED_MIN 128  /* lower bound of an edge's limit on requests in flight per shard */
-/* Maximum sum of the lower bounds of all edges. With many edges, each gets an equal share instead of
- * EDGE_LOAD_SHED_MIN. Otherwise the lower bounds alone would queue seconds of work at a shard. */
+/* Limit on the sum of all edges' minimum limits for one shard. With many edges, each edge's minimum is an equal share
+ * of this value instead of EDGE_LOAD_SHED_MIN. Otherwise the edges could queue seconds of work at a shard even with
+ * their limits at the minimum. */
 #define EDGE_LOAD_SHED_MIN_TOTAL 1024
 #define EDGE_BUSY_MS 500 /* mean retry delay for FAULT_BUSY, with 50% jitter */
 

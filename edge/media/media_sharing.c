@@ -17,7 +17,8 @@
 
 #define SUBDIR "edges"
 #define MARKER_SIZE 16
-#define RESULT_VALID_MS 5000             /* an older result could hide a directory that hangs now */
+/* maximum age of a reported result; the directory may have started to hang since an older test */
+#define RESULT_VALID_MS 5000
 #define ENTRIES_MAX (2 * MESH_NODES_MAX) /* leaves room for the markers of removed edges */
 
 struct edge_media_sharing {

@@ -55,9 +55,9 @@ const char *edge_json_schema_required(const ProtobufCMessageDescriptor *of)
                                                     : "";
 }
 
-/* The limits that the schemas state: the maximum code points of a string, elements of a list, or value of a number.
- * The server limits a name by its grapheme clusters, which JSON Schema cannot express. For a name, this table
- * therefore has the limit in bytes, which no valid name exceeds in code points. */
+/* The limits that the schemas state: the maximum code points of a string, elements of a list, or value of a number. The
+ * server limits a name by its grapheme clusters, which JSON Schema cannot express. For a name, this table therefore
+ * uses the name's limit in bytes. That is safe, because a name never has more code points than bytes. */
 static const struct {
     const ProtobufCMessageDescriptor *of;
     const char *field;

@@ -1,8 +1,8 @@
 /* Delivers hints (typing indicators and read counts) to the sessions that focus a chat (edge/presence/focus.h).
  *
  * Each router numbers the hint frames that it sends to this edge. Duplicate and out-of-order frames are dropped. After
- * a gap, or when the router's ring epoch changes, the edge resubscribes and gets the current state. A new epoch renews
- * presence subscriptions only in the slots that the router has gained.
+ * a gap, or when the router's ring epoch changes, the edge resubscribes and gets the current state. After an epoch
+ * change, the edge renews presence subscriptions only for the slots that the router has gained.
  *
  * A router with focused chats sends a frame at least once per second. After EDGE_HINTS_SILENT_MS without one, the edge
  * clears the typing indicators of that router's chats and resubscribes. */

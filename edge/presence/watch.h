@@ -159,8 +159,8 @@ void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to
 void edge_watch_update_routers(edge_core *core);
 /* Invalidates the permissions that this router has reported. Called when one of its frames was lost. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
-/* Invalidates the permissions in the slots that this router has gained, given as Hints.gained_slots. Without a valid
- * bitmap, it invalidates all of the router's slots. */
+/* Invalidates the cached presence permissions of the users in the slots that this router has gained. The slots are
+ * given as the bitmap Hints.gained_slots. If the bitmap is not valid, this applies to all of the router's slots. */
 void edge_watch_gained(edge_core *core, mesh_peer router, mesh_slice gained);
 /* renews all subscriptions whose permissions were invalidated */
 void edge_watch_resubscribe(edge_core *core);

@@ -114,7 +114,7 @@ typedef struct mesh_hook_conf {
     uint32_t before_ms;
     uint32_t before_chats;    /* if 1, the moderation webhook also checks group names and avatars */
     uint32_t before_profiles; /* if 1, it also checks display names and status texts */
-    /* if 1, it also checks the custom events of users */
+    /* if 1, the moderation webhook also checks the custom events of users */
     uint32_t before_custom_events;
     /* seconds without delivery after which a message triggers an `undelivered` event; 0 disables the event */
     uint32_t undelivered_s;
@@ -220,7 +220,8 @@ MESH_MUST mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
 const char *mesh_role_name(mesh_role role);
 
 /* ---- adding nodes at run time (conf_growth.c) ---- */
-/* Reserves mesh_peer values for MESH_NODES_MAX nodes. Call before anything is sized from this config. */
+/* Reserves mesh_peer values for MESH_NODES_MAX nodes. Call this before allocating any array whose size depends on this
+ * config. */
 void mesh_conf_allow_growth(mesh_conf *conf);
 /* Appends the nodes that `next` lists after those of conf, so existing mesh_peer values stay valid. On error, nothing
  * changes and `why` receives the reason. Errors: MESH_CONFLICT if `next` belongs to another cluster, adds an operator,

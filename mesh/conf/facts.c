@@ -31,7 +31,8 @@ typedef struct rule {
     unsigned flags;
 } rule;
 
-/* The first matching row applies, so a new setting is compared among the nodes of its section unless it is listed. */
+/* The first matching row applies. A setting that has no row of its own matches the row of its section, so it is
+ * compared among the roles that use that section. */
 static const rule rules[] = {
     { "cluster.hash_key", EDGE | ROUTER | STORE | PUSH, HIDDEN },
     { "cluster.", EDGE | ROUTER | STORE | PUSH, 0 },
@@ -150,7 +151,7 @@ static void print_setting(const mesh_conf *conf, const mesh_setting *setting, un
     }
 }
 
-/* Edges call the moderation webhook, and push nodes call the others. Stores queue the events. */
+/* Edges call the moderation webhook, and push nodes call all other webhooks. Stores queue the webhook events. */
 static void print_webhooks(const mesh_conf *conf, mesh_role role, mesh_buf *out)
 {
     mesh_buf all = { 0 };

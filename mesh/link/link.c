@@ -73,8 +73,9 @@ static void free_frame(void *data, void *hint)
     free(data);
 }
 
-/* Returns when to ping a peer to which a frame has just been sent. A dialer uses multiples of LINK_PING_MS, so that it
- * pings all idle peers in one wakeup. A listener waits a little longer, so that its pongs make its own pings
+/* Returns when to ping a peer to which a frame has just been sent. The node that dialed the connection pings at
+ * multiples of LINK_PING_MS, so that it pings all idle peers in one wakeup. The listening node waits PONG_SLACK_MS
+ * longer than the interval. By then it has usually answered the peer's ping, which makes a ping of its own
  * unnecessary. */
 static mesh_ms ping_time(const mesh_link_peer *peer, mesh_time now)
 {

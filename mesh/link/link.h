@@ -49,7 +49,7 @@ typedef struct mesh_link_handler {
     void (*up)(void *arg, mesh_peer peer, uint64_t boot, mesh_time now);
     void (*down)(void *arg, mesh_peer peer, mesh_time now);
     void (*stats)(void *arg, mesh_buf *out); /* prints all metrics of the node for a Stats request */
-    /* prints the node's facts (mesh/conf/facts.h); if NULL, the link prints those that every node has */
+    /* prints the node's facts (mesh/conf/facts.h); if NULL, the link prints only the facts common to all roles */
     void (*facts)(void *arg, mesh_buf *out);
 } mesh_link_handler;
 
@@ -66,8 +66,8 @@ MESH_MUST mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_pe
                                  const mesh_link_handler *handler, void *arg, mesh_link **link_p);
 void mesh_link_destroy(mesh_link **link_p);
 void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and redials after each `down` */
-/* Lets this process, which must run a single node, add nodes to conf. Call before the node starts. conf is borrowed
- * until this is called again with NULL. */
+/* Allows this process to add nodes to conf at run time. The process must run a single node. Call this before that node
+ * starts. conf is borrowed until this function is called again with NULL. */
 void mesh_link_allow_reload(mesh_conf *conf);
 /* After SIGHUP or `parley cluster reload`, reads the config file, adds its new nodes to the config, and dials those
  * that this node's role connects to. Returns true if it added nodes; the caller must then update its own state before

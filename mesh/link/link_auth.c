@@ -41,8 +41,8 @@ static struct {
     pthread_t thread;
     bool running;
     char keys_dir[PATH_MAX];
-    /* `node` is written before the ZAP handler's thread starts. `known` only grows, and an entry is complete before
-     * `n_known` includes it. None of them needs the lock. */
+    /* The next three fields need no lock. `node` is written before the ZAP handler's thread starts. `known` only grows,
+     * and an entry is complete before `n_known` includes it. */
     char node[MESH_NODE_NAME_MAX + 1]; /* node name in the handler's log lines */
     known_key *known;
     atomic_size_t n_known;

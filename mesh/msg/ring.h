@@ -18,10 +18,9 @@ typedef struct mesh_ring mesh_ring;
 mesh_ring *mesh_ring_new(const mesh_conf *conf); /* epoch 0, no routers; conf is borrowed for the ring's life */
 void mesh_ring_destroy(mesh_ring **ring_p);
 
-/* Adopts a newer ring. On error, nothing changes. A router that is not in the config gets no slots, but stays in
- * mesh_ring_message, because the recipient may know it.
- * Errors: MESH_STALE if its epoch is not higher than the current one; MESH_MALFORMED if the map has an invalid
- * range. */
+/* Adopts a newer ring. On error, nothing changes. A router that is not in the config gets no slots, but
+ * mesh_ring_message still lists it, because the node that receives that message may know the router. Errors: MESH_STALE
+ * if the ring's epoch is not higher than the current one; MESH_MALFORMED if the map has an invalid range. */
 MESH_MUST mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from);
 /* Call after nodes were added to the config. Returns true if one of them is in the ring and has now received slots. */
 bool mesh_ring_nodes_added(mesh_ring *ring);

@@ -61,8 +61,9 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     } else if (!store_fsm_owns(fsm, slot)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard || s->stale_copies) {
-        /* The slot has just arrived on this shard. It cannot move again until the slot map shows this shard as its
-         * owner, and its copies are removed. */
+        /* The slot has just arrived on this shard. It cannot move again until two things have happened: the slot map
+         * shows this shard as its owner, and this shard has removed its now redundant copies of the slot's chat
+         * entries. */
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
     } else if (online) {
         start_copy(fsm, slot, m->shard);

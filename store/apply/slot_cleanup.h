@@ -7,12 +7,14 @@
 
 store_fsm_handler store_apply_slot_gone;
 
-/* A new era means that the source shard has lost log entries, for example in a salvage. The rows received so far may
- * then differ from its rows in ways that its journal does not list. Deletes a batch of them. Once none is left, the
- * copy starts again with the rows of `era`. */
+/* Call when the history ID (era) of the source shard changes during a move. That shard has then lost log entries, for
+ * example in a salvage. The rows received so far may differ from the source's rows in ways that its journal does not
+ * list, so they must be discarded. Each call deletes one batch of them. Once none is left, the transfer starts again
+ * with the rows of `era`. */
 void store_slot_cleanup_discard(store_fsm *fsm, mesh_slot slot, uint64_t era);
 
-/* Removes the entries from the next batch of this shard's copies for a slot that has arrived. */
+/* After a slot has arrived, this shard's copies of the slot's chat entries are redundant. Each call removes the entry
+ * content from the next batch of those copies. */
 void store_slot_cleanup_copies(store_fsm *fsm, mesh_slot slot);
 
 #endif

@@ -15,7 +15,8 @@
 #include "store/kv/omap.h"
 
 #define JOURNAL_KEY_SIZE (STORE_KEY_SLOT + 16)
-#define PART_RECORDS 8192 /* maximum journal rows read for one part; repeated keys add nothing to its size */
+/* maximum journal rows read for one part; needed because repeated keys do not count toward the part's size limit */
+#define PART_RECORDS 8192
 
 static mesh_slice tagged(mesh_arena *arena, store_slot_change change, mesh_slice bytes)
 {

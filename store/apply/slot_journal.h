@@ -5,8 +5,8 @@
  * copy, and any leader can resume from it. The journal holds no message text: the leader reads the current value of a
  * key when it sends the change. The journal is deleted together with the slot's rows.
  *
- * An inbox row that was sent leaves a copy of its chat entry on the new shard (store/apply/common/copy.h). The entry
- * can change without a write to the slot, for example if its chat is in another slot and the user has left that chat.
+ * Sending an inbox row creates a copy of its chat entry on the new shard (store/apply/common/copy.h). That entry can
+ * later change without a write to the slot, for example if its chat is in another slot and the user has left that chat.
  * The journal therefore also lists all edits, deletions, erasures and expiries that reach the old shard. */
 #ifndef STORE_SLOT_JOURNAL_H
 #define STORE_SLOT_JOURNAL_H
@@ -39,9 +39,9 @@ typedef struct store_slot_journal_part {
     bool last;      /* the journal ends here */
 } store_slot_journal_part;
 
-/* Appends the changes that the journal lists above the key `after` to a part that already has `used` bytes, up to
- * STORE_SLOT_PART. Describes the journal rows that they cover in *part, which must have no rows yet. Errors:
- * MESH_CORRUPT. */
+/* Reads the journal rows after the key `after`, and appends the changes that they list to `changes`. The part being
+ * built already has `used` bytes, and is filled up to STORE_SLOT_PART bytes. Describes the journal rows that were read
+ * in *part, which must have no rows yet. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after,
                                            size_t used, mesh_buf *changes, store_slot_journal_part *part);
 

@@ -13,7 +13,7 @@ void store_slot_set_after(store_slot *s, mesh_slice key);
 
 /* Returns true if the slot is being copied to another shard and is not frozen yet. */
 bool store_slot_is_copying(const store_slot *s);
-/* Returns the number of the move with which the slot is being copied or is leaving. */
+/* Returns the slot's move number (how many times it has moved) for the move that is copying or removing it. */
 uint64_t store_slot_outgoing_move(const store_slot *s);
 
 /* Returns the slot that is being copied or is leaving, or MESH_SLOTS if none is. Only one slot leaves at a time. */

@@ -266,17 +266,18 @@ bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest 
  * the batch with sync. */
 void store_consensus_install_put(const store_consensus *cons, store_kv *own, store_kv_batch *batch);
 
-/* Returns true from the installation of a snapshot until the log has caught up with the rows. While this is true and
- * store_consensus_needs_snapshot is too, the owner may apply committed entries that it gets elsewhere. */
+/* Returns true from the installation of a snapshot until the log has caught up with the applied rows. If
+ * store_consensus_needs_snapshot is true at the same time, the caller may apply committed entries that it has fetched
+ * outside Raft (store/replica/tail.h). */
 bool store_consensus_is_ahead(const store_consensus *cons);
 
 typedef struct store_command {
     uint64_t index, term;
     mesh_slice payload;
 } store_command;
-/* Reads the first delivered entry above index `after` that is meant for the state machine. The payload may point into
- * row, and is valid until the next non-const call. Errors: MESH_AGAIN if there is none yet; MESH_NOT_FOUND if the log
- * does not reach back to `after`; MESH_CORRUPT. */
+/* Reads the first state machine entry after index `after`, among the entries that were already passed to the
+ * `committed` callback. The payload may point into row, and is valid until the next non-const call. Errors: MESH_AGAIN
+ * if there is no such entry yet; MESH_NOT_FOUND if the log does not reach back to `after`; MESH_CORRUPT. */
 MESH_MUST mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mesh_buf *row,
                                                 store_command *command);
 

@@ -41,24 +41,26 @@ typedef struct store_kv store_kv;
 typedef struct store_kv_iter store_kv_iter;
 typedef struct store_kv_batch store_kv_batch;
 
-/* Damage that an open found in the Raft log files (store_kv_options.log_damage). */
+/* Damage that store_kv_open found in the Raft log files (store_kv_options.log_damage). */
 typedef struct store_kv_log_damage {
     bool found;
     bool at_end;   /* the newest entries are damaged or missing, in a way that a crash cannot cause */
     char why[512]; /* the file and offset */
 } store_kv_log_damage;
 
-/* The key of an empty row that store_kv_open writes if entries may be missing from the end of the Raft log: it has cut
- * a torn write, or the newest file is missing. The row stays until the owner deletes it (store/lost_tail.h). */
+/* The key of an empty marker row, which means that entries may be missing from the end of the Raft log. store_kv_open
+ * writes the row if it has truncated a torn write, or if the newest log file is missing. The row stays until the caller
+ * deletes it (store/lost_tail.h). */
 #define STORE_KV_LOST_TAIL_KEY ((mesh_slice){ (const uint8_t *)"\0T", 2 })
 
 typedef struct store_kv_options {
     uint64_t write_buffer; /* size of LevelDB's memtable, in bytes */
     uint64_t block_cache;  /* size of LevelDB's block cache, in bytes */
     int max_open_files;
-    uint64_t purge_rate_max; /* bytes per second that store_kv_purge rewrites at most; 0 for no limit */
-    /* NULL to reject damaged Raft log files. Otherwise the open describes the damage here and loads only the last
-     * run of intact entries. If it found damage, the caller must delete the whole log before it appends an entry. */
+    uint64_t purge_rate_max; /* maximum bytes per second that store_kv_purge rewrites; 0 for no limit */
+    /* If NULL, store_kv_open rejects damaged Raft log files. Otherwise it describes the damage in this struct, and
+     * loads only the last unbroken sequence of intact entries. If damage was found, the caller must delete the whole
+     * log before it appends an entry. */
     store_kv_log_damage *log_damage;
 } store_kv_options;
 

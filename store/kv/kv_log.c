@@ -190,8 +190,9 @@ mesh_err kv_log_sync(kv_log *log)
     size_t before = log->end;
     mesh_err err = write_frame(log);
     if (err == MESH_NO_SPACE) {
-        /* Remove the partial frame, which is certainly unacknowledged. The next open could not know that, and would
-         * report a lost tail. That is also the only consequence if this call fails. */
+        /* Remove the partly written frame, which was certainly not acknowledged. If it stayed, the next open could not
+         * know that, and would report that the end of the log may be lost. A failure of ftruncate has no other
+         * consequence, so it is ignored. */
         (void)!ftruncate(log->fd, (off_t)before);
     }
     mesh_buf_clear(&log->frame);

@@ -17,9 +17,9 @@
  * A frame replaces all entries from its first index onward. This is how Raft truncates a follower's log.
  *
  * Opening the log handles these failures:
- *   - The very last frame is incomplete: the file ends inside it, or one of its sectors is all zeros. A crash can
- *     cause this. The frame is truncated. It was acknowledged only if the disk lost a synced write, which looks
- *     the same, so the owner is notified first (kv_log_lost_tail).
+ *   - The very last frame is incomplete: the file ends inside it, or one of its sectors is all zeros. A crash can cause
+ *     this. The frame is truncated. A disk that lost an acknowledged write leaves the same damage, so the caller is
+ *     notified first (kv_log_lost_tail).
  *   - The last frame is complete in the page cache, but its sync failed, and the kernel does not retry such pages.
  *     Opening the log therefore always rewrites the last frame.
  *   - Everything else is MESH_CORRUPT: a missing file or entry, a checksum mismatch, or a valid frame after a bad one.
@@ -52,8 +52,8 @@ typedef struct kv_log_place {
  * file name. */
 MESH_MUST mesh_err kv_log_check(const char *dir, char *why, size_t why_size);
 
-/* Must durably record that entries may be missing from the end of the log, because the open is about to remove the
- * evidence. reason contains the file name. An error fails the open. */
+/* This callback must durably record that entries may be missing from the end of the log, because kv_log_open is about
+ * to remove the evidence. reason contains the file name. If the callback returns an error, kv_log_open fails. */
 typedef mesh_err kv_log_lost_tail(void *arg, const char *reason);
 
 typedef struct kv_log_source {

@@ -23,7 +23,7 @@ void store_kv_log_put_file(store_kv_batch *batch, uint64_t number)
     store_kv_batch_put(batch, (mesh_slice){ file_key, sizeof file_key }, (mesh_slice){ value, sizeof value });
 }
 
-/* A kv_log_lost_tail. The background threads have not started yet, so it writes to LevelDB directly. */
+/* The kv_log_lost_tail callback. The background threads have not started yet, so it writes to LevelDB directly. */
 static mesh_err note_lost_tail(void *arg, const char *reason)
 {
     store_kv *kv = arg;

@@ -124,7 +124,8 @@ static bool follows(const kv_log_places *places, uint64_t index)
     return kv_log_places_file(places, last) == 0 || index <= last + 1;
 }
 
-/* Returns err, unless it is MESH_CORRUPT and the loader skips damage. Then records l->why and returns MESH_OK. */
+/* If err is MESH_CORRUPT and the loader is set to skip damage, records l->why and returns MESH_OK. Otherwise returns
+ * err. */
 static mesh_err skip(loader *l, mesh_err err)
 {
     if (err != MESH_CORRUPT || l->damage == NULL) {
@@ -272,8 +273,9 @@ mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_lo
                      l.file.size);
         }
     }
-    /* An empty file must follow the last used one. If it is missing and so is its successor, it was probably still
-     * empty, but both may have been lost. If its successor exists, it had entries. */
+    /* An empty file must follow the last used file. If that file is missing, check the file after it. If that one
+     * exists, the missing file had entries. If it does not, the missing file was probably still empty, although both
+     * files may have been lost. */
     bool intact_end = !l.gap && used >= source->first && !exists(dir, l.number + 1);
     if (err == MESH_OK) {
         err = kv_log_path(l.path, dir, l.number) ? load_file(&l, false) : MESH_IO;

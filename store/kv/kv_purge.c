@@ -34,7 +34,7 @@
 #define OUTBOX 'o'
 
 /* The purge rate in bytes per second. It is low to leave disk bandwidth for writes, and is exceeded only to meet the
- * deadline. store_kv_options.purge_rate_max takes precedence over both. */
+ * deadline. store_kv_options.purge_rate_max caps the rate, even if the deadline is then missed. */
 #define KV_PURGE_RATE (4u * 1024 * 1024)
 
 #define KV_TABLE_TRIES 1000
@@ -246,12 +246,12 @@ typedef struct key_range { /* the key prefixes of one compaction step */
 
 static void add_range(store_kv *kv, mesh_buf *ranges, uint32_t first, uint32_t last)
 {
-    /* LevelDB rewrites the SSTables at both ends in full. */
+    /* Include the SSTables at both ends of the range, because LevelDB rewrites them in full. */
     key_range range = { first, last, store_kv_size(kv, first, last) + 2 * kv->base.table_bytes };
     mesh_buf_put(ranges, &range, sizeof range);
 }
 
-/* Appends the steps of the purge to `ranges`, an array of key_range. There is at least one. */
+/* Appends the steps of the purge to `ranges`, an array of key_range. It appends at least one step. */
 static void plan(store_kv *kv, mesh_buf *ranges)
 {
     uint32_t first = 0, last = 0; /* 0 if the next range has no prefix yet */

@@ -30,7 +30,8 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
 {
     size_t n;
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
-    /* A delivery that moved here with its slot is old, so its message may have been edited since. */
+    /* This delivery may be old if it moved here with its slot, so its message may have been edited since. Remove any
+     * edited text that a recipient must not see. */
     if (store_outbox_withhold(ob, ob->fsm->arena, pending->entry) == MESH_CORRUPT) {
         ob->fsm->error = MESH_CORRUPT;
         return;
@@ -63,7 +64,8 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
         return;
     }
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_pending);
-    /* An old entry that is delivered again has waited only since this log entry, unless it moved here with a slot. */
+    /* Measure the waiting time from this log entry, even if it delivers an old chat entry again. A delivery that moved
+     * here with its slot has instead waited since its chat entry was stored. */
     row->ts_ms = fsm->adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
     for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
         if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {

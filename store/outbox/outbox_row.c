@@ -166,8 +166,9 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
     return store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
 }
 
-/* Returns true if the entry announces an expiry. Inboxes on this shard must then receive it even if they already have
- * it, because an inbox that has moved here may have brought a copy of an expired message. */
+/* Returns true if the entry announces an expiry. Such an entry must be delivered even to inboxes on this shard that
+ * already have it. An inbox that has moved here may have brought a copy of an expired message, which the delivery
+ * removes. */
 static bool announces_expiry(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;

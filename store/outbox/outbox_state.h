@@ -14,7 +14,7 @@
 /* An outbox row with pending items. It is deleted when `left` reaches 0. */
 typedef struct store_outbox_row {
     uint64_t index;
-    uint64_t ts_ms;    /* time since which its items have waited */
+    uint64_t ts_ms;    /* time since which the row's items have been waiting */
     size_t left;       /* items still pending on some route, plus one while the row is being loaded */
     uint32_t routes[]; /* per item: the number of routes on which it is pending */
 } store_outbox_row;

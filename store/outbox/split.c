@@ -15,14 +15,14 @@ typedef struct address {
 typedef struct route_ends {
     mesh_peer router;
     uint32_t shard;
-    uint32_t older; /* 1 + the previous route to the same shard, or 0 */
+    uint32_t older; /* index of the previous route to the same shard, plus 1; 0 if none */
 } route_ends;
 
 struct store_split {
     const mesh_ring *ring;
     route_ends *ends; /* indexed by route */
     size_t n_ends;
-    uint32_t newest[MESH_NODES_MAX]; /* per shard: 1 + its newest route, or 0 */
+    uint32_t newest[MESH_NODES_MAX]; /* per shard: index of its newest route, plus 1; 0 if none */
     uint32_t slot_route[MESH_SLOTS]; /* the route that each slot had when it was last looked up */
     const uint64_t *eras;
     size_t only;

@@ -21,7 +21,8 @@ store_split *store_split_new(const mesh_ring *ring, const uint64_t *eras);
 void store_split_destroy(store_split **split_p);
 
 /* Returns the number of the route through router to shard. router is MESH_NO_PEER if no router owns the slot. Routes
- * are numbered from 0 in the order of their first use, so that pairs without a slot cost nothing. */
+ * are numbered from 0 in the order of their first use, so that unused combinations of router and shard take no
+ * memory. */
 size_t store_split_route(store_split *split, mesh_peer router, uint32_t shard);
 size_t store_split_route_of(store_split *split, mesh_slot slot); /* according to the current ring */
 mesh_peer store_split_router(const store_split *split, size_t route);

@@ -62,8 +62,8 @@ bool store_backup_is_saved(const char *dir);
 /* Reads the manifest. Errors: MESH_NOT_FOUND if there is none, so dir is not a backup; MESH_MALFORMED if it was
  * truncated or modified; MESH_UNSUPPORTED if it has another format; MESH_IO. */
 MESH_MUST mesh_err store_backup_load(const char *dir, store_backup **backup_p, char *why, size_t why_size);
-/* Adds the shards of a partial backup to *all_p, which may be NULL at first. Takes *part_p, also on error. Errors:
- * MESH_CONFLICT if the parts are from different clusters or have a shard in common. */
+/* Adds the shards of the partial backup *part_p to *all_p, which may be NULL at first. Takes ownership of *part_p, even
+ * on error. Errors: MESH_CONFLICT if the parts are from different clusters or have a shard in common. */
 MESH_MUST mesh_err store_backup_combine(store_backup **all_p, store_backup **part_p, char *why, size_t why_size);
 
 #endif

@@ -95,7 +95,7 @@ static mesh_err check_manifest(restore *r, const store_backup *backup)
 
 /* ---- loading ---- */
 
-/* Opens the shards where backup has them, or in r->dir if backup is NULL. */
+/* Opens each shard's database in the directory that `backup` lists for it, or in r->dir if `backup` is NULL. */
 static mesh_err open_all(restore *r, const store_backup *backup)
 {
     mesh_err err = MESH_OK;
@@ -106,7 +106,8 @@ static mesh_err open_all(restore *r, const store_backup *backup)
     return err;
 }
 
-/* Records the webhook of a queue row if the config lacks it. A store deletes such rows at its first start. */
+/* Records the webhook that a row of the webhook queue belongs to, if the config lacks that webhook. A store deletes
+ * such rows at its first start. */
 static void note_hook(restore *r, mesh_slice key)
 {
     const uint8_t *end = key.data + key.size;

@@ -149,8 +149,8 @@ static mesh_err open_copy(const char *path, store_kv_log_damage *damage, store_k
     return err;
 }
 
-/* Opens the copy once before the replay, so that a LevelDB error is not reported as a replay failure. A replay deletes
- * the log, so with one, damaged log files are not an error yet. */
+/* Opens the copy once before the replay, so that a LevelDB error is not reported as a replay failure. If a replay
+ * follows (`replays`), damaged log files are not an error yet, because the replay deletes the log. */
 static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, FILE *report)
 {
     store_kv_log_damage damage = { 0 };
@@ -164,7 +164,8 @@ static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, 
     return err;
 }
 
-/* The rows are consistent at any log position, so only the operator's list can show what a lost tail contained. */
+/* If the end of the log was lost, the rows show no gap, because they are consistent at any log position. Only the
+ * operator's list of acknowledged messages (--acks) can then show what is missing. */
 static void report_totals(const salvage_totals *totals, bool has_acks, bool lost_tail, FILE *report)
 {
     if (!has_acks) {

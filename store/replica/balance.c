@@ -13,7 +13,7 @@ static bool same_host(const mesh_node_conf *a, const mesh_node_conf *b)
     return strncmp(a->endpoint, b->endpoint, size + 1) == 0;
 }
 
-/* Returns the store of the shard whose zone and host have the fewest of the n leaders. */
+/* Returns the store of the shard whose zone, and then whose host, has the fewest of the n leaders chosen so far. */
 static mesh_peer choose(const mesh_conf *conf, uint32_t shard, const mesh_peer *leaders, size_t n)
 {
     mesh_peer stores[MESH_REPLICAS_MAX], best = MESH_NO_PEER;
@@ -69,13 +69,13 @@ uint64_t store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_
         balance->healthy_since = now.mono;
         return 0;
     }
-    /* Writes pause until the new leader has the whole log, so wait for a moment at which it lacks only the entries in
-     * flight. */
+    /* A leadership transfer pauses writes until the new leader has the whole log. Therefore wait until the preferred
+     * replica lacks only the entries that are in flight. */
     mesh_ms wait = mesh_conf_int(conf, "store.balance_leaders_s") * 1000;
     if (wait == 0 || now.mono - balance->healthy_since < wait || lag > STORE_PIPELINE ||
         store_consensus_changing(cons)) {
         return 0;
     }
-    balance->healthy_since = now.mono; /* a transfer that fails is repeated after the same time */
+    balance->healthy_since = now.mono; /* if the transfer fails, try again after the same waiting time */
     return id;
 }

@@ -11,17 +11,18 @@
 #define STORE_BALANCE_LAG 1024 /* a replica that lags by more entries is not healthy */
 
 typedef struct store_balance { /* all zeros before the first use */
-    uint64_t leadership;       /* `preferred` was chosen at this store_consensus_leadership, */
-    size_t nodes;              /* and with this number of nodes in the config */
+    uint64_t leadership;       /* value of store_consensus_leadership when `preferred` was chosen */
+    size_t nodes;              /* number of nodes in the config at that time */
     mesh_peer preferred;
     mesh_ms healthy_since;
 } store_balance;
 
-/* Returns the preferred leader of a shard, or MESH_NO_PEER if its stores have no zone. The shards choose in order. Each
- * picks the store whose zone, and then whose host, has the fewest leaders so far. A new shard therefore moves no other
- * leader. */
+/* Returns the preferred leader of a shard, or MESH_NO_PEER if its stores have no zone. The leaders are chosen in shard
+ * order. Each shard gets the store whose zone, and then whose host, has the fewest leaders so far. Adding a shard
+ * therefore does not change the leader of any existing shard. */
 mesh_peer store_balance_preferred(const mesh_conf *conf, uint32_t shard);
-/* Call in every turn of a ready leader. Returns the Raft ID to transfer leadership to now, or 0. */
+/* Call in every event loop iteration while this replica is a ready leader. Returns the Raft ID of the replica to
+ * transfer leadership to now, or 0. */
 uint64_t store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_peer self, const store_group *group,
                             const store_consensus *cons, mesh_time now);
 

@@ -66,11 +66,12 @@ mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out);
  * fetch, discard the partial snapshot, and start over when the disk works again. */
 mesh_err store_fetch_state(const store_fetch *fetch);
 uint64_t store_fetch_index(const store_fetch *fetch); /* the snapshot's applied index; 0 before the first chunk */
-/* Returns the index up to which the incoming database has the log's effects or its entries (store/replica/tail.h).
- * Returns 0 before the first chunk, during a backoff and after a failure. */
+/* Returns the last log index that the incoming database covers, either through the snapshot's rows or through the
+ * entries stored after them (store/replica/tail.h). Returns 0 before the first chunk, during a backoff and after a
+ * failure. */
 uint64_t store_fetch_tail_end(const store_fetch *fetch);
-/* Stores a row with the entries from store_fetch_tail_end, which must not be 0, up to `last`. Errors are reported by
- * store_fetch_state. */
+/* Stores a row with the log entries after index store_fetch_tail_end, up to index `last`. store_fetch_tail_end must not
+ * be 0. Errors are reported by store_fetch_state. */
 void store_fetch_tail_put(store_fetch *fetch, mesh_slice key, mesh_slice value, uint64_t last);
 /* Adds extra (the rows that consensus needs) and marks the snapshot as complete. extra is cleared for reuse. Call it
  * once, after store_fetch_state has returned MESH_OK; only store_fetch_destroy may follow. The caller then closes the

@@ -137,7 +137,7 @@ uint64_t store_group_with_space(const store_group *group, const store_consensus 
 /* Returns the Raft ID of another store if it could lead: it is up, is a voter and has enough disk space. Otherwise
  * returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
-/* Lists the other stores that are up and support a feature level. Returns their number. */
+/* Lists the other stores that are up and support the feature level `level`. Returns their number. */
 size_t store_group_peers_at_level(const store_group *group, uint32_t level, mesh_peer peers[MESH_REPLICAS_MAX]);
 /* Returns the lowest feature level among the voters (STORE_GROUP_LEVEL, mesh/version.h), or 0 if the status of any
  * voter is unknown. */

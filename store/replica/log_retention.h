@@ -13,9 +13,9 @@
  * entries are already gone. store/snapshot.c drops a hold that exceeds a limit (store.log_hold_mib,
  * STORE_LOG_RETENTION_ENTRIES or low disk space). The log is then compacted.
  *
- * A replica that is being rebuilt also stores the new entries itself (store/replica/tail.h), and its hold says how far
- * it has got. A store that cannot retain everything retains the log from there. Only a replica that loses these entries
- * too starts over with a new snapshot. */
+ * A replica that is being rebuilt also stores the new entries itself (store/replica/tail.h), and its hold includes the
+ * last index that it has stored. A store that cannot retain the whole requested log retains only the entries after that
+ * index. The replica has to start over with a new snapshot only if those entries are compacted too. */
 #ifndef STORE_LOG_RETENTION_H
 #define STORE_LOG_RETENTION_H
 
@@ -37,10 +37,9 @@ void store_log_retention_nodes_added(store_log_retention *retain); /* call after
 /* ---- on the lagging replica ---- */
 
 /* Asks the other stores to keep their log entries after `index`, if such a request is due. Index 0 withdraws the
- * request. `tail` is the last entry that it has stored outside its log, or 0.
- * `copies` is true if this replica is fetching a snapshot that will be installed at that index; a change of
- * this flag is sent immediately. `up` is indexed by peer and is 0 for a link that is down. Returns the next
- * deadline. */
+ * request. `tail` is the last entry that this replica has stored outside its log, or 0. `copies` is true if this
+ * replica is fetching a snapshot that will be installed at `index`; a change of this flag is sent immediately. `up` is
+ * indexed by peer and is 0 for a link that is down. Returns the next deadline. */
 mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies,
                                  const uint64_t *up, mesh_time now, mesh_out *out);
 
@@ -56,10 +55,11 @@ bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
 
 typedef struct store_log_hold {
     uint64_t index; /* the peer asks for the entries after this index */
-    uint64_t tail;  /* it can do without those up to here; at least `index` */
+    uint64_t tail;  /* the peer can do without the entries up to this index; at least `index` */
 } store_log_hold;
-/* Lists the requests of the lagging peers, in config order. An index below `first` is replaced by the tail. Skips
- * requests that have expired or whose tail is below `first` too. Returns the number written. */
+/* Lists the requests of the lagging peers, in config order. If a request's `index` is below `first`, the result has the
+ * request's `tail` in its place. Skips a request if it has expired, or if its `tail` is below `first` too. Returns the
+ * number of requests listed. */
 size_t store_log_retention_holds(const store_log_retention *retain, uint64_t first, mesh_time now,
                                  store_log_hold holds[MESH_REPLICAS_MAX]);
 

@@ -1,9 +1,10 @@
-/* The log tail of a rebuild: the committed entries that follow a snapshot.
+/* The log tail: the committed entries that follow the snapshot from which a replica is being rebuilt.
  *
  * A large snapshot takes hours to fetch, and the other replicas cannot retain their logs for that long. The receiver
- * therefore fetches the new entries at the same time and stores them with the snapshot's rows. After the switch it
- * applies them, and keeps fetching, until the leader's log reaches back to its applied index. Only the receiver's disk
- * limits the length of the tail. store/snapshot.c drives these steps.
+ * therefore fetches the new entries at the same time and stores them with the snapshot's rows. After it has switched to
+ * the snapshot's database, the receiver applies those entries. It keeps fetching and applying until the next entry that
+ * it needs is still in the leader's log. Only the receiver's disk limits the length of the tail. store/snapshot.c
+ * drives these steps.
  *
  * The tail is outside Raft. It contains only committed commands, so any replica can serve it, and storing it
  * acknowledges nothing. Each response is stored as one row:
@@ -25,20 +26,20 @@
 
 /* ---- serving ---- */
 
-/* Responds with the commands after ask->after that cons has delivered, or with `gone` if they are compacted. cons is
- * NULL if this replica has no data. arena is scratch memory. */
+/* Responds with the committed commands after index ask->after that cons has passed to the state machine, or with `gone`
+ * if log compaction has removed them. cons is NULL if this replica has no data. arena is scratch memory. */
 void store_tail_serve(store_consensus *cons, mesh_peer to, uint64_t corr, const Mesh__TailAsk *ask, mesh_arena *arena,
                       mesh_out *out);
 
 /* ---- fetching ---- */
 
 typedef struct store_tail_request { /* all zeros before the first use */
-    uint64_t corr;                  /* of the pending request; 0 if there is none */
+    uint64_t corr;                  /* correlation ID of the pending request; 0 if there is none */
     uint64_t after;
     mesh_peer peer;
     uint64_t sent;     /* number of requests sent */
     size_t source;     /* selects the peer; advances after each response without entries */
-    unsigned failures; /* since entries last arrived: 1 for a timeout, STORE_TAIL_TRIES for a refusal */
+    unsigned failures; /* Failures since entries last arrived. A timeout adds 1, and a refusal adds STORE_TAIL_TRIES. */
     mesh_ms due;       /* when the pending request times out, or the next one is sent */
 } store_tail_request;
 
@@ -59,12 +60,12 @@ bool store_tail_exhausted(const store_tail_request *request, size_t n);
 uint64_t store_tail_row(const Mesh__TailEntries *entries, store_key *key, mesh_buf *value);
 /* Returns the index of the last stored entry, or 0 if no row is stored. A read error fails kv. */
 uint64_t store_tail_end(store_kv *kv);
-/* Passes the entries above `applied` in the next row to the callback. Errors: MESH_NOT_FOUND if no row continues at
- * `applied`; MESH_CORRUPT; MESH_IO. */
+/* Finds the stored row that continues after index `applied`, and passes its entries above that index to the callback.
+ * Errors: MESH_NOT_FOUND if there is no such row; MESH_CORRUPT; MESH_IO. */
 MESH_MUST mesh_err store_tail_replay(store_kv *kv, uint64_t applied, mesh_arena *arena, store_committed *committed,
                                      void *arg);
-/* Deletes some of the rows that have no entry above `applied`, starting at the row with key index `from`. Returns the
- * key index of the first row that remains, or 0 if none does. */
+/* Deletes a batch of the rows whose entries are all applied (at or below `applied`). Starts at the row whose key has
+ * the index `from`. Returns the index in the key of the first remaining row, or 0 if no row remains. */
 uint64_t store_tail_drop(store_kv *kv, uint64_t from, uint64_t applied);
 
 #endif

@@ -102,7 +102,7 @@ static void log_gone(store_webhooks *h, const char *chat, const char *hook)
     mesh_wire_pack(&msg, &h->cleanup_msg);
 }
 
-/* Logs that a removed webhook loses its pending events, once per cleanup. */
+/* Logs a warning that the pending events of a removed webhook are being deleted. Warns once per webhook and cleanup. */
 static void warn_dropped(store_webhooks *h, const char *hook)
 {
     size_t i = 0;

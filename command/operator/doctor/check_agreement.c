@@ -9,7 +9,7 @@
 #define VALUES_SHOWN 4 /* values per finding */
 
 typedef struct fact {
-    mesh_slice name, value; /* the name is without its prefix */
+    mesh_slice name, value; /* `name` does not include the prefix */
     size_t node;
 } fact;
 
@@ -51,7 +51,8 @@ static fact *collect(const cmd_diagnosis *d, const char *prefix, size_t *n_p)
     return (fact *)(void *)all.data;
 }
 
-/* Returns the number of facts from facts[0] on that have its name, and also its value if `by_value` is set. */
+/* Counts the consecutive facts at the start of the array that have the same name as facts[0]. If `by_value` is set,
+ * they must also have the same value. */
 static size_t run_length(const fact *facts, size_t n, bool by_value)
 {
     size_t i = 1;
@@ -79,7 +80,7 @@ static void put_nodes(const cmd_diagnosis *d, const fact *facts, size_t n, mesh_
     }
 }
 
-/* Reports facts of one name that have several values. */
+/* Reports that the nodes disagree: the n facts have the same name but different values. */
 static void report_difference(cmd_diagnosis *d, const fact *facts, size_t n, const char *advice)
 {
     mesh_buf text = { 0 };
@@ -170,7 +171,8 @@ static bool has(const cmd_diagnosis_input *in, size_t node, const char *name)
     return cmd_diagnosis_find(in->facts[node].text, name) != NULL;
 }
 
-/* Returns true if `writer` has completed a test, and its marker is not in `sees`, the markers that an edge found. */
+/* Returns true if an edge cannot see the marker file that the edge `writer` wrote into media.dir. `sees` lists the
+ * markers that the first edge found. Returns false if `writer` has not completed its test yet. */
 static bool misses(const cmd_diagnosis_input *in, const char *sees, size_t writer)
 {
     const char *marker = cmd_diagnosis_find(in->facts[writer].text, "media_marker");

@@ -108,7 +108,7 @@ void cmd_check_clocks(cmd_diagnosis *d)
 
 /* ---- certificates ---- */
 
-/* Returns false if it has reported the certificate of this edge. */
+/* Checks the TLS certificate of one edge. Returns false if it has reported a problem or a warning. */
 static bool check_certificate(cmd_diagnosis *d, size_t node, int64_t left_s)
 {
     const char *name = cmd_diagnosis_node(d, node);

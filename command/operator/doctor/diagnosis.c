@@ -154,7 +154,7 @@ cmd_severity cmd_diagnosis_run(const cmd_diagnosis_input *in, bool json, mesh_bu
     for (size_t i = 0; i < d.n_nodes; i++) {
         any_facts = any_facts || cmd_diagnosis_find(in->facts[i].text, "clock_ms") != NULL;
     }
-    /* Without facts, only the first check has anything to examine. */
+    /* If no node has reported facts, run only the first check, because the others have nothing to examine. */
     for (size_t i = 0; i < (any_facts ? sizeof checks / sizeof *checks : 1); i++) {
         size_t before = findings(&d);
         d.check = checks[i].name;

@@ -31,8 +31,8 @@ typedef struct cmd_diagnosis {
 
 /* Runs all checks and appends the report as text or as one line of JSON. Returns the highest severity. */
 cmd_severity cmd_diagnosis_run(const cmd_diagnosis_input *in, bool json, mesh_buf *out);
-/* Returns true if another poll cannot improve the result: every edge with a media.dir sees the markers of all others.
- */
+/* Returns true if every edge with a media.dir sees the marker files of all other edges. Polling the nodes again then
+ * cannot improve the result. */
 bool cmd_diagnosis_is_complete(const cmd_diagnosis_input *in);
 
 /* ---- for the checks ---- */

@@ -3,7 +3,7 @@
  *   /send: `upload`, the transfer, then `send`.
  *   /save: `history` for the message, then `download` and a transfer for each of its files.
  *
- * Other commands wait meanwhile, so the open chat does not change. */
+ * Other commands wait until these steps have finished, so the open chat does not change. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "mesh/utf8.h"
 
 #define FILES_MAX 10   /* attachments per message */
-#define NAME_BYTES 240 /* leaves room for a number within the file system's limit of 255 */
+#define NAME_BYTES 240 /* maximum file name; leaves room to add a number within the file system's limit of 255 */
 #define EXTENSION_MAX 16
 
 struct talk_files {
@@ -151,8 +151,8 @@ bool talk_chat_do_save(talk_chat *chat, char *rest)
     return true;
 }
 
-/* The sender chose the name. The result cannot leave the directory, be a hidden file or look like an option. It has no
- * bidirectional controls, which could disguise its extension. */
+/* Makes the file name that the sender chose safe to use. The result cannot leave the directory, be a hidden file or
+ * look like a command-line option. It has no Unicode bidirectional controls, which could disguise its extension. */
 static char *safe_name(const char *sent)
 {
     mesh_buf visible = { 0 };

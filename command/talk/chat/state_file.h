@@ -17,7 +17,7 @@ bool talk_state_file_open(talk_state_file *state, const char *path);
 void talk_state_file_open_attempt(talk_state_file *state, const char *who, const char *device);
 void talk_state_file_close(talk_state_file *state);
 
-/* Both return false, and set errno, if the state file cannot be written. */
+/* These two functions return false, and set errno, if the state file cannot be written. */
 bool talk_state_file_set_cursor(talk_state_file *state, client_cursor cursor);
 bool talk_state_file_set_attempt(talk_state_file *state, uint64_t attempt);
 

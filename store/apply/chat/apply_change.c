@@ -114,7 +114,8 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     c->entry->body = request->body;
     c->entry->metadata = mesh_content_metadata_after(c->message->metadata, request->metadata);
     c->entry->mention_all = request->mention_all;
-    /* Copies order edits by time (store/apply/common/copy_merge.h), so the time must not decrease with the clock. */
+    /* Other shards order the edits of their copies by edited_ms (store/apply/common/copy_merge.h). An edit must
+     * therefore not get an earlier time than the previous edit, even if the clock was set back. */
     bool ordered =
         fsm->level >= STORE_GROUP_LEVEL_OPERATIONS || mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
     c->entry->edited_ms = mesh_max(fsm->stamp, ordered ? c->message->edited_ms : 0);

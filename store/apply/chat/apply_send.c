@@ -281,7 +281,8 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Read *read = msg->read;
-    /* Without receipts, the authors are not notified, but the user's own shard still needs the read position. */
+    /* With receipts disabled, the authors of the messages are not notified. The user's own shard still needs the read
+     * position. */
     bool syncs = read->marks || fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, read->chat, &chat);

@@ -42,7 +42,8 @@ void store_receipts_chat_notify_member(store_fsm *fsm, const store_chat *chat, c
 /* Call after messages have expired. Clears them from the unread counts of members who had not read them. */
 void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat);
 
-/* Responds to a request of the user's shard for a recount of deleted messages (store/apply/user/unread.h). */
+/* Handles a request from the user's shard to count the deleted messages after the user's read position (a recount; see
+ * store/apply/user/unread.h). */
 void store_receipts_chat_recount(store_fsm *fsm, const Mesh__Marks *ask);
 
 /* Applies a notice that is addressed to a chat on this shard. */

@@ -1,4 +1,4 @@
-/* Announces expired entries to other shards, and repeats the changes that former members missed. */
+/* Announces expired entries to other shards, and delivers again the edits and deletions that former members missed. */
 #include "store/apply/chat/redelivery.h"
 
 #include "mesh/num.h"
@@ -26,7 +26,8 @@ static void deliver(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
     uint64_t target = store_copy_merge_target_seq(entry);
     entry->chat = mesh_arena_strdup(fsm->arena, chat->id);
     if (target != 0 && target <= chat->expired_seq) {
-        store_entry_resolve_target(entry, NULL); /* a row that this log entry deleted is still readable */
+        /* The target has expired. Do not look it up: if this log entry deleted its row, the row is still readable. */
+        store_entry_resolve_target(entry, NULL);
     } else if (store_entry_resolve_fill(fsm, fsm->arena, entry) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
@@ -45,7 +46,7 @@ void store_redelivery_announce_expiry(store_fsm *fsm, const store_chat *chat)
     }
 }
 
-/* Returns the first seq that a user missed by leaving the chat, or UINT64_MAX if no user has ever left. */
+/* Returns the lowest seq that any user missed by leaving the chat, or UINT64_MAX if no user has ever left. */
 static uint64_t first_missed(const store_chat *chat)
 {
     uint64_t first = UINT64_MAX;
@@ -58,7 +59,8 @@ static uint64_t first_missed(const store_chat *chat)
     return first;
 }
 
-/* Returns true if a user may have received the changed message, but was not a member at the time of the change. */
+/* Returns true if some user missed this edit or deletion: the user may have received the original message, but was no
+ * longer a member at the time of the change. */
 static bool was_missed(const store_chat *chat, const Mesh__Entry *change)
 {
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -70,7 +72,7 @@ static bool was_missed(const store_chat *chat, const Mesh__Entry *change)
     return false;
 }
 
-/* Returns the seq at which the next step continues. */
+/* Delivers missed edits and deletions again, starting at seq. Returns the seq at which the next step continues. */
 static uint64_t repeat_changes(store_fsm *fsm, const store_chat *chat, uint64_t seq)
 {
     size_t rows = 0, bytes = 0, changes = 0;

@@ -269,7 +269,8 @@ bool store_copy_expire_entry(Mesh__Entry *entry)
     if (entry->expired || (kind != MESH__ENTRY_KIND__ENTRY_TEXT && kind != MESH__ENTRY_KIND__ENTRY_NONE)) {
         return false;
     }
-    store_retention_rules_tombstone(entry); /* wins the merge with a delivery that arrives late */
+    /* a tombstone wins every merge, so a late delivery cannot restore the text */
+    store_retention_rules_tombstone(entry);
     entry->kind = kind;
     entry->expired = true;
     return true;

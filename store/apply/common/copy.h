@@ -35,8 +35,8 @@ void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq);
  * Returns the number of bytes read. */
 size_t store_copy_erase_name(store_fsm *fsm, const char *chat, uint64_t seq, const char *user);
 
-/* Removes the content of an expired message, or of a partial copy of one. Other entries have no text and are not
- * changed. Returns true if the entry changed. */
+/* Removes the content of an expired message, or of a partial copy of such a message. Entries of other kinds have no
+ * text and are not changed. Returns true if the entry changed. */
 bool store_copy_expire_entry(Mesh__Entry *entry);
 
 /* Applies store_copy_expire_entry to a copy. Returns the number of bytes read. */

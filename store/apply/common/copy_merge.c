@@ -51,7 +51,8 @@ static size_t completeness(const Mesh__Entry *copy)
            (copy->edited_ms != 0 ? 1 : 0);
 }
 
-/* Returns true if the times of two edits decide their order. Their seqs do not if a salvage lost the earlier one. */
+/* Returns true if the two edits have different timestamps, which then decide their order. Their seqs are less reliable:
+ * if the earlier edit was lost when a damaged database was salvaged, the later edit can have a lower seq. */
 static bool differ_in_time(const Mesh__Entry *a, const Mesh__Entry *b, uint32_t level)
 {
     return level >= STORE_GROUP_LEVEL_OPERATIONS && a->edited_ms != 0 && b->edited_ms != 0 &&

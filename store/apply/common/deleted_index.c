@@ -4,7 +4,8 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-/* Danger: these values define the stored rows. Level 0 has the leaves. The root gains one sum per 65,536 messages. */
+/* Danger: these values define the format of the stored rows. Tree level 0 has the leaves. The root row grows by one sum
+ * per 65,536 messages. */
 #define LEVELS 3
 #define BITS 8
 
@@ -17,7 +18,7 @@ typedef struct tree {
     const char *user;
 } tree;
 
-/* The row of one level that covers a message. */
+/* One row of the tree: the row, at a given depth, whose sums include a given message. */
 typedef struct node {
     store_key key;
     Store__DeletedRow row;

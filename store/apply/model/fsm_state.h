@@ -180,7 +180,7 @@ typedef struct store_fsm {
     size_t n_notices, cap_notices;
     /* work and bytes that this log entry has spent on notices, both of which are limited */
     size_t notice_work, notice_bytes;
-    size_t totals_budget;   /* chats that this log entry may still load into unread totals */
+    size_t totals_budget;   /* number of chats that this log entry may still add to stored unread totals */
     mesh_arena *row_arena;  /* scratch space for one row at a time */
     mesh_arena *ban_arena;  /* scratch space of store/apply/common/bans.c */
     mesh_arena *copy_arena; /* scratch space of store/apply/common/copy.c */
@@ -208,9 +208,9 @@ bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget
 /* Charges one row of this size to the budget. */
 void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes);
 
-/* Limits of the stored unread totals (store/apply/user/totals.h). Only tests change them, so that a few chats reach
- * every case. Danger: these values affect how log entries are applied. To change one, follow rule 6 in
- * proto/README.md. */
+/* Limits of the stored unread totals (store/apply/user/totals.h). Only tests change them, so that a test can cover
+ * every case with only a few chats. Danger: these values affect how log entries are applied. To change one, follow rule
+ * 6 in proto/README.md. */
 typedef struct store_totals_limits {
     size_t min_chats;  /* a user with fewer chats has no stored sums */
     size_t open_chats; /* maximum open chats per user */

@@ -89,7 +89,7 @@ enum store_metric {
     STORE_M_COPY_BAD,
     STORE_M_COPY_INDEX, /* the snapshot being fetched */
     STORE_M_COPY_BYTES,
-    STORE_M_TAIL_TAKEN, /* the log entries that follow it */
+    STORE_M_TAIL_TAKEN, /* the log entries that follow that snapshot */
     STORE_M_TAIL_APPLIED,
     STORE_M_LOG_BYTES,
     STORE_M_LOG_HELD,

@@ -60,14 +60,20 @@ typedef struct store_slot {
     uint32_t shard;  /* the new shard while leaving, the old shard while arriving */
     uint64_t move;   /* number of the last move known to this shard */
     uint64_t mapped; /* shard 0 only: the highest `move` of this slot that has been applied to the slot map */
-    mesh_buf after;  /* the last key received, deleted after leaving, or checked for stale_copies */
-    /* The slot is moving to `shard` with a journal. Until it is frozen, `state` and `move` keep their old values. */
+    /* progress: the last key that was received, deleted after the slot left, or checked for stale copies */
+    mesh_buf after;
+    /* True while the slot is being copied to `shard` and this shard still serves it, recording changes in a journal.
+     * `state` and `move` keep their old values until the slot is frozen. */
     bool online;
-    /* The slot is arriving or has arrived from a shard that kept serving it. The rows that arrive may be outdated, so
-     * this shard keeps using its copies of the slot's chat entries. It removes them after the slot has arrived. */
+    /* True if the slot is arriving, or has arrived, from a shard that kept serving it during the move. The rows that
+     * arrive may be outdated, so this shard keeps using its own copies of the slot's chat entries. It removes those
+     * copies once the whole slot has arrived. */
     bool stale_copies;
-    uint64_t source_era;   /* while such a slot arrives: the era of the rows received; 0 while they are discarded */
-    uint64_t discard_from; /* they are deleted once this log index is applied; matters only within a log entry */
+    /* While such a slot arrives: the source shard's history ID (era) for the rows received so far. It is 0 while those
+     * rows are being discarded. */
+    uint64_t source_era;
+    /* The discarded rows are deleted only once this log index is applied. It matters only within one log entry. */
+    uint64_t discard_from;
 } store_slot;
 
 #endif

@@ -114,7 +114,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     /* Nothing is unread after the user's own message or departure. ask->own_count may not show this yet, because it
      * comes from the user's inbox, which receives the entry later. */
     bool cleared = !store_member_present(member) || store_unread_is_cleared_by(summary->last, member->user);
-    if (!cleared && summary->last->count > seen) { /* a subscriber's shard does not receive the deletions */
+    /* Count the deleted messages here, because a subscriber's own shard does not receive the deletions. */
+    if (!cleared && summary->last->count > seen) {
         uint64_t position = mesh_max(mesh_max(member->read_count, ask->position), chat->expired_count);
         seen = mesh_max(seen, position + store_deleted_index_after(fsm, arena, chat, member->user, position));
     }

@@ -5,7 +5,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/totals.h"
 
-/* Maximum chats read for a user without stored sums. Only a shard below STORE_GROUP_LEVEL_OPERATIONS gets near it. */
+/* Maximum chats that are read for a user without stored sums. Only a shard below STORE_GROUP_LEVEL_OPERATIONS comes
+ * near this limit. */
 #define SCAN_MAX 20000
 
 typedef struct request {
@@ -22,8 +23,8 @@ static mesh_err count(request *r, const char *chat, store_totals_counts *counts)
     return store_totals_count(r->fsm, r->arena, r->fsm->slot, r->user, chat, counts);
 }
 
-/* Leaves an unsure chat to the edge, which asks the chat's shard. If the list is full, the estimate stays in the
- * sums. */
+/* Hands over a chat whose counts are only estimates: lists it in the response and subtracts it from the sums. The edge
+ * then gets the exact counts from the chat's shard. If the list is full, the estimate stays in the sums. */
 static void hand_over(request *r, const char *chat, store_totals_counts counts)
 {
     if (r->totals->n_to_verify == MESH_CHAT_LIST_MAX) {

@@ -52,15 +52,15 @@ static uint64_t acked_by_one(const store_user *user)
     return acked;
 }
 
-/* Returns true if the inbox no longer keeps rows for the device. Typically it is a closed browser tab. If it returns
- * after the rows were trimmed, it gets a resync. */
+/* Returns true if the device has been absent for so long that the inbox no longer keeps rows for it. Such a device is
+ * typically a closed browser tab. If it returns after the rows were trimmed, it must resync. */
 static bool is_absent(const store_fsm *fsm, const store_user *user, const store_device *device)
 {
     return fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && device->cursor + STORE_INBOX_ABSENT_ROWS < user->head &&
            device->used_ms + (uint64_t)STORE_INBOX_ABSENT_MS < store_retention_clock_now(fsm);
 }
 
-/* Returns the lowest cursor among the user's devices, except for the absent ones. */
+/* Returns the lowest inbox cursor among the user's devices, ignoring those that have been absent for too long. */
 static uint64_t acked_by_all(const store_fsm *fsm, const store_user *user)
 {
     uint64_t acked = UINT64_MAX;

@@ -9,7 +9,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
 
-static char expiry[] = "*"; /* the `user` of a job that removes expired text; not a valid ID */
+static char expiry[] = "*"; /* a job that removes expired text has this value, which is not a valid ID, as its `user` */
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameRow *job)
@@ -58,7 +58,7 @@ void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_s
     put_job(fsm, chat, everyone, last_seq - 1);
 }
 
-/* Returns true if the job with this `user` is pending and covers the entry. */
+/* Returns true if a removal job for `user` is pending in the entry's chat, and its range includes the entry. */
 static bool is_covered(store_fsm *fsm, mesh_arena *arena, const Mesh__Entry *entry, const char *user)
 {
     ProtobufCMessage *job;
@@ -130,7 +130,8 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
     }
     if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
         bool waits = awaits_entries(fsm, job, slot);
-        /* An inbox that moves here after the entries are deleted creates copies of them, so visit those too. */
+        /* Visit the copies too. An inbox that moves to this shard after the chat's entries were deleted creates new
+         * copies of them. */
         if (waits || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
             return !waits;
         }

@@ -28,8 +28,8 @@ void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_s
 /* Removes the content of an entry that was read for an inbox, if the job of its deleted chat is still pending. */
 void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
-/* Removes the text of an expired message, if the job that removes it from the copy is still pending.
- * store_erase_names_hide_deleted includes this. */
+/* Removes the text from `entry` if it is an expired message whose stored copy a background job has not cleaned yet.
+ * store_erase_names_hide_deleted also does this. */
 void store_erase_names_hide_expired(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 #endif

@@ -110,7 +110,8 @@ static bool log_shows_other_shards(const store_fsm *fsm)
 {
     bool other = fsm->shard != 0;
     for (mesh_slot slot = 0; slot < MESH_SLOTS && !other; slot++) {
-        /* A slot that is being copied counts, because its inboxes already have copies on the new shard. */
+        /* A slot that is still being copied also proves that there is another shard. Its inboxes have already created
+         * copies of chat entries on that shard. */
         const store_slot *s = &fsm->slots[slot];
         other = s->state != STORE_SLOT_BY_MAP || s->online || mesh_ring_shard(fsm->ring, slot) != 0;
     }

@@ -128,7 +128,8 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     set_mentions(item, &position);
 }
 
-/* Removes a subscriber's mention. The row keeps the seq, because the notice of the mention may arrive later. */
+/* Removes a subscriber's mention. The row remembers its seq in `withdrawn`, because the notice that reports the mention
+ * may still arrive. */
 static void withdraw_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq)
 {
     if (position->n_withdrawn == STORE_MENTIONS_MAX) {
@@ -139,7 +140,8 @@ static void withdraw_mention(store_fsm *fsm, Store__UserChatRow *position, uint6
     set_mention(fsm, position, seq, false);
 }
 
-/* Applies a recount or a withdrawn mention. `item` is NULL for a user who has never attached a device. */
+/* Applies a notice that corrects the unread counts: a recount of deleted messages, or a withdrawn mention. `item` is
+ * NULL for a user who has never attached a device. */
 static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, store_state_item *item)
 {
     if ((marks->recount_seq == 0 && marks->withdrawn_seq == 0) || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {

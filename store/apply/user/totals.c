@@ -110,7 +110,8 @@ static bool is_open(const Store__TotalsRow *sums, const char *chat)
     return i < sums->n_open;
 }
 
-/* Adds the chat to the sums, or removes it. Does nothing if loading has not reached the chat yet. */
+/* Adds the chat's counts to the sums, or subtracts them. Does nothing if the initial scan that builds the sums has not
+ * reached this chat yet. */
 static mesh_err set_included(change *c, const char *chat, bool included)
 {
     store_totals_counts counts;
@@ -166,7 +167,8 @@ static mesh_err open_chat(change *c, char *chat)
     return err;
 }
 
-/* Continues loading the user's sums, and opens `chat` unless it is NULL. */
+/* Runs the next step of the scan that builds the user's sums. Unless `chat` is NULL, also opens that chat, which takes
+ * it out of the sums (see totals.h). */
 static mesh_err update(store_fsm *fsm, const char *id, char *chat)
 {
     store_user *user;
@@ -174,7 +176,8 @@ static mesh_err update(store_fsm *fsm, const char *id, char *chat)
     if (err != MESH_OK) {
         return err;
     }
-    /* An iterator does not see the rows of the current log entry, so a step must precede the user's first write. */
+    /* A scan step may run only before this log entry first writes to the user's chats, because an iterator does not see
+     * the rows of the current log entry. */
     bool first = user->totals_entry != fsm->applied + 1;
     user->totals_entry = fsm->applied + 1;
     if (!store_fsm_has_totals(fsm, user)) {
@@ -208,7 +211,7 @@ void store_totals_before_write(void *arg, const store_key *key)
 
 /* ---- loading on request ---- */
 
-/* An unreadable row gives false. The request then reads the same row and reports the error. */
+/* Returns false if the row is unreadable. The request then reads the same row and reports the error. */
 bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *user)
 {
     Store__TotalsRow sums;

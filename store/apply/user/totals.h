@@ -5,9 +5,10 @@
  *   'T' user       -> store.TotalsRow
  *   'T' user, chat -> empty; the chat is in the sums, and its counts are unsure
  *
- * The sums leave out a few "open" chats, which a request counts itself. A chat is opened before its 'u' or 'k' row is
- * written, and this closes the chat that was opened first. The rows of a chat in the sums therefore never change, and
- * a message in an open chat writes no additional row.
+ * The sums leave out a few recently changed chats, called open chats. A request counts those from their own rows. A
+ * chat is opened before its 'u' or 'k' row is written. If too many chats are then open, the one that was opened first
+ * is added back to the sums. As a result, the rows of a chat never change while it is in the sums, and a message in an
+ * open chat writes no additional row.
  *
  * The user's existing chats are added to the sums once, in steps. A write to one of the user's chats runs a step, and
  * so does an `unread` request. */
@@ -33,19 +34,21 @@ void store_totals_subtract(Store__TotalsRow *sums, store_totals_counts counts);
 MESH_MUST mesh_err store_totals_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
                                     Store__TotalsRow *sums);
 
-/* Calls `visit` for the chats that follow `prefix` in the keys of a table, in order. It starts after the chat `after`.
- * Each call decrements *left_p, and the scan stops at 0. Sets *done_p if no chat remains. Errors: MESH_CORRUPT. */
+/* Scans the keys that start with `prefix` and end with a chat ID, and calls `visit` for each chat in key order. The
+ * scan starts after the chat `after`. Each visit decrements *left_p, and the scan stops at 0. Sets *done_p if no chat
+ * remains. Errors: MESH_CORRUPT. */
 typedef mesh_err store_totals_visit(void *arg, const char *chat);
 MESH_MUST mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
                                      store_totals_visit *visit, void *arg, bool *done_p);
 
-/* Opens the chat of a 'u' or 'k' row that is about to be written. `arg` is the store_fsm. See store_rows_watch. */
+/* Call before a 'u' or 'k' row is written. Opens the row's chat, which takes it out of the sums. `arg` is the
+ * store_fsm. See store_rows_watch. */
 void store_totals_before_write(void *arg, const store_key *key);
 
-/* Returns true if the user should have stored sums, and they are incomplete. The leader then logs the user's
- * unread_ask as unread_load. */
+/* Returns true if the user should have stored sums, but they are not complete yet. The leader then writes the user's
+ * unread_ask request to the Raft log as unread_load, which continues to build them. */
 bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *user);
-/* Applies unread_load: runs one step, and tells the edge to repeat its request. */
+/* Applies unread_load: runs one step of building the sums, and tells the edge to repeat its request. */
 store_fsm_handler store_totals_apply_load;
 
 #endif

@@ -175,7 +175,7 @@ static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__E
         store_unread_delete(fsm->arena, row, state, entry->ref_count);
         return;
     }
-    bool counted = entry->seq <= row->deleted_seq; /* a recount has overtaken this entry */
+    bool counted = entry->seq <= row->deleted_seq; /* a recount that arrived earlier already includes this deletion */
     bool may_be_counted = entry->ref_hidden && is_incomplete(row);
     row->deleted_seq = mesh_max(row->deleted_seq, entry->seq);
     if (!counted && !may_be_counted) {

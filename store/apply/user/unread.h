@@ -8,10 +8,10 @@
  * increases, the state feed publishes the new value as `read_count`. The user's row for the chat lists the deleted
  * messages, so that they are not subtracted twice when the read position passes them.
  *
- * That list is limited, and a subscriber receives no deletions. If the row may lack a deleted message, the user's shard
- * keeps a lower bound for `seen` and asks the chat for a recount (store/apply/common/deleted_index.h). It accepts a
- * recount that is for the current read position and includes every deletion that the row has counted. Otherwise it
- * asks again.
+ * The list can be incomplete, because its length is limited and a subscriber receives no deletions. If the list may
+ * lack a deletion, the user's shard keeps a lower bound for `seen` and asks the chat for a recount
+ * (store/apply/common/deleted_index.h). The user's shard accepts the recount only if it is for the current read
+ * position and includes every deletion that the row has counted. Otherwise the shard asks again.
  *
  * In all functions, `state` is the chat's item in the state feed, or NULL if there is none. */
 #ifndef STORE_UNREAD_H
