@@ -95,6 +95,21 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
     answer->slot_taken = t;
 }
 
+/* A deleted chat may arrive with entries that are not deleted yet. Its job hides them from this shard's inboxes. */
+static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice value)
+{
+    ProtobufCMessage *message;
+    if (mesh_wire_unpack(&store__chat_row__descriptor, value, fsm->row_arena, &message) != MESH_OK) {
+        return;
+    }
+    const Store__ChatRow *row = (const Store__ChatRow *)message;
+    char chat[STORE_KEY_MAX] = "";
+    memcpy(chat, key->data + STORE_KEY_SLOT, key->size - STORE_KEY_SLOT);
+    if (row->deleted && mesh_qid_chat_valid(chat)) {
+        store_erase_names_schedule_chat(fsm, chat, row->expired_seq + 1);
+    }
+}
+
 /* Stores one row of a slot that is moving to this shard. An inbox row arrives with the whole chat entry, and is
  * stored as a reference to that entry. When a chat's own entry row arrives, it replaces any copy of that entry on
  * this shard, unless the row may be outdated. */
@@ -108,6 +123,9 @@ static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, m
         mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->row_arena, &entry) == MESH_OK) {
         store_inbox_row_put(fsm, key, (const Mesh__Entry *)entry);
         return;
+    }
+    if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && key->data[0] == 'c') {
+        hide_deleted_chat(fsm, key, value);
     }
     store_rows_put(fsm->rows, key, value, chat != NULL ? STORE_ROW_ENTRY : STORE_ROW_ONLY);
     if (chat != NULL) {

@@ -128,6 +128,10 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
          * contain the name. */
         return false;
     }
+    if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && job->user[0] == '\0' &&
+        fsm->slots[slot].state == STORE_SLOT_ARRIVING) {
+        return false; /* the deleted chat may bring entries, which this job must hide */
+    }
     if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
         bool waits = awaits_entries(fsm, job, slot);
         /* Visit the copies too. An inbox that moves to this shard after the chat's entries were deleted creates new

@@ -157,6 +157,41 @@ TEST(deletion_continues_after_a_restart_and_a_slot_move)
     pair_destroy(c.p);
 }
 
+static void step_both(const cast *c, mesh_ms ms)
+{
+    fixture_lease(c->home, FIXTURE_R1, 11, false);
+    for (unsigned i = 0; i < 2; i++) {
+        pair_step(c->p, i);
+        fixture_sleep(c->p->shards[i], ms);
+    }
+}
+
+TEST(text_stays_unreadable_when_a_half_deleted_chat_moves_to_the_shard_of_an_inbox)
+{
+    cast c = cast_new(1, 1);
+    cast_post(&c, CANARY);
+    cast_done(&c, subscribers_convert(c.home, c.ann, c.group, true));
+    for (unsigned i = 0; i < 4; i++) { /* the subscribers' rows take several steps to delete */
+        cast_done(&c, subscribers_add(c.home, c.ann, c.group, subscribers_numbered(c.home, i * 1000, 1000)));
+    }
+    assert_int_equal(texts_in_inbox(&c, c.members[0]), 1);
+    ASSERT_KIND(delete_chat(c.home, c.ann, c.group), SENT);
+    for (unsigned i = 0; change_count_rows_with(c.there, CANARY) + fixture_rows(c.there, "E") > 0; i++) {
+        assert_true(i < 100);
+        step_both(&c, 250);
+    }
+    pair_begin_move(c.p, c.chat, 1);
+    bool moved = false;
+    for (unsigned i = 0; cast_rows_with(&c, CANARY) > 0; i++) {
+        assert_true(i < 400);
+        step_both(&c, 250);
+        moved = moved || change_count_rows_with(c.there, CANARY) > 0;
+        assert_int_equal(texts_in_inbox(&c, c.members[0]), 0);
+    }
+    assert_true(moved);
+    pair_destroy(c.p);
+}
+
 TEST(restore_leaves_no_text_of_a_half_deleted_chat_in_the_copies)
 {
     cast c = cast_new(1, 1);
