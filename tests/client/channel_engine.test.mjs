@@ -61,6 +61,21 @@ test('a post that is deleted while the channel is open is no longer unread', asy
   assert.equal(chat().unread, 1);
 });
 
+test('an outdated summary does not undo the state update for a deleted post', async () => {
+  const { world, server, device, show, chat } = await subscribe();
+  await show([]);
+  server.post('second');
+  await world.during(device.engine.heads([CHANNEL]));
+  assert.equal(chat().unread, 2);
+  // The fake server's log has no deletion, so its summaries are like those from before the deletion.
+  const state = { type: 'state', era: server.era, state_seq: 1, chats: [{ chat: CHANNEL, read_count: 1 }] };
+  for (const wire of server.wires) server.say(wire, state);
+  await world.run(1000);
+  assert.equal(chat().unread, 1);
+  await world.during(device.engine.heads([CHANNEL]));
+  assert.equal(chat().unread, 1);
+});
+
 test('a viewer receives every post once and in order, despite lost events and connections', async () => {
   for (let seed = 1; seed <= 8; seed++) {
     const { world, server, heard, stored } = await subscribe(seed);

@@ -142,7 +142,7 @@ export class Channels {
    */
   entriesApplied(entries) {
     for (const { chat, kind } of entries) {
-      // A subscriber gets no `state` update for a deleted post, so fetch the unread count.
+      // A subscriber's `state` update for a deleted post can take 10 s or more, so fetch the unread count now.
       const record = this.#options.cache.get(chat);
       if (kind === 'deleted' && record && readsLog(record) && record.count > record.seen) this.#heads.expire(chat);
       else if (kind !== 'text') this.#heads.touch(chat);

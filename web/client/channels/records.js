@@ -20,7 +20,7 @@ export function applyRemoval(chat) {
 
 /**
  * Applies a channel notice from the inbox. A notice does not contain the new posts, and later posts may cause no
- * further notice, so it gives only an estimate of the unread count.
+ * further notice, so it gives only a lower bound of the unread count.
  * @param {ChatRecord} chat Modified in place.
  * @param {import('../protocol.js').ChannelNotice} notice
  * @param {number} inboxSeq
@@ -50,7 +50,8 @@ export function applyChannelSummary(chat, summary, isBehind) {
   const count = last?.count ?? 0;
   const isNewer = (last?.seq ?? 0) >= (chat.last?.seq ?? 0) + Number(isBehind);
   const hasReadMore = !isNewer || (chat.own.readSeq ?? 0) > readSeq;
-  chat.seen = Math.max(count - unread, hasReadMore ? chat.seen : 0);
+  // A `state` frame that reports a deleted post can overtake the summary.
+  chat.seen = Math.max(count - unread, chat.own.readCount ?? 0, hasReadMore ? chat.seen : 0);
   chat.own = { ...chat.own, readSeq: Math.max(chat.own.readSeq ?? 0, readSeq) };
   if (!hasReadMore) chat.own.mentions = summary.mentions;
   // A chat is listed only if its `order` is above 0. `order` normally comes from an inbox entry, and a user who
