@@ -35,7 +35,8 @@ static char *chat_of(const store_fsm *fsm, mesh_arena *arena, mesh_slice key)
 static uint32_t share_of(store_fsm *fsm, mesh_arena *arena, const char *chat, uint32_t left)
 {
     const Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, arena, mesh_id_slot(fsm->hash_key, chat), chat);
-    return queue->scan ? left : (uint32_t)mesh_min(left, mesh_max(queue->added - queue->taken, 1));
+    bool visits_all = queue->scan || queue->recount_upto > 0;
+    return visits_all ? left : (uint32_t)mesh_min(left, mesh_max(queue->added - queue->taken, 1));
 }
 
 /* Examines the channels with a scheduled pass, starting at `it`, and adds a message to `steps` for each one that is

@@ -92,6 +92,17 @@ test('a subscriber joins by invite, follows posts and changes live, and leaves',
   assert.deepEqual(await bob.search('edited'), []);
 });
 
+test('a deleted post leaves the unread count of a closed channel without a request', async () => {
+  const { chat } = await ann.createChannel('Drafts');
+  const { invite } = await ann.createInvite(chat);
+  await cat.join({ invite });
+  const post = await ann.send({ chat, body: 'a mistake' });
+  await until('the notice arrives', () => cat.chat(chat).unread === 1 && cat.chat(chat).last?.seq === post.seq);
+  await ann.remove(chat, post.seq);
+  await until('the state update arrives', () => cat.chat(chat).unread === 0, 60000);
+  await cat.leave(chat);
+});
+
 test('a guest watches an open room, joins it, and is slowed down, muted and banned', async () => {
   const { chat } = await ann.createChannel('Stream');
   await ann.setRules(chat, { read: 'anyone', join: 'anyone', post: 'member', slowS: 3600 });

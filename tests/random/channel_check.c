@@ -228,10 +228,10 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
     for (uint64_t seq = position + 1; seq <= m->log.head; seq++) {
         due += m->log.entries[seq].post && !m->log.entries[seq].deleted;
     }
-    /* A subscriber's state feed accounts for deleted posts only after the subscriber's next `read` request. */
-    if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER && unread_on_device(m, c) > due) {
-        answer_of(sim_read(c, m->chat, mesh_max(listed->read_seq, 1)));
-        (void)SIM_WAIT(m->s, ANSWER_MS, unread_on_device(m, c) <= due);
+    /* A subscriber's state feed learns of deleted posts from the next pass. unread_on_device uses the `count` of the
+     * head, so a device that knows only an earlier `count` computes a lower bound. */
+    if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER) {
+        (void)SIM_WAIT(m->s, PASS_MS, unread_on_device(m, c) <= due);
     }
     if (listed->unread != due || unread_on_device(m, c) != due) {
         sim_violation(m->s, "channel: %s has %" PRIu64 " unread posts, but computes %" PRIu64 " and lists %" PRIu64,

@@ -69,12 +69,12 @@ const char *store_notice_queue_next(store_fsm *fsm, const store_chat *chat, Stor
 
 static bool is_running(const Store__NoticeQueueRow *queue)
 {
-    return queue->scan || queue->taken < queue->pass_end;
+    return queue->scan || queue->taken < queue->pass_end || queue->recount_upto > 0;
 }
 
 bool store_notice_queue_is_due(const Store__NoticeQueueRow *queue)
 {
-    return is_running(queue) || queue->post_seq > queue->pass_seq;
+    return is_running(queue) || queue->post_seq > queue->pass_seq || queue->removed_count > 0;
 }
 
 void store_notice_queue_schedule(store_fsm *fsm, const store_chat *chat, const Store__NoticeQueueRow *queue)

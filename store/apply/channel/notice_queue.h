@@ -25,7 +25,7 @@ void store_notice_queue_remove(store_fsm *fsm, const store_chat *chat, Store__Su
  * caller removes the subscriber with store_notice_queue_remove, and saves the queue. */
 const char *store_notice_queue_next(store_fsm *fsm, const store_chat *chat, Store__NoticeQueueRow *queue);
 
-/* Returns true if a pass or scan is running, or if a post requires another pass. */
+/* Returns true if a pass or scan is running, or if a new or removed post requires another pass. */
 bool store_notice_queue_is_due(const Store__NoticeQueueRow *queue);
 /* Writes or deletes the channel's row in table 'N', according to store_notice_queue_is_due. */
 void store_notice_queue_schedule(store_fsm *fsm, const store_chat *chat, const Store__NoticeQueueRow *queue);

@@ -242,6 +242,19 @@ static const char *quoted_author(store_fsm *fsm, const store_chat *chat, const M
     return err == MESH_OK ? quoted->sender : "";
 }
 
+void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t count)
+{
+    if (!chat->channel || chat->subscribers == 0 || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
+        return;
+    }
+    Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id);
+    if (count > queue->removed_count) {
+        queue->removed_count = count;
+        store_notice_queue_schedule(fsm, chat, queue);
+        store_notice_queue_save(fsm, chat, queue);
+    }
+}
+
 void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const Mesh__Entry *change)
 {
     if (!chat->channel || post->count == 0 || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
@@ -255,6 +268,9 @@ void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__
     }
     if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED && mesh_qid_valid(quoted)) {
         withdraw(fsm, chat, post, quoted);
+    }
+    if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED) {
+        store_notices_removed(fsm, chat, change->ref_count);
     }
 }
 
@@ -370,11 +386,6 @@ static void scan_step(const channel *c, size_t limit)
 static void queue_step(const channel *c, size_t limit)
 {
     Store__NoticeQueueRow *queue = c->queue;
-    if (queue->taken == queue->pass_end && queue->post_seq > queue->pass_seq) {
-        queue->pass_seq = queue->post_seq;
-        queue->pass_end = queue->added;
-        queue->pass_ms = c->fsm->stamp;
-    }
     for (size_t i = 0; i < limit && queue->taken < queue->pass_end; i++) {
         const char *user = store_notice_queue_next(c->fsm, c->chat, queue);
         Store__SubscriberRow *row = user != NULL ? store_subscriber_get(c->fsm, c->fsm->arena, c->chat, user) : NULL;
@@ -382,6 +393,57 @@ static void queue_step(const channel *c, size_t limit)
             store_notice_queue_remove(c->fsm, c->chat, row);
             notify_or_wait(c, user, row);
         }
+    }
+}
+
+/* Removes the deleted and expired posts from the subscriber's unread count. This creates no inbox entry, so it neither
+ * triggers a push notification nor moves the channel in the chat list. */
+static void send_recount(const channel *c, const char *user, const Store__SubscriberRow *row)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = c->chat->id;
+    marks.read_count = row->read_count;
+    store_deleted_index_attach_removed(c->fsm, c->chat, &marks);
+    if (marks.read_count == row->read_count) {
+        marks.read_count = 0; /* the read position has not moved */
+    }
+    if (marks.read_count > 0 || marks.recount_seq > 0) {
+        store_notice_send(c->fsm, &marks);
+    }
+}
+
+static void recount_step(const channel *c, size_t limit)
+{
+    char *users[STORE_NOTICES_STEP_MAX];
+    Store__NoticeQueueRow *queue = c->queue;
+    size_t n = store_subscriber_list(c->fsm, c->fsm->arena, c->chat, queue->recount_after, users, limit);
+    for (size_t i = 0; i < n; i++) {
+        const Store__SubscriberRow *row = store_subscriber_get(c->fsm, c->fsm->arena, c->chat, users[i]);
+        if (row != NULL && row->read_count < queue->recount_upto) {
+            send_recount(c, users[i], row);
+        }
+    }
+    queue->recount_upto = n == limit ? queue->recount_upto : 0;
+    queue->recount_after = n == limit ? users[n - 1] : (char *)(uintptr_t) "";
+}
+
+/* A pass first notifies the waiting subscribers of new posts, and then sends the recounts. Posts and deletions that
+ * happen meanwhile wait for the next pass, so neither kind of work can starve the other. */
+static void pass_step(const channel *c, size_t limit)
+{
+    Store__NoticeQueueRow *queue = c->queue;
+    if (queue->taken == queue->pass_end && queue->recount_upto == 0 && store_notice_queue_is_due(queue)) {
+        queue->pass_end = queue->post_seq > queue->pass_seq ? queue->added : queue->pass_end;
+        queue->pass_seq = queue->post_seq;
+        queue->pass_ms = c->fsm->stamp;
+        queue->recount_upto = queue->removed_count;
+        queue->removed_count = 0;
+    }
+    if (queue->taken < queue->pass_end) {
+        queue_step(c, limit);
+    } else if (queue->recount_upto > 0) {
+        recount_step(c, limit);
     }
 }
 
@@ -400,7 +462,7 @@ void store_notices_apply_pass(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
         /* Run the step only if this log entry may still send notices. If it may not, the pass stays due and the leader
          * logs another step. */
         channel c = open_channel(fsm, chat);
-        (c.queue->scan ? scan_step : queue_step)(&c, msg->channel_pass->limit);
+        (c.queue->scan ? scan_step : pass_step)(&c, msg->channel_pass->limit);
         store_notice_queue_schedule(fsm, chat, c.queue);
         close_channel(&c);
     }

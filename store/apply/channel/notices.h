@@ -1,4 +1,4 @@
-/* Tells a channel's subscribers about new posts and membership changes. Runs on the channel's shard.
+/* Tells a channel's subscribers about new posts, removed posts and membership changes. Runs on the channel's shard.
  *
  * By default a subscriber gets one notice for new posts, and no other until the subscriber's next `read`. The cost of
  * notices therefore depends on the number of reads, not on posts times subscribers. docs/internals/channel-notices.md
@@ -30,6 +30,9 @@ void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *u
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post);
 /* Call before `change`, an edit or a deletion, is applied to the post. Withdraws the mentions that it removes. */
 void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const Mesh__Entry *change);
+/* Call when a post is deleted for everyone or expires. `count` is the post's position among the chat's messages.
+ * Schedules a pass that corrects the unread counts of the subscribers. Does nothing if the chat is not a channel. */
+void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t count);
 
 /* Applies a subscriber's `read`. read->seq must not be above the channel's head. */
 void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read *read);

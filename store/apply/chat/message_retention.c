@@ -6,6 +6,7 @@
 
 #include "mesh/num.h"
 #include "store/apply/channel/cleanup.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/redelivery.h"
 #include "store/apply/common/deleted_index.h"
@@ -212,7 +213,7 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
     if (store_redelivery_step(fsm, chat)) {
         return;
     }
-    uint64_t now = store_retention_clock_now(fsm);
+    uint64_t now = store_retention_clock_now(fsm), expired_count = chat->expired_count;
     if (is_changing(fsm, chat->id) || store_notice_budget_spent(fsm) ||
         !drop_entries(fsm, chat, store_retention_rules_cutoff(now, ask->keep_days, rule_of(chat, now)))) {
         store_cleanup_step(fsm, chat);
@@ -220,6 +221,9 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
     }
     store_cleanup_schedule(fsm, chat);
     store_receipts_chat_expired(fsm, chat);
+    if (chat->expired_count > expired_count) {
+        store_notices_removed(fsm, chat, chat->expired_count);
+    }
     store_redelivery_announce_expiry(fsm, chat);
     for (size_t i = chat->n_pinned; i-- > 0;) {
         if (chat->pinned[i] <= chat->expired_seq) {

@@ -243,8 +243,8 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         marks.others_delivered_seq = delivered != NONE ? delivered : 0;
         marks.others_read_seq = read != NONE ? read : 0;
     }
-    /* add the count of deleted messages, because a former subscriber has not received the deletions */
-    store_deleted_index_attach(fsm, chat, &marks);
+    /* a former subscriber may not have received the recount for deleted and expired posts yet */
+    store_deleted_index_attach_removed(fsm, chat, &marks);
     if (marks.read_count > 0 || marks.recount_seq > 0 || member->n_spans > 1) {
         store_notice_send(fsm, &marks);
     }
@@ -278,8 +278,7 @@ void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.chat = chat->id;
-    marks.read_seq = chat->expired_count == chat->head_count ? chat->head_seq : chat->expired_seq;
-    marks.read_count = chat->expired_count;
+    store_deleted_index_skip_expired(chat, &marks);
     for (size_t i = 0; i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
         if (store_member_present(member) && member->read_count < chat->expired_count) {

@@ -145,3 +145,17 @@ void store_deleted_index_attach(store_fsm *fsm, const store_chat *chat, Mesh__Ma
         marks->recount_from = marks->read_count;
     }
 }
+
+void store_deleted_index_skip_expired(const store_chat *chat, Mesh__Marks *marks)
+{
+    marks->read_seq = chat->expired_count == chat->head_count ? chat->head_seq : chat->expired_seq;
+    marks->read_count = chat->expired_count;
+}
+
+void store_deleted_index_attach_removed(store_fsm *fsm, const store_chat *chat, Mesh__Marks *marks)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && marks->read_count < chat->expired_count) {
+        store_deleted_index_skip_expired(chat, marks);
+    }
+    store_deleted_index_attach(fsm, chat, marks);
+}

@@ -63,6 +63,7 @@ Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *mark
 void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position)
 {
     const Mesh__ChannelNotice *notice = marks->channel_notice;
+    store_unread_on_arrival(fsm, user, marks->chat, position);
     if (is_newest(notice, position)) {
         store_blocks_on_notice(fsm, user, marks->chat, notice, position);
     }

@@ -155,6 +155,9 @@ static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh_
         return;
     }
     if (!store_entry_user_has_chat(&position)) {
+        if (item != NULL && marks->recount_deleted > 0 && !item->row.chat->early_recount) {
+            item->row.chat->early_recount = item->changed = true; /* see store_unread_on_arrival */
+        }
         return;
     }
     if (marks->withdrawn_seq > 0) {

@@ -5,6 +5,7 @@
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 
@@ -166,6 +167,19 @@ void store_unread_on_recount(store_fsm *fsm, const store_user *user, const Mesh_
     }
 }
 
+void store_unread_on_arrival(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *row)
+{
+    if (store_entry_user_has_chat(row) || user->is_placeholder || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
+        return;
+    }
+    store_state_item *item = store_state_feed_chat(fsm, user, chat);
+    if (item != NULL && item->row.chat->early_recount) {
+        item->row.chat->early_recount = false;
+        item->changed = true;
+        ask_recount(fsm, user, chat, item->row.chat, row);
+    }
+}
+
 /* ---- new entries ---- */
 
 static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__Entry *entry,
@@ -192,6 +206,9 @@ static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__E
 void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *row)
 {
     bool deletes = store_unread_is_deletion(entry, user->id);
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES) {
+        store_unread_on_arrival(fsm, user, entry->chat, row); /* a subscriber's first entry has one of these kinds */
+    }
     if (!row->has_position && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
         row->has_position = row->last_seq == 0 || store_unread_is_cleared_by(entry, user->id);
     }

@@ -44,6 +44,9 @@ bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat,
 /* Applies the recount in a notice from the chat. The caller saves the row. */
 void store_unread_on_recount(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
                              const Mesh__ChatState *state, Store__UserChatRow *row);
+/* A recount can overtake the notice or entry that creates a subscriber's row. Call this before applying such a notice
+ * or entry: it asks for the recount again. The caller saves the row. */
+void store_unread_on_arrival(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *row);
 /* Records the deletion of the message at position `count`. Does nothing if the message was read or its deletion is
  * already recorded. The row borrows from arena. */
 void store_unread_delete(mesh_arena *arena, Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count);

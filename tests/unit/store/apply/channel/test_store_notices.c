@@ -8,6 +8,7 @@
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
+#include "tests/fixtures/store/retention.h"
 #include "tests/fixtures/store/two_shards.h"
 
 #define NEWS "default/news"
@@ -234,6 +235,94 @@ TEST(deleted_posts_are_not_unread)
     assert_int_equal(6 - fixture_chat_state(c.bobs, c.bob, NEWS)->read_count, 1);
 }
 
+static uint64_t read_count(const audience *c)
+{
+    return fixture_chat_state(c->bobs, c->bob, NEWS)->read_count;
+}
+
+static void post_many(audience *c, unsigned n)
+{
+    for (unsigned i = 0; i < n; i++) {
+        post(c->chats);
+    }
+}
+
+TEST(a_burst_of_deletions_costs_an_unread_subscriber_one_recount)
+{
+    audience c = audience_new();
+    post_many(&c, 6); /* seqs 2 to 7 */
+    pair_settle(c.p);
+    uint64_t sent = metric(c.chats, STORE_M_MARKS_OWED), inbox_head = fixture_inbox(c.bobs, c.bob, 0, 50)->head;
+    for (uint64_t seq = 2; seq <= 4; seq++) {
+        delete_post(&c, seq);
+        pair_settle(c.p);
+    }
+    run_pass(&c);
+    assert_int_equal(read_count(&c), 3);
+    assert_int_equal(metric(c.chats, STORE_M_MARKS_OWED) - sent, 1);
+    /* Only an inbox entry can trigger a push notification or reorder the chat list. */
+    assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 50)->head, inbox_head);
+    assert_int_equal(fixture_rows(c.chats, "N"), 0);
+}
+
+TEST(a_deletion_sends_nothing_to_a_subscriber_who_has_read_the_post)
+{
+    audience c = audience_new();
+    post_many(&c, 3);
+    delete_post(&c, 4);
+    ASSERT_KIND(fixture_read(c.chats, c.bob, NEWS, 2), DONE);
+    run_pass(&c);
+    run_pass(&c);
+    uint64_t sent = metric(c.chats, STORE_M_MARKS_OWED);
+    delete_post(&c, 2);
+    run_pass(&c);
+    assert_int_equal(metric(c.chats, STORE_M_MARKS_OWED), sent);
+    assert_int_equal(read_count(&c), 2);
+}
+
+/* bob is on the channel's shard, so the recount needs no router. The roster notice does. */
+TEST(a_recount_that_overtakes_the_roster_notice_is_repeated)
+{
+    for (unsigned promoted = 0; promoted < 2; promoted++) {
+        audience c = audience_new();
+        c.bobs = c.chats;
+        c.bob = pair_name_on_shard(c.p, "eve", c.chats == c.p->shards[0] ? 0 : 1);
+        fixture_hello(c.bobs, c.bob, "phone", 0, UINT64_MAX);
+        c.p->deaf = true;
+        ASSERT_KIND(fixture_edit(c.chats, "ann", NEWS, fixture_id(c.chats), MESH__EDIT_OP__EDIT_ADD, c.bob), SENT);
+        post_many(&c, 2);
+        delete_post(&c, 2);
+        fixture_sleep(c.chats, STORE_NOTICE_PASS_EVERY_MS + 1000);
+        assert_int_equal(fixture_rows(c.chats, "N"), 0);
+        assert_string_equal(notices(c.bobs, c.bob), "");
+        if (promoted) {
+            ASSERT_KIND(change_role(c.chats, "ann", NEWS, c.bob, MESH__ROLE__ROLE_ADMIN), SENT);
+        }
+        c.p->deaf = false;
+        run_pass(&c);
+        assert_int_equal(read_count(&c), 1);
+        pair_destroy(c.p);
+    }
+}
+
+TEST(expired_posts_are_not_unread)
+{
+    audience c = audience_new();
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.keep_days = 10;
+    ASSERT_KIND(change_rules(c.chats, "ann", NEWS, rules), SENT);
+    post_many(&c, 3); /* seqs 3 to 5 */
+    delete_post(&c, 4);
+    run_pass(&c);
+    fixture_pass_days(c.chats, 8);
+    post_many(&c, 3); /* seqs 7 to 9 */
+    delete_post(&c, 8);
+    fixture_pass_days(c.chats, 4);
+    run_pass(&c);
+    assert_int_equal(listed(&c)->unread, 2);
+    assert_int_equal(6 - read_count(&c), 2);
+}
+
 TEST(a_deletion_or_an_edit_withdraws_a_mention)
 {
     audience c = audience_new();
@@ -339,21 +428,49 @@ static void add_many(audience *c)
     pair_settle(c->p);
 }
 
-/* The subscribers have no devices, so only their chat rows record the notice. */
+/* The subscribers have no devices, so only their chat rows record notices and recounts. */
+static Store__UserChatRow row_of(audience *c, unsigned subscriber)
+{
+    char user[32];
+    Store__UserChatRow row;
+    store_key key;
+    snprintf(user, sizeof user, "default/u%u", subscriber);
+    store_fsm *fsm = pair_of(c->p, user)->core->fsm;
+    store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, user), user, NEWS);
+    assert_int_equal(store_entry_user_chat(fsm, c->chats->arena, &key, false, &row), MESH_OK);
+    return row;
+}
+
 static unsigned count_notified(audience *c, uint64_t seq)
 {
     unsigned n = 0;
     for (unsigned i = 0; i < MANY; i++) {
-        char user[32];
-        Store__UserChatRow row;
-        store_key key;
-        snprintf(user, sizeof user, "default/u%u", i);
-        store_fsm *fsm = pair_of(c->p, user)->core->fsm;
-        store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, user), user, NEWS);
-        assert_int_equal(store_entry_user_chat(fsm, c->chats->arena, &key, false, &row), MESH_OK);
-        n += row.news_seq == seq ? 1 : 0;
+        n += row_of(c, i).news_seq == seq ? 1 : 0;
     }
     return n;
+}
+
+TEST(recounts_are_paced_and_survive_a_restart_and_a_slot_move)
+{
+    audience c = audience_new();
+    add_many(&c);
+    post_many(&c, 3);
+    run_pass(&c);
+    run_pass(&c); /* the next pass may start at once */
+    uint64_t before = metric(c.chats, STORE_M_MARKS_OWED);
+    delete_post(&c, 2);
+    fixture_sleep(c.chats, 2 * STORE_PASS_STEP_MS);
+    assert_in_range(metric(c.chats, STORE_M_MARKS_OWED) - before, 1, 3 * STORE_PASS_STEP_USERS);
+    delete_post(&c, 3); /* the running pass has already visited some subscribers */
+    unsigned shard = c.chats == c.p->shards[0] ? 0 : 1;
+    pair_restart(c.p, shard);
+    pair_move(c.p, NEWS, 1 - shard);
+    run_pass(&c);
+    run_pass(&c);
+    for (unsigned i = 0; i < MANY; i++) {
+        assert_int_equal(row_of(&c, i).deleted_unread, 2);
+    }
+    assert_int_equal(fixture_rows(c.chats, "N") + fixture_rows(c.bobs, "N"), 0);
 }
 
 TEST(a_pass_is_paced_and_survives_a_restart_and_a_slot_move)
