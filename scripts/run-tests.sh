@@ -149,6 +149,7 @@ cmocka_done() { # NAME STATUS SECONDS
     local log ok
     log=$(log_of "$1")
     ok=$(grep -c '^\[       OK \]' "$log")
+    mapfile -t -O ${#skipped[@]} skipped < <(sed -nE "s|^\[  SKIPPED \] ([a-z_0-9]+)$|\1: see $log|p" "$log" | sort -u)
     if [ "$2" -eq 0 ] && [ "$ok" -gt 0 ]; then
         record_pass "$1" "$ok" "$3"
     else # cmocka logs each failed test twice

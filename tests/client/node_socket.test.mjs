@@ -82,7 +82,9 @@ for (const phase of ['handshake', 'close frame'])
     await hasEnded;
   });
 
-test('a rejected protocol leaves no diagnostics subscription', { skip: !http.WebSocket }, () => {
+const skip = !http.WebSocket && 'this Node has no WebSocket in node:http';
+
+test('a rejected protocol leaves no diagnostics subscription', { skip }, () => {
   const url = 'ws://127.0.0.1:1'; // the constructor throws before it connects
   assert.throws(() => new (nodeSocketClass(url))(url, ['not a token']));
   assert.equal(hasSubscribers('undici:request:create'), false);

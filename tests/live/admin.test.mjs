@@ -102,7 +102,7 @@ test('cluster status lists the admin ports', () => {
 });
 
 test('/metrics on the public port redirects other OS users to the admin port', {
-  skip: process.getuid() !== 0,
+  skip: process.getuid() !== 0 && 'only root can run a command as another user',
 }, () => {
   const url = `http://127.0.0.1:${cluster.port}/metrics`;
   assert.equal(curl(url).code, 200);

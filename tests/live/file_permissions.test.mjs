@@ -118,7 +118,7 @@ test('each role has its own system user and a sandbox', () => {
 });
 
 test('systemd-analyze accepts the units and rates their exposure as low', {
-  skip: spawnSync('systemd-analyze', ['--version']).status !== 0,
+  skip: spawnSync('systemd-analyze', ['--version']).status !== 0 && 'systemd-analyze is not installed',
 }, () => {
   copyFileSync('/bin/true', join(dir, 'parley'));
   const units = Object.fromEntries(ROLES.map((role) => [`parley-${role}@x.service`, unit(role)]));
