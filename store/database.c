@@ -20,6 +20,7 @@
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/refound.h"
+#include "store/reserve.h"
 
 #define MIB (1024 * 1024)
 #define WHY_SIZE 1024
@@ -61,6 +62,8 @@ struct store_database {
     bool disk_full;   /* the database is closed because the disk is full */
     mesh_ms space_at; /* time of the next free space check */
     bool space_low;
+    uint64_t reserve; /* size of the disk space reserve, in bytes */
+    bool released;    /* this process has released the reserve */
     mesh_stats *stats;
     mesh_stats *core_stats; /* the core's metrics; kept here so that they survive a reopen */
 };
@@ -84,10 +87,16 @@ static void close_database(store_database *d)
     mesh_stats_set(d->stats, STAT_OPEN, 0);
 }
 
+static uint64_t free_min_bytes(const store_database *d)
+{
+    return (uint64_t)mesh_conf_int(d->conf, "store.free_min_mib") * MIB;
+}
+
 static void check_space(store_database *d, mesh_time now)
 {
     uint64_t free_bytes = store_kv_free_bytes(d->kv);
-    bool low = free_bytes < (uint64_t)mesh_conf_int(d->conf, "store.free_min_mib") * MIB;
+    bool low = free_bytes < free_min_bytes(d);
+    d->reserve = store_reserve_adjust(d->path, d->reserve, free_bytes, free_min_bytes(d));
     d->space_at = now.mono + STORE_SPACE_MS;
     mesh_stats_set(d->stats, STAT_FREE, free_bytes);
     mesh_stats_set(d->stats, STAT_USED, store_kv_used_bytes(d->kv));
@@ -144,6 +153,7 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     }
     mesh_stats_set(d->stats, STAT_OPEN, 1);
     d->opens++;
+    d->reserve = store_reserve_load(d->path);
     check_space(d, now);
     for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* tell the new core which links are already up */
         if (d->boots[i] != 0) {
@@ -228,12 +238,27 @@ static void schedule_reopen(store_database *d)
     d->retry_at = mesh_clock_now().mono + STORE_REOPEN_MS;
 }
 
+/* Deletes the disk space reserve. Returns false if there is none. */
+static bool release_reserve(store_database *d)
+{
+    uint64_t size = store_reserve_load(d->path);
+    if (size == 0) {
+        return false;
+    }
+    d->released = true;
+    d->reserve = store_reserve_resize(d->path, size, 0);
+    mesh_log(MESH_WARN, "reserve_released", "path=%s mib=%" PRIu64 " next=%s", d->path, size / MIB,
+             "the disk is full, and the store uses its reserve to serve reads; free disk space");
+    return true;
+}
+
 static void wait_for_space(store_database *d, const char *why)
 {
     mesh_stats_add(d->stats, STAT_FULLS, 1);
     mesh_log(MESH_ERROR, "disk_full", "path=%s reason=%s next=%s", d->path, why,
-             "no acknowledged data is lost; all requests are rejected until disk space is freed");
+             "no acknowledged data is lost; all requests are rejected until the database has space to reopen");
     close_database(d);
+    (void)release_reserve(d);
     d->disk_full = true;
     schedule_reopen(d);
 }
@@ -260,10 +285,17 @@ static mesh_err open_or_quarantine(store_database *d, mesh_time now, char *why)
     return err;
 }
 
+/* Like open_or_quarantine, but uses the reserve if the disk is full. */
+static mesh_err open_with_reserve(store_database *d, mesh_time now, char *why)
+{
+    mesh_err err = open_or_quarantine(d, now, why);
+    return err == MESH_NO_SPACE && release_reserve(d) ? open_or_quarantine(d, now, why) : err;
+}
+
 static void open_again(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE];
-    mesh_err err = open_or_quarantine(d, now, why);
+    mesh_err err = open_with_reserve(d, now, why);
     d->disk_full = err == MESH_NO_SPACE;
     if (d->disk_full) {
         schedule_reopen(d);
@@ -496,7 +528,7 @@ static bool find_path(store_database *d)
 int store_database_open(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE];
-    mesh_err err = open_or_quarantine(d, now, why);
+    mesh_err err = open_with_reserve(d, now, why);
     if (err == MESH_NO_SPACE) {
         wait_for_space(d, why);
         return 0;
@@ -534,6 +566,9 @@ void store_database_destroy(store_database **database_p)
         return;
     }
     close_database(d);
+    if (d->released) { /* otherwise the program that filled the disk could take this space before the next start */
+        store_reserve_reclaim(d->path, free_min_bytes(d));
+    }
     mesh_out_destroy(&d->out);
     mesh_stats_destroy(&d->stats);
     mesh_stats_destroy(&d->core_stats);

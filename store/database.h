@@ -2,7 +2,8 @@
  * quarantine and reopening.
  *
  * Failure handling:
- *   - The disk is full: close the database, reject all requests, and try to reopen it every STORE_REOPEN_MS.
+ *   - The disk is full: close the database, release the reserve (store/reserve.h), reject all requests, and try to
+ *     reopen the database every STORE_REOPEN_MS.
  *   - Any other disk error: exit. It is unknown which pages the kernel failed to write, and only a restart reads
  *     what is really on disk.
  *   - The only store of a shard has corrupt data: exit without changing anything.
@@ -27,8 +28,8 @@ MESH_MUST mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mes
                                       const mesh_peer_levels *peers, store_database **database_p);
 void store_database_destroy(store_database **database_p);
 
-/* Opens the database for the first time. If the disk is full, it stays closed and store_database_turn retries. Returns
- * 0 if the process can run, or else an exit status as store_serve_run does. */
+/* Opens the database for the first time. If even the reserve is too small, it stays closed and store_database_turn
+ * retries. Returns 0 if the process can run, or else an exit status as store_serve_run does. */
 MESH_MUST int store_database_open(store_database *database, mesh_time now);
 
 /* Calls store_core_turn, then handles disk errors and any request of the core to reopen, replace or quarantine the

@@ -62,11 +62,11 @@ mesh_err store_kv_move_reverse(const char *path)
     return mesh_file_rename(leaving, arriving);
 }
 
-/* Returns true for lock and marker files. They belong to the store's directory, so they are not moved with the
- * database. */
+/* Returns true for lock and marker files and the disk space reserve. They belong to the store's directory, so they are
+ * not moved with the database. */
 static bool stays(const char *name)
 {
-    static const char *const names[] = { "LOCK", "LOST", "FINISHED", &LEAVING[1], &ARRIVING[1] };
+    static const char *const names[] = { "LOCK", "LOST", "FINISHED", "RESERVE", &LEAVING[1], &ARRIVING[1] };
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(name, names[i]) == 0) {
             return true;

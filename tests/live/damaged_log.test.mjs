@@ -148,7 +148,7 @@ test('parley serve starts below the free space limit and serves reads', async ()
   assert.deepEqual(await server.kill('SIGTERM'), { code: 0, signal: null });
 });
 
-test('parley serve starts on a completely full disk, says that reads fail too, and resumes by itself', async () => {
+test('parley serve starts if no file can be written, says that reads fail too, and resumes by itself', async () => {
   wrap.push('sh', '-c', 'trap "" XFSZ; exec "$@"', 'sh', 'prlimit', '--fsize=0:');
   await server.start();
   await server.logged('warning: the disk is full, so the database cannot be opened and all requests fail');

@@ -1,0 +1,96 @@
+/* Creates, resizes and deletes the file that reserves disk space for a store. */
+#include "store/reserve.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "mesh/file.h"
+#include "mesh/num.h"
+#include "store/kv/kv_files.h"
+
+#define MIB (UINT64_C(1) << 20)
+#define SPARE_BLOCKS 4 /* left free for the file system's records of the allocation */
+#define STAT_BLOCK 512 /* unit of st_blocks */
+
+static const char *file_of(const char *path, char file[MESH_FILE_PATH])
+{
+    int n = snprintf(file, MESH_FILE_PATH, "%s/RESERVE", path);
+    return n > 0 && n < MESH_FILE_PATH ? file : "";
+}
+
+uint64_t store_reserve_load(const char *path)
+{
+    char file[MESH_FILE_PATH];
+    struct stat st;
+    if (stat(file_of(path, file), &st) != 0) {
+        return 0;
+    }
+    uint64_t size = (uint64_t)st.st_size;
+    return (uint64_t)st.st_blocks * STAT_BLOCK < size ? store_reserve_resize(path, size, 0) : size;
+}
+
+/* The result is in whole MiB, so that it changes rarely. The scan stops at max, so it is short in a large store. */
+static uint64_t needed_bytes(const char *path, uint64_t max)
+{
+    uint64_t sum = STORE_RESERVE_BASE;
+    DIR *dir = opendir(path);
+    for (const struct dirent *e; dir != NULL && sum < max && (e = readdir(dir)) != NULL;) {
+        struct stat st;
+        if (store_kv_files_is_data(e->d_name) && fstatat(dirfd(dir), e->d_name, &st, 0) == 0) {
+            sum += (uint64_t)st.st_size;
+        }
+    }
+    if (dir != NULL) {
+        closedir(dir);
+    }
+    return mesh_min(sum / MIB * MIB, max);
+}
+
+uint64_t store_reserve_adjust(const char *path, uint64_t held, uint64_t free_bytes, uint64_t free_min)
+{
+    uint64_t needed = needed_bytes(path, free_min);
+    if (needed > held && free_bytes < free_min + (needed - held)) {
+        return held;
+    }
+    return store_reserve_resize(path, held, mesh_min(needed, held + STORE_RESERVE_STEP));
+}
+
+uint64_t store_reserve_resize(const char *path, uint64_t held, uint64_t size)
+{
+    char file[MESH_FILE_PATH];
+    struct rlimit limit;
+    if (size == held) {
+        return held;
+    }
+    if (size == 0) {
+        (void)unlink(file_of(path, file)); /* if this fails, the next store_reserve_load finds the file again */
+        return 0;
+    }
+    if (getrlimit(RLIMIT_FSIZE, &limit) == 0 && size > limit.rlim_cur) {
+        return held; /* SIGXFSZ would end the process */
+    }
+    int fd = open(file_of(path, file), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) {
+        return held;
+    }
+    if (size > held && posix_fallocate(fd, (off_t)held, (off_t)(size - held)) != 0) {
+        size = held; /* give back a partial allocation */
+    }
+    size = ftruncate(fd, (off_t)size) == 0 ? size : held;
+    close(fd);
+    return size;
+}
+
+void store_reserve_reclaim(const char *path, uint64_t free_min)
+{
+    struct statvfs fs;
+    if (store_reserve_load(path) == 0 && statvfs(path, &fs) == 0 && fs.f_bavail > SPARE_BLOCKS) {
+        uint64_t available = (uint64_t)(fs.f_bavail - SPARE_BLOCKS) * fs.f_frsize;
+        (void)store_reserve_resize(path, 0, mesh_min(needed_bytes(path, free_min), available));
+    }
+}
