@@ -62,8 +62,7 @@ struct store_database {
     bool disk_full;   /* the database is closed because the disk is full */
     mesh_ms space_at; /* time of the next free space check */
     bool space_low;
-    uint64_t reserve; /* size of the disk space reserve, in bytes */
-    bool released;    /* this process has released the reserve */
+    bool released; /* this process has released the reserve */
     mesh_stats *stats;
     mesh_stats *core_stats; /* the core's metrics; kept here so that they survive a reopen */
 };
@@ -96,7 +95,7 @@ static void check_space(store_database *d, mesh_time now)
 {
     uint64_t free_bytes = store_kv_free_bytes(d->kv);
     bool low = free_bytes < free_min_bytes(d);
-    d->reserve = store_reserve_adjust(d->path, d->reserve, free_bytes, free_min_bytes(d));
+    store_reserve_adjust(d->path, free_bytes, free_min_bytes(d));
     d->space_at = now.mono + STORE_SPACE_MS;
     mesh_stats_set(d->stats, STAT_FREE, free_bytes);
     mesh_stats_set(d->stats, STAT_USED, store_kv_used_bytes(d->kv));
@@ -153,7 +152,7 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     }
     mesh_stats_set(d->stats, STAT_OPEN, 1);
     d->opens++;
-    d->reserve = store_reserve_load(d->path);
+    (void)store_reserve_load(d->path); /* deletes a sparse copy, so that check_space replaces it */
     check_space(d, now);
     for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* tell the new core which links are already up */
         if (d->boots[i] != 0) {
@@ -246,7 +245,7 @@ static bool release_reserve(store_database *d)
         return false;
     }
     d->released = true;
-    d->reserve = store_reserve_resize(d->path, size, 0);
+    (void)store_reserve_resize(d->path, size, 0);
     mesh_log(MESH_WARN, "reserve_released", "path=%s mib=%" PRIu64 " next=%s", d->path, size / MIB,
              "the disk is full, and the store uses its reserve to serve reads; free disk space");
     return true;

@@ -51,13 +51,17 @@ static uint64_t needed_bytes(const char *path, uint64_t max)
     return mesh_min(sum / MIB * MIB, max);
 }
 
-uint64_t store_reserve_adjust(const char *path, uint64_t held, uint64_t free_bytes, uint64_t free_min)
+void store_reserve_adjust(const char *path, uint64_t free_bytes, uint64_t free_min)
 {
+    /* Read the size every time, because an operator may delete the file. store_reserve_load is not used here: on a file
+     * system that compresses data, each call would delete the file. */
+    char file[MESH_FILE_PATH];
+    struct stat st;
+    uint64_t held = stat(file_of(path, file), &st) == 0 ? (uint64_t)st.st_size : 0;
     uint64_t needed = needed_bytes(path, free_min);
-    if (needed > held && free_bytes < free_min + (needed - held)) {
-        return held;
+    if (needed <= held || free_bytes >= free_min + (needed - held)) {
+        (void)store_reserve_resize(path, held, mesh_min(needed, held + STORE_RESERVE_STEP));
     }
-    return store_reserve_resize(path, held, mesh_min(needed, held + STORE_RESERVE_STEP));
 }
 
 uint64_t store_reserve_resize(const char *path, uint64_t held, uint64_t size)

@@ -17,9 +17,9 @@
  * does. */
 uint64_t store_reserve_load(const char *path);
 
-/* Moves the reserve from `held` bytes toward the size that the database needs, but at most free_min. It grows only if
- * free_min of the disk's free_bytes would remain free. Returns the new size. */
-uint64_t store_reserve_adjust(const char *path, uint64_t held, uint64_t free_bytes, uint64_t free_min);
+/* Moves the reserve toward the size that the database needs, but at most free_min. It grows only if free_min of the
+ * disk's free_bytes would remain free. */
+void store_reserve_adjust(const char *path, uint64_t free_bytes, uint64_t free_min);
 
 /* Changes the size of the reserve from `held` to `size` bytes; 0 deletes it. Returns the new size, or held on error. */
 uint64_t store_reserve_resize(const char *path, uint64_t held, uint64_t size);

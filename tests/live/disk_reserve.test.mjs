@@ -147,6 +147,11 @@ test('reads resume if the disk fills up while the server runs', async () => {
   await freeDisk();
 });
 
+test('a reserve that is deleted while the server runs is recreated', async () => {
+  rmSync(reserve);
+  await server.until('the reserve is allocated', () => reserved() > 2 * MIB);
+});
+
 test('a sparse copy of the reserve is replaced', async () => {
   await server.kill('SIGTERM');
   const { size } = statSync(reserve);
