@@ -21,6 +21,9 @@
  * and name, the notices of one request would otherwise exceed MESH_MSG_MAX. Danger: this value affects how log entries
  * are applied. To change it, follow rule 6 in proto/README.md. */
 #define NAMED_BYTES (384u * 1024)
+/* A step that sends notices also visits one subscriber for recounts per this many notices. Danger: this value affects
+ * how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+#define NOTICES_PER_RECOUNT 4
 
 typedef struct channel {
     store_fsm *fsm;
@@ -361,6 +364,23 @@ void store_notices_apply_chat_notify(store_fsm *fsm, const Mesh__Msg *msg, Mesh_
 
 /* ---- the pass ---- */
 
+/* Removes the deleted and expired posts from the subscriber's unread count. This creates no inbox entry, so it neither
+ * triggers a push notification nor moves the channel in the chat list. */
+static void send_recount(const channel *c, const char *user, const Store__SubscriberRow *row)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = c->chat->id;
+    marks.read_count = row->read_count;
+    store_deleted_index_attach_removed(c->fsm, c->chat, &marks);
+    if (marks.read_count == row->read_count) {
+        marks.read_count = 0; /* the read position has not moved */
+    }
+    if (marks.read_count > 0 || marks.recount_seq > 0) {
+        store_notice_send(c->fsm, &marks);
+    }
+}
+
 static void scan_step(const channel *c, size_t limit)
 {
     char *users[STORE_NOTICES_STEP_MAX];
@@ -371,6 +391,7 @@ static void scan_step(const channel *c, size_t limit)
         if (row != NULL && queue->scan_roster) {
             Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_ROSTER);
             send_notice(c, users[i], row, &notice);
+            send_recount(c, users[i], row); /* the restore may have undone an earlier one */
         }
         if (row != NULL) {
             notify_or_wait(c, users[i], row);
@@ -396,23 +417,6 @@ static void queue_step(const channel *c, size_t limit)
     }
 }
 
-/* Removes the deleted and expired posts from the subscriber's unread count. This creates no inbox entry, so it neither
- * triggers a push notification nor moves the channel in the chat list. */
-static void send_recount(const channel *c, const char *user, const Store__SubscriberRow *row)
-{
-    Mesh__Marks marks = MESH__MARKS__INIT;
-    marks.to = (char *)(uintptr_t)user;
-    marks.chat = c->chat->id;
-    marks.read_count = row->read_count;
-    store_deleted_index_attach_removed(c->fsm, c->chat, &marks);
-    if (marks.read_count == row->read_count) {
-        marks.read_count = 0; /* the read position has not moved */
-    }
-    if (marks.read_count > 0 || marks.recount_seq > 0) {
-        store_notice_send(c->fsm, &marks);
-    }
-}
-
 static void recount_step(const channel *c, size_t limit)
 {
     char *users[STORE_NOTICES_STEP_MAX];
@@ -428,22 +432,38 @@ static void recount_step(const channel *c, size_t limit)
     queue->recount_after = n == limit ? users[n - 1] : (char *)(uintptr_t) "";
 }
 
-/* A pass first notifies the waiting subscribers of new posts, and then sends the recounts. Posts and deletions that
- * happen meanwhile wait for the next pass, so neither kind of work can starve the other. */
+/* The leader enforces the interval between passes, except during recounts, when it logs steps without a pause. */
+static bool may_start_pass(const channel *c)
+{
+    const Store__NoticeQueueRow *queue = c->queue;
+    if (queue->taken != queue->pass_end) {
+        return false;
+    }
+    if (queue->recount_upto == 0) {
+        return store_notice_queue_is_due(queue);
+    }
+    return queue->post_seq > queue->pass_seq && c->fsm->stamp >= queue->pass_ms + STORE_NOTICE_PASS_EVERY_MS;
+}
+
+/* A pass notifies the waiting subscribers of new posts, and starts the recounts unless earlier ones are still running.
+ * Notices never wait for recounts. Recounts continue at a lower rate meanwhile, because a large, busy channel always
+ * has notices to send. */
 static void pass_step(const channel *c, size_t limit)
 {
     Store__NoticeQueueRow *queue = c->queue;
-    if (queue->taken == queue->pass_end && queue->recount_upto == 0 && store_notice_queue_is_due(queue)) {
+    if (may_start_pass(c)) {
         queue->pass_end = queue->post_seq > queue->pass_seq ? queue->added : queue->pass_end;
         queue->pass_seq = queue->post_seq;
         queue->pass_ms = c->fsm->stamp;
-        queue->recount_upto = queue->removed_count;
-        queue->removed_count = 0;
+        if (queue->recount_upto == 0) {
+            queue->recount_upto = queue->removed_count;
+            queue->removed_count = 0;
+        }
     }
-    if (queue->taken < queue->pass_end) {
-        queue_step(c, limit);
-    } else if (queue->recount_upto > 0) {
-        recount_step(c, limit);
+    bool notifies = queue->taken < queue->pass_end;
+    queue_step(c, limit);
+    if (queue->recount_upto > 0) {
+        recount_step(c, notifies ? (limit + NOTICES_PER_RECOUNT - 1) / NOTICES_PER_RECOUNT : limit);
     }
 }
 

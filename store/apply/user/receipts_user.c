@@ -174,18 +174,26 @@ static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh_
     }
 }
 
-/* Converts a placeholder user who has written in the chat to a regular user. A placeholder has no state feed in
- * which to store a read receipt. But a user who wrote over HTTP or through the backend must see the receipt when
- * their first device attaches. */
-static void wake_author(store_fsm *fsm, store_user *user, const char *chat)
+/* Converts a placeholder to a regular user if the notice must be recorded in a state feed, which a placeholder lacks.
+ * A user who wrote over HTTP or through the backend must see a read receipt when their first device attaches. A recount
+ * that arrives before the user has the chat must be repeated (see store_unread_on_arrival). */
+static void wake_for_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
 {
+    bool receipt = marks->others_read_seq > 0 && fsm->level >= STORE_GROUP_LEVEL_CHANNELS;
+    bool recount = marks->recount_deleted > 0 && fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
+    if (!user->is_placeholder || (!receipt && !recount)) {
+        return;
+    }
     Store__UserChatRow position;
     store_key key;
-    store_key_user_chat(&key, user->slot, user->id, chat);
+    store_key_user_chat(&key, user->slot, user->id, marks->chat);
     if (store_entry_user_chat(fsm, fsm->arena, &key, true, &position) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
-    } else if (position.standing == STORE_STANDING_ANSWERED) {
+    } else if (receipt && position.standing == STORE_STANDING_ANSWERED) {
         store_placeholder_user_wake(user, fsm->rows);
+    } else if (recount && !store_entry_user_has_chat(&position)) {
+        store_placeholder_user_wake(user, fsm->rows);
+        store_user_save(user, fsm->rows); /* a user without any chat would otherwise load as a placeholder again */
     }
 }
 
@@ -208,9 +216,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
         store_blocks_apply_leave(fsm, user, marks);
         return;
     }
-    if (user->is_placeholder && marks->others_read_seq > 0 && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
-        wake_author(fsm, user, marks->chat);
-    }
+    wake_for_notice(fsm, user, marks);
     store_hidden_messages_apply(fsm, user, marks);
     if (user->is_placeholder && marks->read_count > 0 && fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
         Store__UserChatRow position;

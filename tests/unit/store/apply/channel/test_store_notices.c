@@ -5,6 +5,7 @@
 #include "store/apply/common/entry.h"
 #include "store/channel_passes.h"
 #include "store/core_state.h"
+#include "store/recovery/restore_channels.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
@@ -305,6 +306,29 @@ TEST(a_recount_that_overtakes_the_roster_notice_is_repeated)
     }
 }
 
+TEST(an_early_recount_is_repeated_for_a_user_who_had_no_device)
+{
+    audience c = audience_new();
+    c.bobs = c.chats;
+    c.bob = pair_name_on_shard(c.p, "eve", c.chats == c.p->shards[0] ? 0 : 1);
+    c.p->deaf = true;
+    ASSERT_KIND(fixture_edit(c.chats, "ann", NEWS, fixture_id(c.chats), MESH__EDIT_OP__EDIT_ADD, c.bob), SENT);
+    post_many(&c, 2);
+    delete_post(&c, 2);
+    fixture_sleep(c.chats, STORE_NOTICE_PASS_EVERY_MS + 1000);
+    assert_int_equal(fixture_rows(c.chats, "N"), 0);
+    pair_restart(c.p, c.chats == c.p->shards[0] ? 0 : 1);
+    store_user *user; /* a replica that reloads the user must agree with one that has the user cached */
+    assert_int_equal(store_users_get(c.bobs->core->fsm->users, fixture_qualify(c.bobs, c.bob), &user), MESH_OK);
+    assert_false(user->is_placeholder);
+    fixture_hello(c.bobs, c.bob, "phone", 0, UINT64_MAX);
+    c.p->deaf = false;
+    run_pass(&c);
+    assert_non_null(fixture_chat_state(c.bobs, c.bob, NEWS));
+    assert_int_equal(read_count(&c), 1);
+    pair_destroy(c.p);
+}
+
 TEST(expired_posts_are_not_unread)
 {
     audience c = audience_new();
@@ -471,6 +495,73 @@ TEST(recounts_are_paced_and_survive_a_restart_and_a_slot_move)
         assert_int_equal(row_of(&c, i).deleted_unread, 2);
     }
     assert_int_equal(fixture_rows(c.chats, "N") + fixture_rows(c.bobs, "N"), 0);
+}
+
+/* A restore can rewind the users' rows to before their recounts. */
+TEST(the_scan_after_a_restore_repeats_the_recounts)
+{
+    audience c = audience_new();
+    add_many(&c);
+    post_many(&c, 2);
+    run_pass(&c);
+    Store__UserChatRow earlier = row_of(&c, 0);
+    mesh_buf value = { 0 };
+    mesh_wire_pack(&earlier, &value);
+    delete_post(&c, 2);
+    run_pass(&c);
+    run_pass(&c);
+    assert_int_equal(row_of(&c, 0).deleted_unread, 1);
+    for (unsigned i = 0; i < 2; i++) {
+        store_fsm *fsm = c.p->shards[i]->core->fsm;
+        store_kv_batch *batch = store_kv_batch_new();
+        store_key key;
+        store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, "default/u0"), "default/u0", NEWS);
+        if (pair_of(c.p, "default/u0") == c.p->shards[i]) {
+            store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&value));
+        }
+        assert_int_equal(restore_channels_rescan(fsm->kv, batch), MESH_OK);
+        assert_int_equal(store_kv_wait(fsm->kv, store_kv_write(fsm->kv, batch, true)), MESH_OK);
+        store_kv_batch_destroy(&batch);
+        pair_restart(c.p, i);
+    }
+    mesh_buf_fini(&value);
+    run_pass(&c);
+    assert_int_equal(row_of(&c, 0).deleted_unread, 1);
+}
+
+static const Store__NoticeQueueRow *queue_of(const audience *c)
+{
+    store_fsm *fsm = c->chats->core->fsm;
+    return store_notice_queue_get(fsm, c->chats->arena, mesh_id_slot(fsm->hash_key, NEWS), NEWS);
+}
+
+/* Moving the wall clock stands in for a channel so large that its recounts outlast the interval between passes. */
+TEST(notices_do_not_wait_for_recounts_and_do_not_stop_them)
+{
+    audience c = audience_new();
+    add_many(&c);
+    set_rules(c.chats, MESH__NOTIFY__NOTIFY_ALL, MESH__ROLE__ROLE_ADMIN);
+    post_many(&c, 2); /* seqs 3 and 4 */
+    run_pass(&c);
+    run_pass(&c);
+    run_pass(&c); /* the next pass may start at once */
+    uint64_t before = metric(c.chats, STORE_M_CHANNEL_NOTICES);
+    delete_post(&c, 3);
+    fixture_sleep(c.chats, STORE_PASS_STEP_MS);
+    post(c.chats);
+    fixture_sleep(c.chats, STORE_PASS_STEP_MS);
+    assert_int_equal(metric(c.chats, STORE_M_CHANNEL_NOTICES), before); /* passes still start 10 s apart */
+    const Store__NoticeQueueRow *earlier = queue_of(&c);
+    c.chats->now.wall += STORE_NOTICE_PASS_EVERY_MS;
+    fixture_sleep(c.chats, 2 * STORE_PASS_STEP_MS);
+    assert_true(metric(c.chats, STORE_M_CHANNEL_NOTICES) - before >= STORE_PASS_STEP_USERS);
+    assert_true(queue_of(&c)->recount_upto > 0);
+    assert_string_not_equal(queue_of(&c)->recount_after, earlier->recount_after);
+    run_pass(&c);
+    assert_int_equal(count_notified(&c, 6), MANY);
+    for (unsigned i = 0; i < MANY; i++) {
+        assert_int_equal(row_of(&c, i).deleted_unread, 1);
+    }
 }
 
 TEST(a_pass_is_paced_and_survives_a_restart_and_a_slot_move)
