@@ -67,7 +67,8 @@ void mesh_arena_reset(mesh_arena *arena)
 {
     size_t kept = 0;
     block **link = &arena->first;
-    while (*link != NULL) {
+    const block *unused = arena->current->next; /* this block and all later ones are unchanged since the last reset */
+    while (*link != unused) {
         block *b = *link;
         kept += b->size;
         if (kept > KEEP_MAX) {

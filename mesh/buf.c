@@ -1,4 +1,4 @@
-/* Growable byte buffer for building frames, rows and text, and fixed-width integer encoding. */
+/* Growable byte buffer for building frames, rows and text. */
 #include "mesh/buf.h"
 
 #include <assert.h>
@@ -23,12 +23,7 @@ void mesh_buf_fini(mesh_buf *b)
     *b = (mesh_buf){ 0 };
 }
 
-void mesh_buf_clear(mesh_buf *b)
-{
-    b->size = 0;
-}
-
-uint8_t *mesh_buf_grow(mesh_buf *b, size_t n)
+void mesh_buf_reserve(mesh_buf *b, size_t n)
 {
     assert(n <= SIZE_MAX / 4 && b->size <= SIZE_MAX / 4);
     size_t need = b->size + n;
@@ -39,16 +34,6 @@ uint8_t *mesh_buf_grow(mesh_buf *b, size_t n)
         }
         b->data = mesh_realloc(b->data, cap);
         b->cap = cap;
-    }
-    uint8_t *start = b->data + b->size;
-    b->size = need;
-    return start;
-}
-
-void mesh_buf_put(mesh_buf *b, const void *p, size_t n)
-{
-    if (n > 0) {
-        memcpy(mesh_buf_grow(b, n), p, n);
     }
 }
 
@@ -86,41 +71,4 @@ void mesh_buf_shift(mesh_buf *b, size_t n)
         memmove(b->data, b->data + n, b->size - n);
         b->size -= n;
     }
-}
-
-mesh_slice mesh_buf_slice(const mesh_buf *b)
-{
-    return (mesh_slice){ b->data, b->size };
-}
-
-void mesh_put_u32le(uint8_t out[4], uint32_t v)
-{
-    for (unsigned i = 0; i < 4; i++) {
-        out[i] = (uint8_t)(v >> (8 * i));
-    }
-}
-
-uint32_t mesh_get_u32le(const uint8_t in[4])
-{
-    uint32_t v = 0;
-    for (unsigned i = 0; i < 4; i++) {
-        v |= (uint32_t)in[i] << (8 * i);
-    }
-    return v;
-}
-
-void mesh_put_u64be(uint8_t out[8], uint64_t v)
-{
-    for (unsigned i = 0; i < 8; i++) {
-        out[i] = (uint8_t)(v >> (8 * (7 - i)));
-    }
-}
-
-uint64_t mesh_get_u64be(const uint8_t in[8])
-{
-    uint64_t v = 0;
-    for (unsigned i = 0; i < 8; i++) {
-        v = v << 8 | in[i];
-    }
-    return v;
 }

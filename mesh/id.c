@@ -19,38 +19,32 @@ static void sodium_once(void)
     }
 }
 
-static bool id_char(unsigned char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '.' ||
-           c == ':' || c == '-';
-}
+/* The characters of an ID and of a tenant name, as one bit per ASCII code. Generated IDs mix letters and digits at
+ * random, so a chain of comparisons would cause many branch mispredictions. */
+#define BIT(c) (UINT64_C(1) << (c) % 64)
+#define BITS(first, last) (2 * BIT(last) - BIT(first))
+static const uint64_t id_chars[4] = { BITS('0', '9') | BIT('.') | BIT(':') | BIT('-'),
+                                      BITS('a', 'z') | BITS('A', 'Z') | BIT('_') };
+static const uint64_t tenant_chars[4] = { BITS('0', '9') | BIT('-'), BITS('a', 'z') };
 
-static bool tenant_char(unsigned char c)
+static bool consists_of(const uint64_t set[4], const char *text, size_t n)
 {
-    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
+    uint64_t all = 1;
+    for (size_t i = 0; i < n; i++) {
+        unsigned char c = (unsigned char)text[i];
+        all &= set[c / 64] >> c % 64;
+    }
+    return all != 0;
 }
 
 static bool tenant_valid_n(const char *tenant, size_t n)
 {
-    for (size_t i = 0; i < n; i++) {
-        if (!tenant_char((unsigned char)tenant[i])) {
-            return false;
-        }
-    }
-    return n >= 1 && n <= MESH_TENANT_MAX;
+    return n >= 1 && n <= MESH_TENANT_MAX && consists_of(tenant_chars, tenant, n);
 }
 
 bool mesh_id_valid_n(const char *id, size_t n)
 {
-    if (n < 1 || n > MESH_ID_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < n; i++) {
-        if (!id_char((unsigned char)id[i])) {
-            return false;
-        }
-    }
-    return true;
+    return n >= 1 && n <= MESH_ID_MAX && consists_of(id_chars, id, n);
 }
 
 bool mesh_id_valid(const char *id)
@@ -72,15 +66,26 @@ bool mesh_tenant_valid(const char *tenant)
     return tenant_valid_n(tenant, strnlen(tenant, MESH_TENANT_MAX + 1));
 }
 
+/* Returns the part after the slash, or NULL if qid does not start with a valid tenant name and a slash. */
+static const char *after_tenant(const char *qid)
+{
+    size_t n = 0;
+    while (n <= MESH_TENANT_MAX && qid[n] != '/' && qid[n] != '\0') {
+        n++;
+    }
+    return qid[n] == '/' && tenant_valid_n(qid, n) ? qid + n + 1 : NULL;
+}
+
 bool mesh_qid_valid(const char *qid)
 {
-    const char *slash = memchr(qid, '/', strnlen(qid, MESH_TENANT_MAX + 1));
-    return slash != NULL && tenant_valid_n(qid, (size_t)(slash - qid)) && mesh_id_user_valid(slash + 1);
+    const char *id = after_tenant(qid);
+    return id != NULL && mesh_id_user_valid(id);
 }
 
 bool mesh_qid_chat_valid(const char *qid)
 {
-    return mesh_qid_valid(qid) && mesh_id_valid(mesh_qid_bare(qid));
+    const char *id = after_tenant(qid);
+    return id != NULL && mesh_id_valid(id);
 }
 
 mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define HIGH_BITS UINT64_C(0x8080808080808080)
+#define SPACES UINT64_C(0x2020202020202020)
 
 static bool tail(uint8_t c)
 {
@@ -62,6 +63,30 @@ bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points)
         *code_points = count;
     }
     return true;
+}
+
+/* Returns a word that has a high bit set if any of the eight bytes at p is below the space or above 127. */
+static uint64_t not_plain(const uint8_t *p)
+{
+    uint64_t eight;
+    memcpy(&eight, p, sizeof eight);
+    return eight | (eight - SPACES);
+}
+
+bool mesh_utf8_is_plain(const uint8_t *bytes, size_t n)
+{
+    uint64_t found = 0;
+    if (n < sizeof found) {
+        for (size_t i = 0; i < n; i++) {
+            found |= bytes[i] | (bytes[i] - (uint64_t)' ');
+        }
+    } else {
+        for (size_t i = 0; i + sizeof found < n; i += sizeof found) {
+            found |= not_plain(bytes + i);
+        }
+        found |= not_plain(bytes + n - sizeof found);
+    }
+    return (found & HIGH_BITS) == 0;
 }
 
 size_t mesh_utf8_repair(const uint8_t *bytes, size_t n, size_t max, uint8_t *to)

@@ -10,6 +10,9 @@
 /* Returns true if the n bytes are valid UTF-8. In that case, stores the number of code points in *code_points, unless
  * that pointer is NULL. */
 bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points);
+/* Returns true if all n bytes are ASCII and none is a control character below the space. Such text is valid UTF-8
+ * without NUL, and this check is several times as fast as mesh_utf8_valid. */
+bool mesh_utf8_is_plain(const uint8_t *bytes, size_t n);
 /* Copies up to max code points, replacing each invalid byte and each NUL with U+FFFD. `to` must hold
  * MESH_UTF8_REPAIRED_MAX(n) bytes. Returns the number of bytes written. */
 size_t mesh_utf8_repair(const uint8_t *bytes, size_t n, size_t max, uint8_t *to);

@@ -43,11 +43,7 @@ const mesh_wire_packer *mesh_wire_pack_find(const ProtobufCMessageDescriptor *de
 
 static inline size_t varint_size(uint64_t value)
 {
-    size_t size = 1;
-    for (; value >= 0x80; value >>= 7) {
-        size++;
-    }
-    return size;
+    return (size_t)(63 - __builtin_clzll(value | 1)) / 7 + 1;
 }
 
 static inline size_t tag_size(uint32_t tag)
@@ -110,6 +106,10 @@ size_t mesh_wire_size(const void *message)
 
 static inline uint8_t *prepend_varint(uint8_t *end, uint64_t value)
 {
+    if (value < 0x80) {
+        end[-1] = (uint8_t)value;
+        return end - 1;
+    }
     uint8_t *start = end - varint_size(value);
     uint8_t *p = start;
     for (; value >= 0x80; value >>= 7) {

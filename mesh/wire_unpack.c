@@ -68,7 +68,8 @@ static bool parse_submessage(parser *ps, const ProtobufCMessageDescriptor *desc,
 
 static bool parse_string(parser *ps, mesh_slice bytes, char **to)
 {
-    if (memchr(bytes.data, 0, bytes.size) != NULL || !mesh_utf8_valid(bytes.data, bytes.size, NULL)) {
+    if (!mesh_utf8_is_plain(bytes.data, bytes.size) &&
+        (memchr(bytes.data, 0, bytes.size) != NULL || !mesh_utf8_valid(bytes.data, bytes.size, NULL))) {
         return false;
     }
     char *string = memcpy(mesh_arena_alloc_uninit(ps->arena, bytes.size + 1), bytes.data, bytes.size);
@@ -95,7 +96,8 @@ static bool parse_varint(mesh_wire_reader *r, const ProtobufCFieldDescriptor *fi
     return v <= (field->type == PROTOBUF_C_TYPE_BOOL ? 1 : UINT32_MAX);
 }
 
-static bool parse_value(parser *ps, mesh_wire_reader *r, const ProtobufCFieldDescriptor *field, void *to)
+static inline __attribute__((always_inline)) bool parse_value(parser *ps, mesh_wire_reader *r,
+                                                              const ProtobufCFieldDescriptor *field, void *to)
 {
     mesh_slice bytes;
     switch (field->type) {

@@ -8,6 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/msg/control.h"
+#include "mesh/num.h"
 
 typedef struct frame {
     struct frame *next;
@@ -17,6 +18,7 @@ typedef struct frame {
 
 typedef struct frames { /* frames for all peers, in order of creation */
     frame **open;       /* per peer: the frame being filled, or NULL */
+    uint32_t *expected; /* per peer: size of the previous frame, which the next frame reserves to avoid reallocations */
     frame *first;
     frame **last_link;
 } frames;
@@ -31,6 +33,7 @@ struct mesh_out {
 static void init(frames *list, size_t n_peers)
 {
     list->open = mesh_alloc((n_peers + 1) * sizeof(frame *));
+    list->expected = mesh_alloc((n_peers + 1) * sizeof *list->expected);
     list->last_link = &list->first;
 }
 
@@ -53,6 +56,7 @@ static void fini(frames *list)
         free(f);
     }
     free((void *)list->open);
+    free(list->expected);
 }
 
 void mesh_out_destroy(mesh_out **out_p)
@@ -71,6 +75,7 @@ static frame *start_frame(frames *list, mesh_peer peer)
 {
     frame *f = mesh_alloc(sizeof *f);
     f->peer = peer;
+    mesh_buf_reserve(&f->bytes, list->expected[peer]);
     *list->last_link = f;
     list->last_link = &f->next;
     return f;
@@ -92,6 +97,7 @@ static frame *open_frame(const mesh_out *out, frames *list, mesh_peer peer)
 static void grown(mesh_out *out, frames *list, frame *f, size_t before)
 {
     out->waiting += f->bytes.size - before;
+    list->expected[f->peer] = (uint32_t)mesh_min(f->bytes.size, MESH_FRAME_SOFT_MAX);
     list->open[f->peer] = f->bytes.size < MESH_FRAME_SOFT_MAX ? f : NULL;
 }
 

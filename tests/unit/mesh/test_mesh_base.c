@@ -26,6 +26,12 @@
 
 TEST(ids_are_limited_in_length_and_alphabet)
 {
+    for (int c = 1; c < 256; c++) {
+        const char id[] = { 'a', (char)c, '\0' };
+        bool in_tenant = strchr("abcdefghijklmnopqrstuvwxyz0123456789-", c) != NULL;
+        assert_int_equal(mesh_tenant_valid(id), in_tenant);
+        assert_int_equal(mesh_id_valid(id), in_tenant || strchr("ABCDEFGHIJKLMNOPQRSTUVWXYZ_.:", c) != NULL);
+    }
     assert_true(mesh_id_valid("alice"));
     assert_true(mesh_id_valid("A.b_c:d-9"));
     assert_false(mesh_id_valid(""));

@@ -1,6 +1,19 @@
-/* Tests that truncated text ends at a character boundary. */
+/* Tests the check for plain text, and that truncated text ends at a character boundary. */
 #include "mesh/utf8.h"
 #include "tests/fixtures/fixture.h"
+
+TEST(plain_text_check_sees_every_byte_at_every_position)
+{
+    uint8_t text[25];
+    for (size_t n = 1; n <= sizeof text; n++) {
+        for (size_t i = 0; i < n * 256; i++) {
+            uint8_t byte = (uint8_t)i;
+            memset(text, n % 2 == 0 ? ' ' : 127, n);
+            text[i / 256] = byte;
+            assert_int_equal(mesh_utf8_is_plain(text, n), byte >= ' ' && byte <= 127);
+        }
+    }
+}
 
 TEST(formatting_truncates_between_characters)
 {
