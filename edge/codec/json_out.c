@@ -138,7 +138,7 @@ static size_t element_size(ProtobufCType type)
     }
 }
 
-static bool is_default(const ProtobufCFieldDescriptor *field, const void *at)
+static inline bool is_default(const ProtobufCFieldDescriptor *field, const void *at)
 {
     switch (field->type) {
     case PROTOBUF_C_TYPE_STRING: {
@@ -155,18 +155,22 @@ static bool is_default(const ProtobufCFieldDescriptor *field, const void *at)
     }
 }
 
-/* Returns true if the field is written even when its value is 0. This applies to those fields of chats, members and
- * settings that clients test or display directly. The exception is a chat that is marked `unavailable`: its values
- * are unknown, so they are omitted. */
-static bool is_written_when_zero(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
+/* Returns true if some fields of the message are written even when their value is 0. This applies to chats, members and
+ * settings. The exception is a chat that is marked `unavailable`: its values are unknown, so they are omitted. */
+static bool writes_zeros(const ProtobufCMessage *message)
+{
+    const ProtobufCMessageDescriptor *of = message->descriptor;
+    if (of == &client__summary__descriptor) {
+        return !((const Client__Summary *)(const void *)message)->unavailable;
+    }
+    return of == &client__member__descriptor || of == &client__shown__descriptor || of == &client__status__descriptor;
+}
+
+/* Selects the fields that such a message writes when they are 0. Clients test or display these fields directly. */
+static bool is_written_when_zero(const ProtobufCFieldDescriptor *field)
 {
     static const char *const names[] = { "kind", "unread", "read_seq", "role", "to", "show" };
-    const ProtobufCMessageDescriptor *of = message->descriptor;
-    bool known = of == &client__summary__descriptor
-                     ? !((const Client__Summary *)(const void *)message)->unavailable
-                     : of == &client__member__descriptor || of == &client__shown__descriptor ||
-                           of == &client__status__descriptor;
-    for (size_t i = 0; i < sizeof names / sizeof *names && known; i++) {
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(field->name, names[i]) == 0) {
             return true;
         }
@@ -201,6 +205,7 @@ void edge_json_print_fields(const ProtobufCMessage *message, mesh_buf *out)
 {
     const char *base = (const char *)message;
     const ProtobufCMessageDescriptor *desc = message->descriptor;
+    bool zeros = writes_zeros(message);
     for (unsigned i = 0; i < desc->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &desc->fields[i];
         const void *at = base + field->offset;
@@ -210,7 +215,7 @@ void edge_json_print_fields(const ProtobufCMessage *message, mesh_buf *out)
                 put_name(field, out);
                 put_array(field, *(const char *const *)at, n, out);
             }
-        } else if (!is_default(field, at) || is_written_when_zero(message, field)) {
+        } else if (!is_default(field, at) || (zeros && is_written_when_zero(field))) {
             put_name(field, out);
             put_value(field, at, out);
         }

@@ -51,14 +51,9 @@ static bool parse_string(parser *p, char **out)
     if (!take(p, '"')) {
         return false;
     }
-    char *from = p->at, *to = p->at;
+    char *from = p->at + strcspn(p->at, "\"\\"), *to = from;
     for (; *from != '"'; from++) {
-        char c = *from;
-        if (c == '\\') {
-            c = unescape(*++from);
-        } else if ((unsigned char)c < ' ') {
-            return false;
-        }
+        char c = *from == '\\' ? unescape(*++from) : *from;
         if (c == '\0') {
             return false;
         }
@@ -136,12 +131,25 @@ static bool parse_key(parser *p, char **key_p)
     return parse_string(p, key_p) && take(p, ':');
 }
 
+/* Returns the field named `key`, or NULL. Keys usually arrive in the order of the schema, so the fields after the last
+ * one in `seen` are tried first. */
+static const ProtobufCFieldDescriptor *find_field(const ProtobufCMessageDescriptor *desc, const char *key,
+                                                  uint64_t seen)
+{
+    for (unsigned i = seen != 0 ? 64 - (unsigned)__builtin_clzll(seen) : 0; i < desc->n_fields; i++) {
+        if (desc->fields[i].name[0] == key[0] && strcmp(desc->fields[i].name, key) == 0) {
+            return &desc->fields[i];
+        }
+    }
+    return protobuf_c_message_descriptor_get_field_by_name(desc, key);
+}
+
 /* Parses the value of `key` into `message`. Returns false for an unknown or duplicate key. `seen` has one bit for
  * each field that has already been parsed. */
 static bool parse_field(parser *p, const char *key, ProtobufCMessage *message, uint64_t *seen)
 {
     const ProtobufCMessageDescriptor *desc = message->descriptor;
-    const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(desc, key);
+    const ProtobufCFieldDescriptor *field = find_field(desc, key, *seen);
     if (field == NULL || field - desc->fields >= FIELDS_MAX || (*seen >> (field - desc->fields) & 1) != 0) {
         return false;
     }
@@ -195,10 +203,24 @@ static bool parse_body(parser *p, ProtobufCMessage *body, bool has_id, uint64_t 
     return take(p, '}') && (!has_id || protobuf_c_message_descriptor_get_field_by_name(body->descriptor, "id") == NULL);
 }
 
+/* Returns true if the line is valid UTF-8 without control characters, which compact JSON never contains. */
+static bool is_text(mesh_slice line)
+{
+    if (mesh_utf8_is_plain(line.data, line.size)) {
+        return true;
+    }
+    for (size_t i = 0; i < line.size; i++) {
+        if (line.data[i] < ' ') {
+            return false;
+        }
+    }
+    return mesh_utf8_valid(line.data, line.size, NULL);
+}
+
 ProtobufCMessage *edge_json_quick(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                                   uint64_t *id_p)
 {
-    if (line.size == 0 || line.size > LINE_MAX_BYTES || !mesh_utf8_valid(line.data, line.size, NULL)) {
+    if (line.size == 0 || line.size > LINE_MAX_BYTES || !is_text(line)) {
         return NULL;
     }
     parser p = { .at = memcpy(mesh_arena_alloc_uninit(arena, line.size + 1), line.data, line.size), .arena = arena };

@@ -33,6 +33,9 @@ static edge_media_use use_by(const char *chat, const char *sender, const char *c
 unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,
                                 size_t n)
 {
+    if (n == 0) {
+        return 0;
+    }
     const edge_media_use by = use_by(send->chat, send->user, send->client_msg_id);
     return queue_files(core, corr, &by, files, n);
 }

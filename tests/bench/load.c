@@ -109,14 +109,15 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
 {
     load *l = arg;
     pair *p = &l->pairs[c->index / 2];
-    uint64_t sent_us, number;
     if (l->reads) {
         load_read(l->d, c, message, now);
     }
     if (c->index % 2 == 0) {
         return; /* ignores the copy that is delivered to the sender */
     }
-    if (sscanf(message->body, "%16" SCNx64 " %16" SCNx64, &sent_us, &number) != 2 || number != p->arrived + 1) {
+    char *rest;
+    uint64_t sent_us = strtoull(message->body, &rest, 16);
+    if (strtoull(rest, NULL, 16) != p->arrived + 1) {
         fprintf(stderr, "bench: %s: message out of order\n", c->user);
         exit(1);
     }
