@@ -13,9 +13,10 @@
 #define SLAB_NODES 256
 /* Size of the cache of insertion points; a power of two. It holds the last node of each series of keys that differ
  * only in their trailing number. */
-#define SERIES 1024
+#define SERIES 16384
 /* Keys that differ only in this many trailing bytes form a series, such as the messages of one chat. */
 #define NUMBER 8
+#define FILTER_WORDS 16384 /* size of the Bloom filter; a power of two */
 
 typedef struct slab {
     struct slab *next;
@@ -29,7 +30,9 @@ struct store_omap {
     size_t used;           /* nodes allocated from that slab */
     size_t count;
     mesh_rand rand;
+    store_omap_node *found;        /* the last result of store_omap_get, or NULL */
     store_omap_node *last[SERIES]; /* cached last node of each key series; it may since have been deleted or reused */
+    uint64_t filter[FILTER_WORDS]; /* Bloom filter of the keys added since the last clear, with two bits per key */
 };
 
 store_omap *store_omap_new(uint64_t seed)
@@ -118,24 +121,64 @@ static store_omap_node *node_new(store_omap *map)
 
 void store_omap_clear(store_omap *map)
 {
-    map->root = map->free = NULL;
+    map->root = map->free = map->found = NULL;
     map->slab = NULL;
     map->count = 0;
     memset(map->last, 0, sizeof map->last);
+    memset(map->filter, 0, sizeof map->filter);
 }
 
-store_omap_node *store_omap_get(const store_omap *map, mesh_slice key)
+/* ---- hashes: a collision only costs a search of the tree, so they need no secret key ---- */
+
+static uint64_t mix(uint64_t hash, uint64_t part)
 {
-    uint64_t begin = begin_of(key);
-    store_omap_node *n = map->root;
-    while (n != NULL) {
-        int c = compare_node(n, begin, key);
-        if (c == 0) {
-            return n;
-        }
-        n = c > 0 ? n->left : n->right;
+    hash = (hash ^ part) * 0x9e3779b97f4a7c15u;
+    return hash ^ hash >> 32;
+}
+
+/* Returns the same hash for all keys of a series, which are the keys that differ only in their last NUMBER bytes. */
+static uint64_t series_hash(mesh_slice key)
+{
+    uint64_t hash = key.size;
+    for (size_t at = 0; at + NUMBER + sizeof hash <= key.size; at += sizeof hash) {
+        hash = mix(hash, mesh_get_u64be(key.data + at));
     }
-    return NULL;
+    return hash;
+}
+
+typedef struct filter_bits {
+    size_t word;
+    uint64_t mask;
+} filter_bits;
+
+/* Returns the key's bits in the Bloom filter. `hash` must be series_hash(key), which omits up to 15 trailing bytes. */
+static filter_bits filter_bits_of(uint64_t hash, mesh_slice key)
+{
+    for (size_t back = sizeof hash; back <= 2 * sizeof hash && back <= key.size; back += sizeof hash) {
+        hash = mix(hash, mesh_get_u64be(key.data + key.size - back));
+    }
+    return (filter_bits){ hash % FILTER_WORDS, UINT64_C(1) << (hash >> 58) | UINT64_C(1) << (hash >> 52) % 64 };
+}
+
+/* ---- lookups ---- */
+
+store_omap_node *store_omap_get(store_omap *map, mesh_slice key)
+{
+    filter_bits bits = filter_bits_of(series_hash(key), key);
+    if ((map->filter[bits.word] & bits.mask) != bits.mask) {
+        return NULL;
+    }
+    uint64_t begin = begin_of(key);
+    /* Callers often read consecutive keys, so try the node after the previous result first. */
+    store_omap_node *n = map->found != NULL && map->found->begin == begin ? store_omap_next(map->found) : NULL;
+    if (n == NULL || compare_node(n, begin, key) != 0) {
+        n = map->root;
+        for (int c; n != NULL && (c = compare_node(n, begin, key)) != 0;) {
+            n = c > 0 ? n->left : n->right;
+        }
+    }
+    map->found = n;
+    return n;
 }
 
 store_omap_node *store_omap_lower_bound(const store_omap *map, mesh_slice key)
@@ -218,6 +261,8 @@ store_omap_node *store_omap_prev(const store_omap_node *node)
     return node->parent;
 }
 
+/* ---- changes ---- */
+
 /* Replaces node in its parent with `with`, which may be NULL. */
 static void replace_child(store_omap *map, store_omap_node *node, store_omap_node *with)
 {
@@ -252,19 +297,6 @@ static void rotate_up(store_omap *map, store_omap_node *child)
         child->left = parent;
     }
     parent->parent = child;
-}
-
-/* Returns the cache cell that holds the last node of the key's series. A series is a set of keys that differ only in
- * their last NUMBER bytes. Different series may share a cell. */
-static store_omap_node **last_of_series(store_omap *map, mesh_slice key)
-{
-    uint64_t h = key.size, part;
-    for (size_t at = 0; at + NUMBER + sizeof part <= key.size; at += sizeof part) {
-        memcpy(&part, key.data + at, sizeof part);
-        h = (h ^ part) * 0x9e3779b97f4a7c15u;
-        h ^= h >> 32;
-    }
-    return &map->last[h % SERIES];
 }
 
 typedef struct spot {        /* the result of a key lookup: the key's node, or the place to insert it */
@@ -325,7 +357,10 @@ static store_omap_node *insert(store_omap *map, spot at, uint64_t begin, mesh_sl
 store_omap_node *store_omap_put(store_omap *map, mesh_slice key, bool *added_p)
 {
     uint64_t begin = begin_of(key);
-    store_omap_node **last = last_of_series(map, key);
+    uint64_t hash = series_hash(key);
+    filter_bits bits = filter_bits_of(hash, key);
+    map->filter[bits.word] |= bits.mask;
+    store_omap_node **last = &map->last[hash % SERIES];
     spot at;
     if (!find_behind(*last, begin, key, &at)) {
         at = find_from_root(map, begin, key);
@@ -343,6 +378,7 @@ store_omap_node *store_omap_put(store_omap *map, mesh_slice key, bool *added_p)
 void store_omap_delete(store_omap *map, store_omap_node *node)
 {
     assert(map->count > 0);
+    map->found = NULL;
     while (node->left != NULL && node->right != NULL) {
         rotate_up(map, node->left->priority > node->right->priority ? node->left : node->right);
     }

@@ -7,6 +7,8 @@
  * Most new keys differ from an earlier key only in their last 8 bytes, for example the next message of a chat or the
  * next entry of an inbox. The map caches the last node of each such series, so inserting the next key needs no search.
  *
+ * Many lookups are for absent keys, such as the check for a duplicate message. A Bloom filter answers most of those.
+ *
  * Source: Seidel, Aragon: Randomized Search Trees (1996). */
 #ifndef STORE_OMAP_H
 #define STORE_OMAP_H
@@ -38,7 +40,7 @@ size_t store_omap_count(const store_omap *map); /* for tests */
 int store_omap_compare(mesh_slice a, mesh_slice b);
 
 /* All of these return NULL when there is no such node. */
-store_omap_node *store_omap_get(const store_omap *map, mesh_slice key);
+store_omap_node *store_omap_get(store_omap *map, mesh_slice key);
 store_omap_node *store_omap_lower_bound(const store_omap *map, mesh_slice key); /* first >= key */
 store_omap_node *store_omap_last_le(const store_omap *map, mesh_slice key);     /* last <= key */
 store_omap_node *store_omap_first(const store_omap *map);

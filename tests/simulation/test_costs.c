@@ -24,7 +24,7 @@ static const char *const workload_names[WORKLOADS] = { "DIRECT", "GROUP", "CROSS
 static const double budgets[WORKLOADS][COUNTS] = {
     [DIRECT] = { 10.29, 1498, 11.11, 1222, 0.78, 39.36 },
     [GROUP] = { 11.05, 2239, 69.49, 5883, 0.83, 96.62 },
-    [CROSS_SHARD] = { 22.81, 3715, 48.43, 5616, 4.65, 175 },
+    [CROSS_SHARD] = { 22.81, 3715, 48.43, 5616, 4.65, 133 },
 };
 
 /* ---- allocations: the Makefile links this program with --wrap for these functions ---- */

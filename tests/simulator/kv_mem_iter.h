@@ -40,7 +40,7 @@ static bool has_prefix(const store_kv_iter *it, mesh_slice key)
            (it->prefix.size == 0 || memcmp(key.data, it->prefix.data, it->prefix.size) == 0);
 }
 
-static const store_omap *rows_of(const store_kv_iter *it)
+static store_omap *rows_of(const store_kv_iter *it)
 {
     return it->kv->disk != NULL ? it->kv->disk->rows : NULL;
 }

@@ -7,8 +7,14 @@
 
 #include "mesh/alloc.h"
 #include "mesh/array.h"
+#include "mesh/num.h"
 #include "mesh/table.h"
 #include "mesh/wire.h"
+
+/* Most rows are cached for only one log entry. To save two allocations for each, small rows are reused. */
+#define SPARE_ROWS 4096
+#define SPARE_KEY 128   /* every row has room for a key of at least this many bytes */
+#define SPARE_VALUE 256 /* a row with a larger value buffer is not reused */
 
 typedef struct row {
     bool hot;
@@ -30,6 +36,8 @@ struct store_rows {
     mesh_buf packed;
     row **dirty; /* rows written by the current log entry */
     size_t n_dirty, cap_dirty;
+    row *spare[SPARE_ROWS];
+    size_t n_spare;
     store_rows_watcher *watcher; /* may be NULL */
     void *watcher_arg;
     store_rows_watcher *tracker; /* may be NULL */
@@ -80,6 +88,9 @@ void store_rows_destroy(store_rows **rows_p)
     for (row *r; (r = mesh_table_take(rows->table)) != NULL;) {
         row_free(r);
     }
+    while (rows->n_spare > 0) {
+        row_free(rows->spare[--rows->n_spare]);
+    }
     mesh_table_destroy(&rows->table);
     store_kv_batch_destroy(&rows->batch);
     mesh_buf_fini(&rows->scratch);
@@ -101,11 +112,23 @@ static row *row_find(store_rows *rows, const store_key *key)
 
 static row *row_add(store_rows *rows, const store_key *key)
 {
-    row *r = mesh_alloc(sizeof *r + key->size);
-    r->key_size = key->size;
+    bool reuse = rows->n_spare > 0 && key->size <= SPARE_KEY;
+    row *r = reuse ? rows->spare[--rows->n_spare] : mesh_alloc(sizeof *r + mesh_max(key->size, SPARE_KEY));
+    *r = (row){ .value = r->value, .key_size = key->size };
+    mesh_buf_clear(&r->value);
     memcpy(r->key, key->data, key->size);
     mesh_table_put(rows->table, row_key(r), r);
     return r;
+}
+
+/* Keeps a row that has left the table for reuse, or frees it. */
+static void row_release(store_rows *rows, row *r)
+{
+    if (rows->n_spare < SPARE_ROWS && r->value.cap <= SPARE_VALUE) {
+        rows->spare[rows->n_spare++] = r;
+    } else {
+        row_free(r);
+    }
 }
 
 mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_slice *value)
@@ -138,21 +161,27 @@ static void row_dirty(store_rows *rows, row *r)
     rows->dirty[rows->n_dirty++] = r;
 }
 
-static void remember(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use)
+static row *row_find_or_add(store_rows *rows, const store_key *key)
 {
-    track(rows, key);
-    if (use == STORE_ROW_ONLY) {
-        return;
-    }
     row *r = row_find(rows, key);
-    if (r == NULL) {
-        r = row_add(rows, key);
-    }
-    r->hot = use == STORE_ROW_HOT;
+    return r != NULL ? r : row_add(rows, key);
+}
+
+static void row_set(store_rows *rows, row *r, mesh_slice value, bool hot)
+{
+    r->hot = hot;
     r->removed = r->deferred = false;
     mesh_buf_clear(&r->value);
     mesh_buf_put(&r->value, value.data, value.size);
     row_dirty(rows, r);
+}
+
+static void remember(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use)
+{
+    track(rows, key);
+    if (use != STORE_ROW_ONLY) {
+        row_set(rows, row_find_or_add(rows, key), value, use == STORE_ROW_HOT);
+    }
 }
 
 void store_rows_put(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use)
@@ -169,10 +198,10 @@ void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, st
 
 void store_rows_defer(store_rows *rows, const store_key *key, mesh_slice value, bool is_new)
 {
-    const row *earlier = row_find(rows, key);
-    is_new = earlier != NULL && earlier->deferred ? earlier->is_new : is_new;
-    remember(rows, key, value, STORE_ROW_ENTRY);
-    row *r = row_find(rows, key);
+    track(rows, key);
+    row *r = row_find_or_add(rows, key);
+    is_new = r->deferred ? r->is_new : is_new;
+    row_set(rows, r, value, false);
     r->deferred = true;
     r->is_new = is_new;
 }
@@ -195,8 +224,7 @@ void store_rows_delete(store_rows *rows, const store_key *key)
 
 void store_rows_remove(store_rows *rows, const store_key *key)
 {
-    row *r = row_find(rows, key);
-    r = r != NULL ? r : row_add(rows, key);
+    row *r = row_find_or_add(rows, key);
     r->hot = false;
     r->removed = true;
     r->deferred = false;
@@ -218,12 +246,12 @@ uint64_t store_rows_commit(store_rows *rows)
             (r->is_new ? store_kv_batch_add : store_kv_batch_put)(rows->batch, row_key(r), mesh_buf_slice(&r->value));
         }
         if (!r->hot) {
-            row_free(mesh_table_remove(rows->table, row_key(r)));
+            row_release(rows, mesh_table_remove(rows->table, row_key(r)));
         }
     }
     rows->n_dirty = 0;
     while (mesh_table_size(rows->table) > rows->hot_max) {
-        row_free(mesh_table_take(rows->table));
+        row_release(rows, mesh_table_take(rows->table));
     }
     if (store_kv_batch_rows(rows->batch) == 0) {
         return 0;

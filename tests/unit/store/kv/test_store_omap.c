@@ -102,6 +102,38 @@ TEST(random_operations_match_a_sorted_array)
     }
 }
 
+/* Long keys use the Bloom filter, the cache of insertion points and the lookup of consecutive keys. */
+TEST(numbered_keys_are_found_in_any_order)
+{
+    static uint8_t keys[KEYS][40];
+    bool in[KEYS] = { false }, added;
+    mesh_slice slices[KEYS];
+    for (size_t i = 0; i < KEYS; i++) {
+        slices[i] = (mesh_slice){ keys[i], 9 + i / 10 };
+        memset(keys[i], 'm', slices[i].size);
+        mesh_put_u64be(keys[i] + slices[i].size - 8, i % 10);
+    }
+    mesh_rand r = { 1 };
+    store_omap *map = store_omap_new(1);
+    for (size_t step = 1, k = 0; step <= 50000; step++) {
+        k = mesh_rand_below(&r, 4) > 0 ? (k + 1) % KEYS : mesh_rand_below(&r, KEYS);
+        store_omap_node *n = store_omap_get(map, slices[k]);
+        assert_int_equal(n != NULL ? n->tag : KEYS, in[k] ? k : KEYS);
+        if (step % 5000 == 0) {
+            store_omap_clear(map);
+            memset(in, 0, sizeof in);
+        } else if (mesh_rand_below(&r, 2) == 0) {
+            store_omap_put(map, slices[k], &added)->tag = k;
+            assert_int_equal(added, !in[k]);
+            in[k] = true;
+        } else if (n != NULL && mesh_rand_below(&r, 4) == 0) {
+            store_omap_delete(map, n);
+            in[k] = false;
+        }
+    }
+    store_omap_destroy(&map);
+}
+
 TEST(node_addresses_are_stable)
 {
     store_omap *map = store_omap_new(7);
