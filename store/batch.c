@@ -20,11 +20,13 @@ struct store_batch {
     zlistx_t *open, *submitted; /* lists of store_batch_entry, oldest first */
     zlistx_t *spare;            /* released entries, kept for reuse */
     size_t bytes;
+    size_t pipeline;
 };
 
-store_batch *store_batch_new(void)
+store_batch *store_batch_new(size_t pipeline)
 {
     store_batch *batch = mesh_alloc(sizeof *batch);
+    batch->pipeline = pipeline;
     batch->open = zlistx_new();
     batch->submitted = zlistx_new();
     batch->spare = zlistx_new();
@@ -75,7 +77,10 @@ static store_batch_entry *entry_new(store_batch *batch)
 void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
 {
     store_batch_entry *entry = zlistx_tail(batch->open);
-    if (entry == NULL || entry->n + entry->more + waiter.more >= STORE_ENTRY_OPS ||
+    /* The last entry that fits in the pipeline takes all remaining messages, so a slow disk still gets large entries.
+     */
+    bool early = zlistx_size(batch->open) + zlistx_size(batch->submitted) < batch->pipeline;
+    if (entry == NULL || entry->n + entry->more + waiter.more >= (early ? STORE_ENTRY_EARLY : STORE_ENTRY_OPS) ||
         (entry->n > 0 && entry->payload.size + packed.size > STORE_ENTRY_SOFT_MAX)) {
         entry = entry_new(batch);
         zlistx_add_end(batch->open, entry);

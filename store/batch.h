@@ -10,6 +10,10 @@
 #define STORE_ENTRY_SOFT_MAX (256u * 1024)  /* target size of a log entry; a larger message gets its own entry */
 #define STORE_BATCH_MAX (16u * 1024 * 1024) /* limit on unsubmitted bytes; further writes get FAULT_BUSY */
 
+/* Number of messages at which an entry is closed early, as long as the next entry can be submitted at once. The leader
+ * sends the results of each entry before it applies the next one, so routers and edges work in parallel with it. */
+#define STORE_ENTRY_EARLY 64
+
 typedef struct store_batch store_batch;
 
 typedef struct store_waiter {
@@ -26,7 +30,7 @@ typedef struct store_batch_entry {
     store_waiter *waiters; /* one per message, in the order of the messages in the frame */
 } store_batch_entry;
 
-store_batch *store_batch_new(void);
+store_batch *store_batch_new(size_t pipeline); /* pipeline: how many entries may be uncommitted at a time */
 void store_batch_destroy(store_batch **batch_p);
 
 /* Adds a packed message to the newest open entry, or to a new entry if that one is full. */

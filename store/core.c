@@ -282,7 +282,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->stats = core->own_stats ? store_metrics_new() : conf->stats;
     store_metrics_begin(core->stats);
     core->arena = mesh_arena_new();
-    core->batch = store_batch_new();
+    core->batch = store_batch_new(STORE_PIPELINE);
     core->up = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->up);
     core->announced_at = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->announced_at);
     core->enough_space = true;

@@ -31,8 +31,9 @@
 #define STORE_PIPELINE 4
 #define STORE_ELECTION_MS 300 /* election timeout, randomized between one and two times this value */
 /* Limit on the bytes of committed entries that are passed to the state machine per event loop turn. Applying entries
- * blocks the event loop, and the other replicas treat a replica that stays silent for too long as dead. */
-#define STORE_DELIVER_MAX (64u * 1024)
+ * blocks the event loop, and the other replicas treat a replica that stays silent for too long as dead. Responses
+ * are also sent only at the end of a turn, and the other nodes would be idle while they wait for them. */
+#define STORE_DELIVER_MAX (8u * 1024)
 #define STORE_HEARTBEAT_MS 50 /* heartbeat interval of the leader */
 #define STORE_MEMBERS_MAX 16  /* maximum members of a group, including non-voters */
 /* Minimum interval between disk writes of the replicas' confirmed indexes (see store_confirmed). */

@@ -3,6 +3,7 @@
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
+#include "store/consensus/consensus.h"
 #include "store/recovery/salvage_check.h"
 #include "tests/fixtures/store/store.h"
 
@@ -238,7 +239,7 @@ TEST(log_entry_is_closed_at_its_size_limit)
 {
     enum { SIZE = 1000, N = 2000, BIG = 300000 };
     static const uint8_t bytes[BIG];
-    store_batch *gather = store_batch_new();
+    store_batch *gather = store_batch_new(1);
     for (unsigned i = 0; i < N; i++) {
         store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
     }
@@ -273,6 +274,25 @@ TEST(log_entry_is_closed_at_its_size_limit)
     assert_int_equal(n, 1);
     assert_true(store_batch_empty(gather));
     store_batch_destroy(&gather);
+}
+
+TEST(burst_is_split_but_still_fits_in_the_pipeline)
+{
+    enum { BURST = 1000 };
+    static const uint8_t bytes[10];
+    store_batch *batch = store_batch_new(STORE_PIPELINE);
+    for (unsigned i = 0; i < BURST; i++) {
+        store_batch_put(batch, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, sizeof bytes });
+    }
+    size_t n;
+    for (unsigned i = 1; i < STORE_PIPELINE; i++) {
+        (void)submit_one(batch, &n);
+        assert_int_equal(n, STORE_ENTRY_EARLY);
+    }
+    (void)submit_one(batch, &n);
+    assert_int_equal(n, BURST - (STORE_PIPELINE - 1) * STORE_ENTRY_EARLY);
+    assert_true(store_batch_empty(batch));
+    store_batch_destroy(&batch);
 }
 
 /* If a replica applied all large entries in one turn, it would be unresponsive for too long. */

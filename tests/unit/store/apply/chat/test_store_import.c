@@ -128,7 +128,7 @@ TEST(batch_import_keeps_the_order)
 /* Each message of a batch counts towards the operation limit of a log entry. */
 TEST(import_batches_count_towards_the_log_entry_limit)
 {
-    store_batch *batch = store_batch_new();
+    store_batch *batch = store_batch_new(1);
     uint8_t bytes[4] = { 0 };
     for (unsigned i = 0; i < 2 * STORE_ENTRY_OPS / STORE_SEND_MANY; i++) {
         store_batch_put(batch, (store_waiter){ FIXTURE_R1, 1, MESH_NEVER, STORE_SEND_MANY - 1 },
