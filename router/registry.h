@@ -45,9 +45,9 @@ typedef struct router_session {
      * sessions. */
     bool verified;
     bool wants_state;
-    Mesh__ActivityState activity;
-    mesh_ms active_at;    /* while away: time of last activity; PRESENCE_LONG_AGO if none */
     bool hides_last_seen; /* from the attach response; kept until the chat list is ready */
+    Mesh__ActivityState activity;
+    mesh_ms active_at; /* while away: time of last activity; PRESENCE_LONG_AGO if none */
     /* highest known position in the user's state feed, the log of changes to drafts, settings and similar state */
     uint64_t state_head;
     /* The last time at which the router asked the edge to catch up on the user's state feed, or at which the session

@@ -105,9 +105,7 @@ struct edge_session {
     TAILQ_ENTRY(edge_session) wheel;
     TAILQ_ENTRY(edge_session) attach; /* linked while attach_state is QUEUED */
     TAILQ_ENTRY(edge_session) ack;    /* linked while ack_queued is true */
-    TAILQ_HEAD(, edge_focus) focuses; /* chats that the client has open, oldest first */
-    unsigned n_focuses;
-    struct edge_watch *watch; /* presence subscriptions; NULL before the first `watch` */
+    struct edge_watch *watch;         /* presence subscriptions; NULL before the first `watch` */
     edge_activity activity;
     struct edge_request_list requests;
     unsigned n_requests; /* number of requests that await a response, including those not sent to a router yet */
@@ -119,6 +117,8 @@ struct edge_session {
     unsigned n_held;
     /* Number of reads that are postponed until the send queue drains (edge/upstream/backpressure.h). */
     unsigned n_postponed;
+    TAILQ_HEAD(, edge_focus) focuses; /* chats that the client has open, oldest first */
+    unsigned n_focuses;
     uint16_t bucket;
 
     edge_state state;
@@ -144,19 +144,19 @@ struct edge_session {
     mesh_ms issued_ms;
     /* The requests that are held until the user's store accepts the token. NULL once it has. */
     edge_auth_gate *gate;
+    uint64_t hello_id;
+    uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
+    unsigned features; /* edge_feature bits */
+    unsigned rights;   /* edge_right bits (edge/auth/permissions.h) */
+    /* The user that the session's API key belongs to, with the tenant prefix. NULL for a user token. */
+    char *key_user;
+    bool by_key;    /* authenticated with an API key */
+    bool app_claim; /* the token has the claim `app`, and the application itself signed it */
     /* The store may not have received the current token for its revocation check, so the session must attach again. */
     bool token_unsent;
     bool attach_pending; /* an attach has been sent, and none has succeeded since */
     /* The session's input is held while the edge fetches its token's signing key (edge/core/key_wait.h). */
     bool waits_for_key;
-    uint64_t hello_id;
-    uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
-    unsigned features; /* edge_feature bits */
-    unsigned rights;   /* edge_right bits (edge/auth/permissions.h) */
-    bool by_key;       /* authenticated with an API key */
-    /* The user that the session's API key belongs to, with the tenant prefix. NULL for a user token. */
-    char *key_user;
-    bool app_claim; /* the token has the claim `app`, and the application itself signed it */
 
     bool has_cursor; /* the inbox position is known, from the client's hello or the router's response */
     bool attached_once;
@@ -178,9 +178,10 @@ struct edge_session {
     bool hides_last_seen;  /* the user hides their last seen time, and so does not see that of others */
     uint64_t audience_seq; /* state_seq of the change that last updated hides_last_seen */
     uint64_t generation;
-    uint64_t attach_corr; /* correlation ID of the attach in flight */
-    mesh_peer router;     /* the router to which the last attach was sent */
-    uint8_t attach_retry; /* consecutive failed attaches */
+    uint64_t attach_corr;   /* correlation ID of the attach in flight */
+    mesh_peer router;       /* the router to which the last attach was sent */
+    uint8_t attach_retry;   /* consecutive failed attaches */
+    unsigned user_sessions; /* sessions of the user on all edges; 0: unknown */
 
     mesh_ms opened_at;
     mesh_ms client_seen_at; /* last activity on the connection */
@@ -200,7 +201,6 @@ struct edge_session {
     edge_rate_user *user_rate;       /* the user's rate limit state; NULL before the first mesh request */
     /* This session's guaranteed share of the user's rate limit, which the user's other sessions cannot use up. */
     edge_token_bucket rate_share;
-    unsigned user_sessions; /* sessions of the user on all edges; 0: unknown */
     /* How many more frames may be rejected by the rate limit before the session is closed; see EDGE_LIMITED_MAX. */
     edge_token_bucket flood_budget;
     edge_sendq queue;

@@ -98,6 +98,7 @@ typedef struct store_erasing {
 typedef struct store_user {
     char *id;
     mesh_slot slot;
+    bool devices_loaded; /* `devices` is loaded */
     char *name;
     uint64_t head;    /* inbox_seq of the last row; 0 if there is none */
     uint64_t trimmed; /* inbox rows up to this inbox_seq were deleted or never written */
@@ -105,8 +106,8 @@ typedef struct store_user {
     /* numbers of the user's answered and unanswered chats; see store/apply/user/blocks.h */
     uint32_t answered_chats, unanswered_chats;
     bool assigned_requests; /* see UserRow in proto/store.proto */
-    uint32_t name_version;  /* number of name changes */
     bool name_from_token;   /* the name comes from a token */
+    uint32_t name_version;  /* number of name changes */
     uint32_t blocked_ever;  /* number of users ever blocked */
     uint32_t contacts;      /* current contacts */
     uint32_t contacts_ever; /* current plus removed contacts */
@@ -120,19 +121,18 @@ typedef struct store_user {
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
     store_erasing *erasing;        /* NULL if the user was never erased; see store/apply/user/erase.h */
-    uint32_t n_push_devices;       /* number of devices registered for push notifications */
     uint64_t seen;                 /* highest store_device.seen of any deleted device */
+    uint32_t n_push_devices;       /* number of devices registered for push notifications */
     bool push_scheduled;           /* the user is already listed in fsm->push_candidates */
     bool push_log_loaded;          /* `push_log_head` is loaded */
-    uint64_t push_log_head;        /* number of the last line in the notification log */
-    store_recent *recent;          /* chats, newest first; NULL if not loaded */
     bool is_placeholder;           /* placeholder user; see store/apply/model/placeholder_user.h */
     bool state_known;              /* `state_head` is loaded */
+    uint64_t push_log_head;        /* number of the last line in the notification log */
+    store_recent *recent;          /* chats, newest first; NULL if not loaded */
     uint64_t state_head;           /* state_seq of the last change in the state feed */
     struct store_state *state;     /* feed items read by the current log entry, or NULL */
     struct store_inbox_tail *tail; /* see store/apply/user/inbox_tail.h; NULL if there is none */
     uint64_t totals_entry;         /* identifies the last log entry that wrote to a chat or loaded unread totals */
-    bool devices_loaded;
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */
 } store_user;
