@@ -6,7 +6,7 @@ CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
 PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libjwt libsodium libuv raft libmicrohttpd libcurl openssl zlib libedit libutf8proc
 WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Werror
 HARDEN := -fstack-protector-strong -fPIE
-CFLAGS_release := -O2 -g -D_FORTIFY_SOURCE=2
+CFLAGS_release := -O2 -g -fno-plt -D_FORTIFY_SOURCE=2
 # -g1 is enough for stack traces and builds faster. For a debugger, add `DEBUG=-g`.
 DEBUG ?= -g1
 CFLAGS_asan := -O1 $(DEBUG) -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
@@ -18,8 +18,10 @@ LDFLAGS_release := -pie -Wl,-z,relro,-z,now
 LDFLAGS_asan := -fsanitize=address,undefined -no-pie $(if $(shell command -v ld.gold),-fuse-ld=gold)
 LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=address,undefined
+# Link-time optimization of the release build. `LTO=` turns it off, which makes relinking much faster.
+LTO ?= $(if $(filter release/gcc,$(MODE)/$(CC)),-flto=auto)
 CPPFLAGS := -std=c11 -D_GNU_SOURCE -I. -I$(B)/proto $(shell pkg-config --cflags $(PKGS))
-CFLAGS := $(CFLAGS_$(MODE)) $(HARDEN) $(WARN)
+CFLAGS := $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) $(WARN)
 LDLIBS := $(shell pkg-config --libs $(PKGS)) -lleveldb -lpthread -lm
 
 # Debian 12 ships llhttp as source (node-llhttp). Later releases ship it as a library (libllhttp-dev).
@@ -32,7 +34,7 @@ LDLIBS += $(if $(LLHTTP),,-lllhttp)
 Q := $(if $(filter 1,$(V)),,@)
 SILENT := $(findstring s,$(firstword -$(MAKEFLAGS)))
 show = $(Q)$(if $(Q),$(if $(SILENT),,printf '  %-6s %s\n' $(1) $@;))
-LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) -o $@ $^
+LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) $(LTO) -o $@ $^
 
 PROTOS := client mesh store
 PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h) $(B)/proto/client_descriptions.h
@@ -64,7 +66,7 @@ $(B)/proto/client_descriptions.h: proto/describe.awk proto/client.proto edge/aut
 	$(call show,GEN) awk -f $^ > $@.tmp && mv $@.tmp $@
 
 $(B)/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
-	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
+	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) -w -c -o $@ $<
 
 $(B)/llhttp/%.o: /usr/share/llhttp/%.c
 	@mkdir -p $(@D)
@@ -168,19 +170,44 @@ check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench
 
 # Adds the slow checks: a clang build, clang's static analyzer, TSan, valgrind, and an hour of random tests and fuzzing.
+# A failed part does not stop the later ones, and each part can also run alone.
+LONG := long-clang long-analyzer long-tsan long-valgrind long-tests long-random long-fuzz
+check-long:
+	$(MAKE) -j1 -k $(LONG)
+
+long-clang:
+	$(MAKE) -s -j2 CC=clang MODE=release B=build/clang build/clang/parley libparley
+
+long-analyzer:
+	scripts/lint.sh clang-analyzer
+
 # TSan skips the tests that run libzmq or LevelDB threads, because it cannot see the locks in those libraries. It also
 # skips test_mesh_lws, because it cannot see libuv close a file descriptor that another thread then reuses.
 TSAN_SKIP := test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_rejected test_mesh_hint_socket \
              test_mesh_lws test_store_kv test_store_kv_view test_store_kv_unreadable test_store_expire_space
-check-long: check-build
-	$(MAKE) -s -j2 CC=clang MODE=release B=build/clang build/clang/parley libparley
-	scripts/lint.sh clang-analyzer
-	$(MAKE) -s -j2 build-fuzz
+long-tsan:
 	$(MAKE) -s -j2 MODE=tsan build-unit
-	$(MAKE) -s -j2 MODE=release build-unit
 	UNIT_SKIP="$(TSAN_SKIP)" $(RUN) build/tsan unit
-	$(RUN) build/release valgrind
-	LINT_TEST_FULL=1 RANDOM_SECONDS=1800 FUZZ_SECONDS=120 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 $(RUN) build/asan lint scripts unit simulation random corpus nodes live-long client-long fuzz
+
+# Valgrind runs only the pure cores, because tests that use threads, child processes or the clock do not suit it.
+VALGRIND_TESTS := $(addprefix test_,edge_codec edge_core edge_http edge_delivery edge_request edge_response \
+    edge_request_invalid edge_jwt mesh_base mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc \
+    client_partial client_session)
+build-valgrind: $(filter $(addprefix %/,$(VALGRIND_TESTS)),$(UNIT))
+long-valgrind:
+	$(MAKE) -s -j2 MODE=release B=build/valgrind LTO= build-valgrind
+	VALGRIND_TESTS="$(VALGRIND_TESTS)" $(RUN) build/valgrind valgrind
+
+long-tests: check-build
+	LINT_TEST_FULL=1 CHAOS_SECONDS=120 SURVIVES_SECONDS=60 \
+	    $(RUN) build/asan lint background:simulation scripts unit corpus nodes
+
+# The long tests with real processes mostly wait, so the random tests run at the same time.
+long-random: check-build
+	RANDOM_SECONDS=1800 $(RUN) build/asan background:random live-long client-long
+
+long-fuzz:
+	FUZZ_SECONDS=120 $(MAKE) fuzz
 
 lint:
 	scripts/lint.sh
@@ -232,5 +259,6 @@ clean:
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
 .PHONY: all page unit simulation story random corpus live push http web client fuzz chaos upgrade check check-build check-long \
+    $(LONG) build-valgrind \
     lint lint-flags test-scripts format install install-command deb clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client

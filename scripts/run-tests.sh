@@ -15,6 +15,7 @@
 # TEST_SECONDS (300)    time limit for one C test program
 # FILE_SECONDS (480)    time limit for one Node test file
 # UNIT_SKIP             names of unit test programs to skip
+# VALGRIND_TESTS        names of the unit test programs for the valgrind stage
 # RANDOM_SECONDS (30)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
 # RANDOM_FIRST          first seed; by default derived from the clock
 # RANDOM_SHARDS, RANDOM_REPLICAS    cluster shape; by default derived from the seed
@@ -34,8 +35,6 @@ slow_node_files=(web/page live/presence client/tabs web/navigation live/library 
     live/versions web/presence live/websocket_blocked web/web http/webhooks web/login live/push web/push live/bad_disk
     web/degraded_browser http/media web/edits live/poll_any_edge web/onboarding live/library_shard_down web/avatars
     web/text web/screenshots web/reading_position web/local_notifications web/name_lookup web/files web/devices web/mobile web/long_chat)
-cores=(edge_codec edge_core edge_http edge_delivery edge_request edge_response edge_request_invalid edge_jwt mesh_base
-    mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc client_partial client_session)
 export FILE_SECONDS=${FILE_SECONDS:-480}
 # The default quarantine of 256 MB makes each process spend much of its time on page faults.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-strict_string_checks=1:detect_stack_use_after_return=0:quarantine_size_mb=32:malloc_context_size=12}
@@ -257,10 +256,10 @@ for stage in "$@"; do
             start_job "$TEST_JOBS" cmocka_done "${t##*/}" "${TEST_SECONDS:-300}" "$build/$t"
         done
         ;;
-    valgrind) # only the pure cores: tests that use threads, child processes or the clock do not suit valgrind
-        for t in "${cores[@]}"; do
+    valgrind)
+        for t in $VALGRIND_TESTS; do
             start_job "$TEST_JOBS" cmocka_done "valgrind-$t" 600 valgrind -q --error-exitcode=9 --leak-check=full \
-                --errors-for-leak-kinds=definite "$(find "$build/tests/unit" -name "test_$t")"
+                --errors-for-leak-kinds=definite "$(find "$build/tests/unit" -name "$t")"
         done
         ;;
     random) run_random ;;
