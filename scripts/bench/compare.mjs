@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Measures the main figures of two builds in turns and prints their ratios. Run it from the repository root.
+// Measures throughput, latency and memory of two builds alternately, and prints ratios. Run it in the repository root.
 // One load generator, with JSON clients, drives both builds. docs/operations/benchmarks.md describes the options.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -9,18 +9,18 @@
 #include "mesh/num.h"
 #include "store/replica/transfer.h"
 
-typedef struct need { /* another store's request to retain the log */
+typedef struct hold { /* another store's request to retain the log */
     uint64_t index;   /* the store needs the entries after this index; 0 if it needs none */
-    uint64_t tail;    /* see store_log_hold */
+    uint64_t tail;    /* the store can do without the entries up to this index */
     mesh_ms until;
-} need;
+} hold;
 
 struct store_log_retention {
     const mesh_conf *conf;
     mesh_peer self;
     size_t n;
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one */
-    need needs[MESH_REPLICAS_MAX];      /* parallel to peers */
+    hold holds[MESH_REPLICAS_MAX];      /* parallel to peers */
     /* The next three fields describe this replica's last request to the other stores to keep their logs. */
     uint64_t sent_index; /* the requested index; 0 if no request was sent or it was withdrawn */
     bool sent_copies;
@@ -79,7 +79,7 @@ mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer
     }
     for (size_t i = 0; i < retain->n; i++) {
         if (retain->peers[i] == peer && (msg->index == 0 || tail >= first)) {
-            retain->needs[i] = (need){ msg->index, tail, now.mono + STORE_TRANSFER_GRACE_MS };
+            retain->holds[i] = (hold){ msg->index, tail, now.mono + STORE_TRANSFER_GRACE_MS };
         }
     }
     return MESH_OK;
@@ -95,9 +95,9 @@ size_t store_log_retention_holds(const store_log_retention *retain, uint64_t fir
 {
     size_t n = 0;
     for (size_t i = 0; i < retain->n; i++) {
-        const need *needed = &retain->needs[i];
-        if (needed->index != 0 && now.mono < needed->until && needed->tail >= first) {
-            holds[n++] = (store_log_hold){ needed->index >= first ? needed->index : needed->tail, needed->tail };
+        const hold *asked = &retain->holds[i];
+        if (asked->index != 0 && now.mono < asked->until && asked->tail >= first) {
+            holds[n++] = (store_log_hold){ asked->index >= first ? asked->index : asked->tail, asked->tail };
         }
     }
     return n;

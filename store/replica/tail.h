@@ -60,8 +60,8 @@ bool store_tail_exhausted(const store_tail_request *request, size_t n);
 uint64_t store_tail_row(const Mesh__TailEntries *entries, store_key *key, mesh_buf *value);
 /* Returns the index of the last stored entry, or 0 if no row is stored. A read error fails kv. */
 uint64_t store_tail_end(store_kv *kv);
-/* Finds the stored row that continues after index `applied`, and passes its entries above that index to the callback.
- * Errors: MESH_NOT_FOUND if there is no such row; MESH_CORRUPT; MESH_IO. */
+/* Finds the stored row that holds the first log entries after index `applied`, and passes these entries to the
+ * callback. Errors: MESH_NOT_FOUND if there is no such row; MESH_CORRUPT; MESH_IO. */
 MESH_MUST mesh_err store_tail_replay(store_kv *kv, uint64_t applied, mesh_arena *arena, store_committed *committed,
                                      void *arg);
 /* Deletes a batch of the rows whose entries are all applied (at or below `applied`). Starts at the row whose key has

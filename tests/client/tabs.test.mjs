@@ -149,7 +149,7 @@ both('two tabs share one connection, and closing the leader hands it over', asyn
   const waiting = two.evaluate(() => Promise.all([1, 2, 3].map((n) => client.send({ to: peer, body: `moving ${n}` }))));
   await one.close();
   await waiting;
-  // the first tab may have handled all sends before it closed
+  // The first tab may have handled all sends before it closed, so they do not prove that the second tab is connected.
   await until('the other tab has a connection', () => two.sockets === 1);
   await bob.send({ to: ann, body: 'still there?' });
   await until('the other tab receives the message', async () => (await told(two)).includes('still there?'));

@@ -206,7 +206,8 @@ TEST(reconnected_router_gets_its_backlog_immediately)
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 500);
     assert_int_equal(p->sent[1], 1500);
-    /* local inboxes are already written, so only each inbox's last entry is sent */
+    /* sent[0] counts deliveries to users on this shard. Their inboxes already hold every entry, so one delivery per
+     * user is enough to make the router read them. */
     assert_int_equal(p->sent[0], USERS);
     post_assert_all_there(p);
     post_destroy(p);
