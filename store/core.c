@@ -2,8 +2,8 @@
  *
  * The path of a write:
  *   1. core_message.c validates it and adds its packed bytes to the batch.
- *   2. At the end of the turn, leader.c submits the batch as one log entry. While STORE_PIPELINE entries are
- *      uncommitted, the batch keeps growing instead (group commit).
+ *   2. At the end of the turn, leader.c submits the batch as one or more log entries. While STORE_PIPELINE entries
+ *      are uncommitted, the batch keeps growing instead (group commit).
  *   3. The kv's writer thread syncs the entry, and Raft commits it on a majority.
  *   4. store_fsm_apply applies it on every replica.
  *   5. The leader sends each response to the router that is waiting for that position in the entry.

@@ -6,7 +6,7 @@
  * requests as described below. Followers apply the same log and redirect routers to the leader.
  *
  * Writes (STORE_KIND_WRITE in store/apply/message_types.c, and the store's internal messages) are batched as they
- * arrive. The batch of a turn becomes one log entry: a timestamp and a mesh frame of the packed messages. When the
+ * arrive. The batch becomes one or more log entries, each with a timestamp and a frame of packed messages. When an
  * entry commits, its messages are applied in order and each gets a response. Applying is deterministic: it depends only
  * on the entry and the rows, so a replay after a crash produces the same rows.
  *

@@ -24,6 +24,9 @@
 #include "mesh/version.h"
 #include "store/database.h"
 
+#define SLOW_ITERATION_MS 5 /* after a loop iteration of this length, the core gets extra turns */
+#define EXTRA_TURNS_MS 20   /* maximum time for these turns */
+
 typedef enum serve_state { SERVE_RUN, SERVE_GRACE, SERVE_FINISH } serve_state;
 
 typedef struct serve {
@@ -163,6 +166,29 @@ static bool is_quiet(const serve *s)
     return core == NULL || store_core_quiet(core);
 }
 
+static mesh_ms turn_core(serve *s, mesh_time now)
+{
+    mesh_ms next = store_database_turn(s->database, now);
+    atomic_store_explicit(&is_open, store_database_core(s->database) != NULL, memory_order_relaxed);
+    atomic_store_explicit(&lacks_space, store_database_lacks_space(s->database), memory_order_release);
+    mesh_link_send(s->link, store_database_out(s->database), now);
+    return next;
+}
+
+/* One turn of the core applies only STORE_DELIVER_MAX bytes of the log. If this loop iteration has been slow, for
+ * example because of many reads, the core gets extra turns so that writes keep up. */
+static mesh_ms run_core(serve *s, mesh_time start)
+{
+    mesh_ms next = turn_core(s, start);
+    mesh_time now = mesh_clock_now();
+    mesh_ms spent = now.mono - start.mono;
+    mesh_ms until = now.mono + (spent >= SLOW_ITERATION_MS ? mesh_earlier(spent, EXTRA_TURNS_MS) : 0);
+    for (; next <= now.mono && now.mono < until; now = mesh_clock_now()) {
+        next = turn_core(s, now);
+    }
+    return next;
+}
+
 static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
@@ -176,10 +202,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     }
     bool more = (s->state != SERVE_FINISH || !s->alone) && mesh_link_receive(s->link, now);
     mesh_ms next = mesh_link_tick(s->link, now);
-    next = mesh_earlier(next, store_database_turn(s->database, now));
-    atomic_store_explicit(&is_open, store_database_core(s->database) != NULL, memory_order_relaxed);
-    atomic_store_explicit(&lacks_space, store_database_lacks_space(s->database), memory_order_release);
-    mesh_link_send(s->link, store_database_out(s->database), now);
+    next = mesh_earlier(next, run_core(s, now));
     if (s->state == SERVE_GRACE) {
         next = mesh_earlier(next, s->grace_until);
     } else if (s->state == SERVE_FINISH) {

@@ -2,6 +2,7 @@
 #include "store/apply/model/rows.h"
 
 #include <assert.h>
+#include <sanitizer/asan_interface.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -115,6 +116,7 @@ static row *row_add(store_rows *rows, const store_key *key)
     bool reuse = rows->n_spare > 0 && key->size <= SPARE_KEY;
     row *r = reuse ? rows->spare[--rows->n_spare] : mesh_alloc(sizeof *r + mesh_max(key->size, SPARE_KEY));
     *r = (row){ .value = r->value, .key_size = key->size };
+    ASAN_UNPOISON_MEMORY_REGION(r->value.data, r->value.cap);
     mesh_buf_clear(&r->value);
     memcpy(r->key, key->data, key->size);
     mesh_table_put(rows->table, row_key(r), r);
@@ -125,6 +127,7 @@ static row *row_add(store_rows *rows, const store_key *key)
 static void row_release(store_rows *rows, row *r)
 {
     if (rows->n_spare < SPARE_ROWS && r->value.cap <= SPARE_VALUE) {
+        ASAN_POISON_MEMORY_REGION(r->value.data, r->value.cap);
         rows->spare[rows->n_spare++] = r;
     } else {
         row_free(r);
