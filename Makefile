@@ -181,13 +181,12 @@ long-clang:
 long-analyzer:
 	scripts/lint.sh clang-analyzer
 
-# TSan skips the tests that run libzmq or LevelDB threads, because it cannot see the locks in those libraries. It also
-# skips test_mesh_lws, because it cannot see libuv close a file descriptor that another thread then reuses.
-TSAN_SKIP := test_mesh_link test_mesh_link_control test_mesh_link_loops test_mesh_link_rejected test_mesh_hint_socket \
-             test_mesh_lws test_store_kv test_store_kv_view test_store_kv_unreadable test_store_expire_space
+# TSan skips the tests of the node links. libzmq passes their messages between threads through lock-free queues that
+# TSan cannot see, so every read of a message could be reported.
+TSAN_SKIP := $(notdir $(basename $(wildcard tests/unit/mesh/test_mesh_link*.c))) test_mesh_hint_socket
 long-tsan:
 	$(MAKE) -s -j2 MODE=tsan build-unit
-	UNIT_SKIP="$(TSAN_SKIP)" $(RUN) build/tsan unit
+	TSAN_OPTIONS="suppressions=$(CURDIR)/tests/tsan.supp history_size=7" UNIT_SKIP="$(TSAN_SKIP)" $(RUN) build/tsan unit
 
 # Valgrind runs only the pure cores, because tests that use threads, child processes or the clock do not suit it.
 VALGRIND_TESTS := $(addprefix test_,edge_codec edge_core edge_http edge_delivery edge_request edge_response \

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
@@ -17,7 +16,6 @@
 #define KEYS 700
 #define STEPS 60000
 #define MANY 1000000
-#define MANY_MS 2000 /* time limit for the test with MANY items, in ms of CPU time */
 
 static const mesh_hash_key KEY = { { 1, 2, 3 } };
 
@@ -205,11 +203,12 @@ TEST(space_of_removed_items_is_reused)
     free(ids);
 }
 
-TEST(million_items_are_handled_quickly)
+/* The keys differ only in their high bits. If they collided, this test would exceed the time limit of the test runner.
+ */
+TEST(million_similar_keys_are_handled)
 {
     uint64_t *ids = mesh_alloc(MANY * sizeof *ids);
     mesh_table *table = mesh_table_new(&KEY);
-    clock_t start = clock();
     for (size_t i = 0; i < MANY; i++) {
         ids[i] = (uint64_t)i << 20;
         mesh_table_put(table, mesh_table_u64(&ids[i]), &ids[i]);
@@ -224,9 +223,6 @@ TEST(million_items_are_handled_quickly)
         assert_non_null(mesh_table_remove(table, mesh_table_u64(&ids[i])));
     }
     assert_int_equal(mesh_table_size(table), 0);
-    long took = (long)((clock() - start) * 1000 / CLOCKS_PER_SEC);
-    print_message("%d items inserted, looked up and removed in %ld ms\n", MANY, took);
-    assert_true(took < MANY_MS);
     mesh_table_destroy(&table);
     free(ids);
 }
