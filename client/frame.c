@@ -31,7 +31,8 @@ static size_t varint_get(mesh_slice in, uint64_t *v_p)
 void client_frame_put(mesh_buf *out, const Client__Request *request)
 {
     uint8_t head[10];
-    mesh_buf_put(out, head, varint_put(head, mesh_wire_size(request)));
+    size_t size = varint_put(head, mesh_wire_size(request));
+    mesh_buf_put(out, head, size);
     mesh_wire_pack(request, out);
 }
 

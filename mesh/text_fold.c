@@ -47,8 +47,9 @@ static void put_folded(mesh_buf *to, int32_t point)
     uint8_t bytes[4];
     if (point == 0xdf) { /* sharp s */
         mesh_buf_puts(to, "ss");
-    } else if (point < 0x300 || point > 0x36f) { /* not an accent */
-        mesh_buf_put(to, bytes, (size_t)utf8proc_encode_char(point == 0x3c2 ? 0x3c3 : point, bytes)); /* final sigma */
+    } else if (point < 0x300 || point > 0x36f) {                                           /* not an accent */
+        size_t size = (size_t)utf8proc_encode_char(point == 0x3c2 ? 0x3c3 : point, bytes); /* final sigma */
+        mesh_buf_put(to, bytes, size);
     }
 }
 

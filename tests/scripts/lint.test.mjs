@@ -322,7 +322,8 @@ test("clang's analyzer follows paths through a function", slow, () => {
 });
 
 test('tsc reaches every source and declaration file of the SDK, the web app and the scripts', slow, () => {
-  const targets = matching(/^(web\/.*\.(js|ts)|scripts\/.*\.mjs)$/);
+  // web/app/lit.js only re-exports files that exist after the build, so tsc reads lit.d.ts in its place.
+  const targets = matching(/^(web\/.*\.(js|ts)|scripts\/.*\.mjs)$/).filter((file) => file !== 'web/app/lit.js');
   for (const file of targets) {
     appendFileSync(
       join(copy, file),
