@@ -84,9 +84,9 @@ $(B)/command/size/costs.o: command/size/costs.json
 GIT_COMMIT ?= $(if $(wildcard .git),$(shell git rev-parse --short=8 HEAD 2>/dev/null))
 GIT_COMMIT := $(GIT_COMMIT)
 $(B)/command/main.o: private CPPFLAGS += -DGIT_COMMIT='"$(GIT_COMMIT)"'
-$(B)/command/main.o: $(GIT_COMMIT:%=$(B)/commit/%)
-$(GIT_COMMIT:%=$(B)/commit/%):
-	@rm -rf $(@D) && mkdir -p $(@D) && touch $@
+$(B)/command/main.o: $(if $(GIT_COMMIT),$(B)/commit.txt)
+$(B)/commit.txt: always
+	@mkdir -p $(@D) && { echo $(GIT_COMMIT) | cmp -s - $@ || echo $(GIT_COMMIT) > $@; }
 
 $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 	@rm -f $@
@@ -257,7 +257,7 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: all page unit simulation story random corpus live push http web client fuzz chaos upgrade check check-build check-long \
+.PHONY: always all page unit simulation story random corpus live push http web client fuzz chaos upgrade check check-build check-long \
     $(LONG) build-valgrind \
     lint lint-flags test-scripts format install install-command deb clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client
