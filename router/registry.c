@@ -9,7 +9,7 @@
 #include "mesh/alloc.h"
 #include "mesh/array.h"
 #include "mesh/table.h"
-#include "router/core.h"
+#include "router/types.h"
 
 struct router_registry {
     const mesh_hash_key *key;

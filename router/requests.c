@@ -7,8 +7,8 @@
 
 #include "mesh/alloc.h"
 #include "mesh/table.h"
-#include "router/core.h"
 #include "router/shard_budget.h"
+#include "router/types.h"
 
 struct router_requests {
     mesh_table *by_corr;

@@ -5,15 +5,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/clock.h"
+#include "mesh/conf/conf.h"
 #include "mesh/fault.h"
+#include "mesh/msg/out.h"
 #include "mesh/msg/peer_levels.h"
+#include "mesh/msg/ring.h"
 #include "mesh/msg/turn.h"
 #include "mesh/num.h"
-#include "router/core.h"
+#include "mesh/stats.h"
 #include "router/leaders.h"
 #include "router/registry.h"
 #include "router/requests.h"
 #include "router/shard_budget.h"
+#include "router/types.h"
 
 typedef enum router_stat {
     ROUTER_STAT_FORWARDED,
