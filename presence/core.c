@@ -1,5 +1,5 @@
-/* Presence state machine for the users whose slots a router owns. router/presence.c reports whether each user has
- * active, idle or no sessions, calls presence_core_turn after handling messages, and collects the state changes.
+/* Presence state machine for the users whose slots a router owns. router/presence/presence.c reports whether each user
+ * has active, idle or no sessions, calls presence_core_turn after handling messages, and collects the state changes.
  *
  * Timed transitions are scheduled on a timer wheel with one bucket per BUCKET_MS. The wheel spans more than the
  * longest timeout, so a bucket never holds timers for a later revolution. */

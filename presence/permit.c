@@ -1,4 +1,5 @@
-/* Four-way set-associative LRU cache of presence permissions. router/watch.c checks it before querying a store. */
+/* Four-way set-associative LRU cache of presence permissions. router/presence/watch.c checks it before querying a
+ * store. */
 #include "presence/permit.h"
 
 #include <assert.h>

@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 
-#include "router/registry.h"
-#include "router/state.h"
+#include "router/state/registry.h"
+#include "router/state/state.h"
 
 static const char *state_name(const router_session *s)
 {

@@ -15,7 +15,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 #include "router/command.h"
-#include "router/core.h"
+#include "router/core/core.h"
 #include "router/inspect.h"
 
 typedef enum serve_state { SERVE_RUN, SERVE_WAIT, SERVE_LEAVE } serve_state;

@@ -2,7 +2,7 @@
  *
  * The configuration has each edge's public URL and region. Every EDGE_DISCOVERY_MS, each edge reports its load to all
  * routers and requests the load of the other edges from one of them. Routers also notify the edges when an edge starts,
- * drains or goes down (router/edge_load.h). If no URL is configured, none of these messages are sent. */
+ * drains or goes down (router/handler/edge_load.h). If no URL is configured, none of these messages are sent. */
 #ifndef EDGE_DISCOVERY_H
 #define EDGE_DISCOVERY_H
 

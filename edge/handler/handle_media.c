@@ -270,7 +270,7 @@ bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core,
 {
     /* The client is forwarding a message. Send its request even if the original message is missing or no longer
      * readable. The request may be a retry whose first attempt was stored, and such a retry must succeed
-     * (router/forward.c). */
+     * (router/handler/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
                      (msg->fault->code == FAULT_NOT_FOUND || msg->fault->code == FAULT_DENIED);
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {

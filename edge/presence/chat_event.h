@@ -1,6 +1,6 @@
 /* Custom events, and typing indicators that are sent over HTTP. The edge sends the request to the chat's store,
  * which authorizes it. The chat's router then publishes it as a best-effort update (a hint; see
- * router/chat_event.h).
+ * router/presence/chat_event.h).
  *
  * Events have a lower priority than messages. The edge rejects them as soon as the chat's shard responds slowly. It
  * also drops them for clients that read too slowly, and when it exceeds EDGE_EVENT_DELIVERIES. */

@@ -12,8 +12,8 @@
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
-#include "router/state.h"
-#include "router/watch_permits.h"
+#include "router/presence/watch_permits.h"
+#include "router/state/state.h"
 
 #define KEY "a key for tests only, 32 bytes or more"
 #define BEGIN_US 100000000u

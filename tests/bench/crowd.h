@@ -11,7 +11,7 @@
 
 #include "edge/core/core.h"
 #include "mesh/wire.h"
-#include "router/core.h"
+#include "router/core/core.h"
 
 #define CROWD_STEP_US 1000
 #define CROWD_LINK_US 200

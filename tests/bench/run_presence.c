@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
-#include "router/hints.h"
+#include "router/presence/hints.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/crowd.h"
 

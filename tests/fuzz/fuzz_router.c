@@ -1,7 +1,7 @@
 /* Fuzzes the router core with messages from an edge and from the stores of two shards. Each chunk is a selector byte
  * and a message. The low two bits select the sender: 1 the store of shard 0, 3 the store of shard 1, otherwise the
  * edge. */
-#include "router/core.h"
+#include "router/core/core.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

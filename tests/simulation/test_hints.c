@@ -1,6 +1,6 @@
 /* Hints: typing indicators and read counts, which may be lost. They reach only devices that have the chat open, recover
  * after any loss, and expire by themselves. */
-#include "router/hints.h"
+#include "router/presence/hints.h"
 
 #include "edge/presence/hints.h"
 #include "scenario.h"

@@ -2,7 +2,7 @@
  * She has written to him, so he may see her presence. */
 #include "edge/presence/watch.h"
 #include "presence/core.h"
-#include "router/presence.h"
+#include "router/presence/presence.h"
 #include "tests/simulation/scenario.h"
 
 #define ONLINE CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE

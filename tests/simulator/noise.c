@@ -34,9 +34,9 @@ typedef struct rule {
  *   and router even an immediate duplicate is unsafe: each copy is a separate request, and the second may still wait
  *   after the first has its response.
  * - attach: each attach may raise the device's generation, and only the last response has the current one
- *   (router/retry.c). A duplicate at the router restarts the attach for a session that the edge considers attached.
- *   Lost ones are retried.
- * - state_news from a store: a loss is detected only when the link goes down (router/state_feed.h).
+ *   (router/upstream/retry.c). A duplicate at the router restarts the attach for a session that the edge considers
+ *   attached. Lost ones are retried.
+ * - state_news from a store: a loss is detected only when the link goes down (router/inbox/state_feed.h).
  * - focus, watch, activity: sent once per change, and the order matters.
  * - detach: sent once; if it is lost, the user stays online.
  * - replica: reports the log length, which is compared with the confirmed length (store/replica/group.h), so no later

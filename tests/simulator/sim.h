@@ -31,7 +31,7 @@
 #include "client.pb-c.h"
 #include "edge/core/core.h"
 #include "mesh/clock.h"
-#include "router/core.h"
+#include "router/core/core.h"
 #include "store/core.h"
 
 typedef struct sim sim;

@@ -163,7 +163,7 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     }
     store_chat *chat;
     bool enters = false;
-    /* A forward without a sender means that router/forward.c did not find the original message. */
+    /* A forward without a sender means that router/handler/forward.c did not find the original message. */
     bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
     bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
     mesh_fault fault = lost                                 ? FAULT_NOT_FOUND

@@ -11,7 +11,7 @@
  * - FAULT_NO_SUCH_USER: fsm->registered_only is set and a user is not registered. fsm->quota_fault names that user.
  * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->quotas). fsm->quota_fault holds the error with the retry
  *   time.
- * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h).
+ * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/handler/chat_quota.h).
  *   fsm->fault_users lists the users to check.
  * - FAULT_UNAVAILABLE: a row is unreadable; see fsm->error. */
 mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);

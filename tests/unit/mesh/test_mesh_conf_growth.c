@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "mesh/msg/ring.h"
-#include "router/shard_budget.h"
+#include "router/state/shard_budget.h"
 #include "tests/fixtures/test.h"
 
 static char why[512];

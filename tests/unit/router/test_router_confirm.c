@@ -1,7 +1,7 @@
 /* Tests when a router sends the confirmations of successful deliveries. */
 #include "tests/fixtures/router/router_steps.h"
 
-#include "router/confirm.h"
+#include "router/inbox/confirm.h"
 
 #define CONFIRM_TEST(name) TEST_WITH(name, steps_setup, router_teardown)
 

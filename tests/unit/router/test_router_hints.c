@@ -1,8 +1,8 @@
 /* Tests the router's hints (focus and typing indicators): membership checks, recipients and timing. */
 #include "mesh/link/hint_socket.h"
-#include "router/channel_follow.h"
-#include "router/focus.h"
-#include "router/hints.h"
+#include "router/presence/channel_follow.h"
+#include "router/presence/focus.h"
+#include "router/presence/hints.h"
 #include "tests/fixtures/router/router_steps.h"
 
 #define CHAT "default/g:x"

@@ -1,10 +1,10 @@
 /* Tests presence at the router: permission checks at the store, and the content and timing of updates to edges. bob is
  * the watched user. The test acts as the edges and the store. */
 #include "presence/core.h"
-#include "router/hints.h"
-#include "router/presence.h"
-#include "router/watch.h"
-#include "router/watch_permits.h"
+#include "router/presence/hints.h"
+#include "router/presence/presence.h"
+#include "router/presence/watch.h"
+#include "router/presence/watch_permits.h"
 #include "tests/fixtures/router/router_steps.h"
 
 #define BOB "default/bob"

@@ -1,7 +1,7 @@
 /* Tests that the amount of presence work at a router scales with the size of a ring change and the size of the
  * cluster. */
-#include "router/hints.h"
-#include "router/presence.h"
+#include "router/presence/hints.h"
+#include "router/presence/presence.h"
 #include "tests/fixtures/router/router_steps.h"
 
 /* Makes the router send a frame to edge1, and returns the frame's bitmap of the slots that the router has gained. */

@@ -1,5 +1,5 @@
 /* Tests request retries during leader failover: which store gets the request, how often, and which response counts. */
-#include "router/confirm.h"
+#include "router/inbox/confirm.h"
 #include "tests/fixtures/router/retry.h"
 #include "tests/fixtures/router/router.h"
 

@@ -1,5 +1,5 @@
 /* Tests how router sessions handle stale inbox pages and ring changes, and which nodes receive the ring. */
-#include "router/state.h"
+#include "router/state/state.h"
 #include "tests/fixtures/router/router.h"
 
 enum { EDGE1, ROUTER1, STORE1, STORE2 }; /* STORE1 is in shard 0 and STORE2 in shard 1 */

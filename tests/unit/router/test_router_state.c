@@ -1,5 +1,5 @@
 /* Tests how updates of per-user state reach the edges, and how the router recovers when it may have missed some. */
-#include "router/state_feed.h"
+#include "router/inbox/state_feed.h"
 #include "tests/fixtures/router/router.h"
 #include "tests/fixtures/router/router_steps.h"
 

@@ -1,9 +1,9 @@
-/* Tests edge discovery (edge/handler/discovery.c and router/edge_load.c) with three edges and one router. */
+/* Tests edge discovery (edge/handler/discovery.c and router/handler/edge_load.c) with three edges and one router. */
 #include "edge/core/api_request.h"
 #include "edge/core/core.h"
 #include "edge/handler/discovery.h"
 #include "mesh/alloc.h"
-#include "router/core.h"
+#include "router/core/core.h"
 #include "tests/fixtures/fixture.h"
 
 enum { EU1, EU2, US1, EDGES, ROUTER = EDGES, NODES };

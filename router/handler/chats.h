@@ -1,0 +1,24 @@
+/* Builds a user's chat list, for a client request or for a session that starts with a resync. */
+#ifndef ROUTER_CHATS_H
+#define ROUTER_CHATS_H
+
+#include "router/state/state.h"
+
+void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+/* Builds the chat list for a session that must resync, that is, reload its state because it cannot resume from its
+ * inbox cursor. The list, or an error, is sent to the edge that requested the attach. */
+void router_chats_for_session(const mesh_turn *turn, router_core *core, router_session *s,
+                              const router_request *attach);
+
+/* Handlers for, in order: the user's chats from the user's store, the chat summaries from one shard, and the timeout of
+ * the whole chat list. */
+void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response);
+void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response);
+void router_chats_timeout(const mesh_turn *turn, router_core *core, router_request *list);
+/* Handles one shard's response with the avatars for a resync. */
+void router_chats_avatars(const mesh_turn *turn, router_core *core, const router_request *req,
+                          const Mesh__Msg *response);
+/* Handles an edge's Heads request: lists the summaries of the chats that a client has selected. */
+void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+
+#endif

@@ -1,0 +1,84 @@
+/* Reads the original of a forwarded chat message and copies it into the send request, which then proceeds like any
+ * other. */
+#include "router/handler/forward.h"
+
+#include "mesh/alloc.h"
+#include "router/handler/chat_quota.h"
+#include "router/upstream/upstream.h"
+
+void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    const Mesh__Forwarded *of = msg->send_more->forwarded;
+    Mesh__History history = MESH__HISTORY__INIT;
+    if (!mesh_qid_chat_valid(of->chat) || of->seq == 0) {
+        mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
+        router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
+        return;
+    }
+    history.user = msg->send_more->user;
+    history.chat = of->chat;
+    history.after = of->seq - 1;
+    history.from_start = of->seq == 1;
+    history.limit = 1;
+    Mesh__Msg ask = *msg;
+    ask.key = of->chat;
+    ask.body_case = MESH__MSG__BODY_HISTORY;
+    ask.history = &history;
+    router_request *req = router_upstream_store(turn, core, ROUTER_FORWARD_READ, &ask, from);
+    if (req) {
+        req->context_size = mesh_wire_size(msg);
+        req->context = mesh_alloc(req->context_size + 1);
+        mesh_wire_pack_to(msg, req->context, req->context_size);
+    }
+}
+
+/* Copies the message into the request. If the message was itself forwarded, its original author is kept. */
+static void fill(const Mesh__Entry *entry, Mesh__Send *send)
+{
+    send->content_type = entry->content_type;
+    send->body = entry->body;
+    send->metadata = entry->metadata;
+    send->n_attachments = entry->n_attachments;
+    send->attachments = entry->attachments;
+    send->forwarded->sender = entry->forwarded ? entry->forwarded->sender : entry->sender;
+    send->forwarded->sender_name = entry->forwarded ? entry->forwarded->sender_name : entry->sender_name;
+    send->forwarded->ts_ms = entry->forwarded ? entry->forwarded->ts_ms : entry->ts_ms;
+}
+
+static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
+{
+    if (response->body_case != MESH__MSG__BODY_PAGE || response->page->n_entries != 1) {
+        return NULL;
+    }
+    const Mesh__Entry *entry = response->page->entries[0];
+    /* The store withholds a message's text if it was edited after the user left the chat, and such a message cannot
+     * be forwarded. A store below feature level 6 does not set `withheld`. It returns an edited message with no
+     * content instead, which is unambiguous because a real edit cannot leave a message empty. */
+    bool withheld = entry->withheld || (entry->edited_seq > 0 && entry->body.len == 0 && entry->n_attachments == 0);
+    bool is_message = entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
+    return is_message && !entry->deleted && !withheld ? entry : NULL;
+}
+
+/* Sends the client's request to the destination chat's store even if the original message can no longer be read. The
+ * request may be a retry of a forward that already succeeded, and the store then acknowledges it. If it is not a
+ * retry, the store rejects it, because the router has not filled in the original's author. */
+void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
+{
+    ProtobufCMessage *message;
+    bool failed = response->body_case == MESH__MSG__BODY_FAULT && response->fault->code != FAULT_NOT_FOUND &&
+                  response->fault->code != FAULT_DENIED;
+    if (failed || mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->context, req->context_size }, turn->arena,
+                                   &message) != MESH_OK) {
+        router_upstream_respond(turn, core, req, response);
+        return;
+    }
+    Mesh__Msg *msg = (Mesh__Msg *)message;
+    const Mesh__Entry *entry = readable(response, msg->send_more->forwarded->seq);
+    if (entry) {
+        fill(entry, msg->send_more);
+    }
+    msg->ttl_ms = req->deadline > turn->now.mono ? (uint32_t)(req->deadline - turn->now.mono) : 1;
+    mesh_stats_add(core->stats, ROUTER_STAT_FORWARDED, 1);
+    Mesh__Msg marked = router_chat_quota_mark(core, msg);
+    (void)router_upstream_store(turn, core, ROUTER_FORWARD, &marked, req->from);
+}

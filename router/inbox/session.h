@@ -1,0 +1,47 @@
+/* Delivery to a registered session: the attach response, then the user's inbox entries in order. Also closes
+ * sessions. */
+#ifndef ROUTER_SESSION_H
+#define ROUTER_SESSION_H
+
+#include "router/state/state.h"
+
+/* Switches the session to live: sends `attached` as the attach response and starts delivering entries. */
+void router_session_start(const mesh_turn *turn, router_core *core, router_session *s, const router_request *req,
+                          const Mesh__Msg *attached);
+/* Starts a resyncing session once its chat list is ready. req is the request that built the list. */
+void router_session_synced(const mesh_turn *turn, router_core *core, router_request *req, Mesh__ChatList *list);
+/* Removes a resyncing session whose chat list failed. */
+void router_session_not_synced(router_core *core, const router_request *req);
+
+/* Tells the user's sessions that the entry at inbox_seq is now in the user's inbox.
+ *
+ * If `have_entry` is set, the caller can send the entry from memory. Sessions that need exactly this entry next are
+ * then appended to core->targets. Other sessions only record that the entry exists, and read it from the store
+ * later.
+ *
+ * `n` is the current length of core->targets, and the result is the new length. Call router_session_send before the
+ * next call of this function or of router_session_pull. */
+size_t router_session_offer(router_core *core, const char *user_qid, uint64_t era, uint64_t inbox_seq, bool have_entry,
+                            size_t n);
+void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *entry, uint64_t trace,
+                         size_t n_targets);
+
+/* Requests the next inbox page from the store if the session is behind and has fewer than ROUTER_CREDIT unacknowledged
+ * entries. router_session_page handles the response. */
+void router_session_pull(const mesh_turn *turn, router_core *core, router_session *s);
+void router_session_pull_user(const mesh_turn *turn, router_core *core,
+                              const char *user_qid); /* calls router_session_pull for each session of the user */
+void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req,
+                         const Mesh__Msg *response);
+
+/* Removes the session and cancels its pending attach, if any. Without the cancellation, the attach could be retried
+ * at a new leader and replace a newer session of the same client. */
+void router_session_remove(router_core *core, router_session *s);
+void router_session_release(router_core *core, router_session *s);           /* only removes the session */
+void router_session_drop_attach(router_core *core, const router_session *s); /* only cancels the attach */
+/* Removes the session and sends the reason to its edge. FAULT_REPLACED closes the client's connection. After any other
+ * code the edge attaches the session again: with a resync after FAULT_RESYNC, and at another router after
+ * FAULT_NOT_OWNER. */
+void router_session_close(const mesh_turn *turn, router_core *core, router_session *s, mesh_fault code);
+
+#endif

@@ -1,0 +1,36 @@
+/* Tracks which edges follow which channels, and announces each channel's head (its last seq) to them.
+ *
+ * The router learns of a new entry from the Sent response that it passes on. It announces the head at once if the
+ * channel was quiet, and otherwise ROUTER_FOLLOW_GAP_MS after the previous announcement. Announcements are hints: an
+ * edge that misses one finds the entry at its next periodic read (edge/channel/channel.h).
+ *
+ * Edges renew their subscriptions. One that is not renewed expires, so a lost edge or a moved slot needs no cleanup. */
+#ifndef ROUTER_CHANNEL_FOLLOW_H
+#define ROUTER_CHANNEL_FOLLOW_H
+
+#include "router/state/state.h"
+
+#define ROUTER_FOLLOW_MAX 1000000    /* maximum (edge, channel) pairs; further ones are ignored */
+#define ROUTER_FOLLOW_VALID_MS 10000 /* a subscription expires this long after it was last renewed */
+#define ROUTER_FOLLOW_GAP_MS 50      /* shortest interval between two announcements of one channel */
+#define ROUTER_FOLLOW_PER_TURN 1000  /* maximum channels announced per event loop iteration */
+
+typedef struct router_follows router_follows;
+
+router_follows *router_channel_follow_new(const mesh_conf *conf);
+void router_channel_follow_free(router_follows **all_p);
+
+void router_channel_follow_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg);
+/* Call this for each Sent response that the router relays from a store. It schedules an announcement if the chat has
+ * followers. */
+void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent);
+/* Stores the edges that follow the channel in `edges`, which needs space for every node. Returns their number. */
+size_t router_channel_follow_edges(const router_core *core, const char *chat, mesh_peer *edges);
+
+/* Callback that adds a channel's head to the next batch of hints (router/presence/hints.h) for `edge`. `head` is valid
+ * until the end of this event loop iteration. */
+typedef void router_follow_announce(const mesh_turn *turn, router_core *core, mesh_peer edge, Mesh__ChannelHead *head);
+/* Announces the heads that are due, and drops expired subscriptions. Returns when to call it again. */
+mesh_ms router_channel_follow_turn(const mesh_turn *turn, router_core *core, router_follow_announce *announce);
+
+#endif

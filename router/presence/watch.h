@@ -1,0 +1,44 @@
+/* Presence subscriptions and presence visibility. The stores decide what a watcher may see, and presence/permit.h
+ * caches the decisions.
+ *
+ * An edge sends one Watch per client. It lists the users that the client displays and that this router owns. Cached
+ * permissions are returned in the next hint frame; the others follow as the stores respond.
+ *
+ * A request that changes a user's contacts, blocks, audience or status is routed by the user's ID, so it passes
+ * through the router that owns the user. That router suspends presence updates for the user until the store
+ * responds. It then invalidates the cached permissions, and the edges resubscribe. */
+#ifndef ROUTER_WATCH_H
+#define ROUTER_WATCH_H
+
+#include "router/presence/presence.h"
+
+#define ROUTER_WATCH_WAITING 1000000 /* limit on pending (watcher, user) permission lookups */
+
+void router_watch_new(router_core *core);
+void router_watch_free(router_core *core); /* call before router_presence_free */
+
+void router_watch_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
+void router_watch_edge_down(router_core *core, mesh_peer edge);
+
+/* Sends the queued permission queries. Returns the time of the next call. */
+mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core);
+void router_watch_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
+
+/* Call for each request that is forwarded to a store. Returns true if the request may change who can see its user's
+ * presence. The caller must then call router_watch_edited when the request completes. */
+bool router_watch_edit(router_core *core, const Mesh__Msg *msg);
+void router_watch_edited(router_core *core, const char *user);
+/* Invalidates the user's cached permissions after a visibility change. */
+void router_watch_changed(router_core *core, const char *user);
+/* Handles a Permit that a store sent on its own, to report that who may see a user's presence has changed. */
+void router_watch_on_permit(router_core *core, const Mesh__Permit *permit);
+/* Invalidates the user's cached permissions if a state update changes who may see the user's presence. This covers
+ * changes whose request went through another router or timed out at this one. */
+void router_watch_on_state_update(router_core *core, const Mesh__StateNews *news);
+
+/* Adds the results of completed permission lookups (what each watcher may see) to the batches being built for the
+ * edges. */
+void router_watch_fill(const mesh_turn *turn, router_core *core);
+bool router_watch_is_due(const router_core *core);
+
+#endif

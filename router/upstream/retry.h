@@ -1,0 +1,21 @@
+/* Retries requests until their shard responds or their deadline passes. */
+#ifndef ROUTER_RETRY_H
+#define ROUTER_RETRY_H
+
+#include "router/state/state.h"
+
+/* Sends the request now, or as soon as its shard is ready. */
+void router_retry_send(const mesh_turn *turn, router_core *core, router_request *req);
+/* Handles NOT_LEADER or UNAVAILABLE from a store. req is the rejected request, or NULL if it is unknown or already
+ * complete. */
+void router_retry_refused(const mesh_turn *turn, router_core *core, mesh_peer store, router_request *req,
+                          const Mesh__Fault *fault);
+void router_retry_ring(const mesh_turn *turn, router_core *core); /* the ring changed */
+void router_retry_up(const mesh_turn *turn, router_core *core, mesh_peer store);
+void router_retry_down(const mesh_turn *turn, router_core *core, mesh_peer store);
+/* Handles a store's announcement that it is the leader. Returns the same errors as router_leaders_leading. */
+MESH_MUST mesh_err router_retry_leading(const mesh_turn *turn, router_core *core, mesh_peer store, uint64_t term);
+/* Runs the retry timers. Returns the time of the next call. */
+mesh_ms router_retry_turn(const mesh_turn *turn, router_core *core);
+
+#endif
