@@ -49,7 +49,7 @@ typedef struct store_core_conf {
     const mesh_peer_levels *peers;
 } store_core_conf;
 
-/* What store/database.c must do with the database after store_core_turn returns. */
+/* What store/database_lifecycle.c must do with the database after store_core_turn returns. */
 typedef enum store_verdict {
     STORE_CONTINUE,
     STORE_REOPEN,       /* destroy the core, close the kv, and reopen both */

@@ -1,32 +1,21 @@
-/* Opens, closes and reopens a store's database, handles disk failures, and forwards link events to the core. */
+/* Creates the manager of a store's database, and forwards link events to the core. store/database_lifecycle.c opens and
+ * closes the database. */
 #include "store/database.h"
 
 #include <errno.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <time.h>
 
 #include "mesh/alloc.h"
-#include "mesh/clock.h"
 #include "mesh/fault.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
-#include "store/refound.h"
-#include "store/reserve.h"
+#include "store/database_priv.h"
 
-#define MIB (1024 * 1024)
-#define WHY_SIZE 1024
 #define BESIDE_MAX 64 /* length of the longest suffix that store/kv/ appends to the database path */
-
-enum { STAT_FREE, STAT_USED, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
 
 static const mesh_stat_info stat_infos[STATS] = {
     [STAT_FREE] = { "parley_store_free_bytes", "Free space on the database's disk.", MESH_GAUGE, NULL },
@@ -42,358 +31,6 @@ static const mesh_stat_info stat_infos[STATS] = {
     [STAT_LOST] = { "parley_store_lost",
                     "1 if the data was quarantined and the replica has not rejoined its group yet.", MESH_GAUGE, NULL },
 };
-
-struct store_database {
-    const mesh_conf *conf;
-    mesh_peer self;
-    const mesh_node_conf *node;
-    mesh_loop *loop;
-    const mesh_peer_levels *peers;
-    int status;
-    char path[PATH_MAX];
-    uint64_t opens;  /* number of successful opens */
-    bool alone;      /* no other store in the shard */
-    bool lost;       /* this replica's data was quarantined, and it has not become a voter since */
-    uint64_t *boots; /* boot ID by peer; 0 if the link is down */
-    mesh_out *out;
-    store_kv *kv;     /* NULL while the database is closed */
-    store_core *core; /* NULL while the database is closed */
-    mesh_ms retry_at; /* while closed: time of the next attempt to open */
-    bool disk_full;   /* the database is closed because the disk is full */
-    mesh_ms space_at; /* time of the next free space check */
-    bool space_low;
-    bool released; /* this process has released the reserve */
-    mesh_stats *stats;
-    mesh_stats *core_stats; /* the core's metrics; kept here so that they survive a reopen */
-};
-
-/* ---- opening and closing ---- */
-
-/* Closes the core and the database. It first rejects all waiting requests: the links to their routers stay up, so
- * the routers would otherwise wait until the requests time out. */
-static void close_database(store_database *d)
-{
-    if (d->core != NULL) {
-        store_core_refuse_all(d->core, d->out);
-    }
-    store_core_destroy(&d->core);
-    if (d->kv != NULL) {
-        if (store_kv_fd(d->kv) >= 0) {
-            mesh_loop_unwatch_fd(d->loop, store_kv_fd(d->kv));
-        }
-        store_kv_close(&d->kv);
-    }
-    mesh_stats_set(d->stats, STAT_OPEN, 0);
-}
-
-static uint64_t free_min_bytes(const store_database *d)
-{
-    return (uint64_t)mesh_conf_int(d->conf, "store.free_min_mib") * MIB;
-}
-
-static void check_space(store_database *d, mesh_time now)
-{
-    uint64_t free_bytes = store_kv_free_bytes(d->kv);
-    bool low = free_bytes < free_min_bytes(d);
-    store_reserve_adjust(d->path, free_bytes, free_min_bytes(d));
-    d->space_at = now.mono + STORE_SPACE_MS;
-    mesh_stats_set(d->stats, STAT_FREE, free_bytes);
-    mesh_stats_set(d->stats, STAT_USED, store_kv_used_bytes(d->kv));
-    mesh_stats_set(d->stats, STAT_LOW, low);
-    store_core_set_space(d->core, !low);
-    if (low != d->space_low) {
-        d->space_low = low;
-        mesh_log(low ? MESH_ERROR : MESH_INFO, low ? "space_low" : "space_back",
-                 "free_mib=%" PRIu64 " store.free_min_mib=%" PRId64 " writes=%s", free_bytes / MIB,
-                 mesh_conf_int(d->conf, "store.free_min_mib"), low ? "refused" : "taken");
-    }
-}
-
-static store_kv_options kv_options(const store_database *d)
-{
-    return (store_kv_options){ .write_buffer = (uint64_t)mesh_conf_int(d->conf, "store.write_buffer_mib") * MIB,
-                               .block_cache = (uint64_t)mesh_conf_int(d->conf, "store.block_cache_mib") * MIB,
-                               .max_open_files = (int)mesh_conf_int(d->conf, "store.max_open_files"),
-                               .purge_rate_max = (uint64_t)mesh_conf_int(d->conf, "store.forget_mib_s") * MIB };
-}
-
-static mesh_err open_core(store_database *d, mesh_time now, char *why)
-{
-    if (store_kv_fd(d->kv) >= 0) {
-        mesh_loop_watch_fd(d->loop, store_kv_fd(d->kv));
-    }
-    store_core_conf conf = {
-        .conf = d->conf, .self = d->self, .seed = mesh_rand_seed(), .path = d->path, .options = kv_options(d)
-    };
-    conf.lost = d->lost;
-    conf.peers = d->peers;
-    conf.stats = d->core_stats;
-    return store_core_new(&conf, d->kv, now, &d->core, why, WHY_SIZE);
-}
-
-/* Makes one attempt to open the database. why must hold WHY_SIZE bytes. On error, everything is closed. */
-static mesh_err open_once(store_database *d, mesh_time now, char *why)
-{
-    store_kv_options options = kv_options(d);
-    why[0] = '\0';
-    d->lost = !d->alone && store_kv_is_lost(d->path);
-    mesh_stats_set(d->stats, STAT_LOST, d->lost);
-    if (!d->lost && store_kv_is_half_restored(d->path)) {
-        snprintf(why, WHY_SIZE, "a restore into this directory was interrupted");
-        return MESH_NOT_FOUND;
-    }
-    mesh_err err = store_kv_open(d->path, &options, &d->kv, why, WHY_SIZE);
-    if (err == MESH_OK) {
-        err = open_core(d, now, why);
-    }
-    if (err != MESH_OK) {
-        close_database(d);
-        return err;
-    }
-    mesh_stats_set(d->stats, STAT_OPEN, 1);
-    d->opens++;
-    (void)store_reserve_load(d->path); /* deletes a sparse copy, so that check_space replaces it */
-    check_space(d, now);
-    for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* tell the new core which links are already up */
-        if (d->boots[i] != 0) {
-            store_core_up(d->core, (mesh_peer)i, d->boots[i], now, d->out);
-        }
-    }
-    mesh_log(MESH_INFO, "database_open", "path=%s epoch=%" PRIu64, d->path,
-             mesh_stats_get(store_core_stats(d->core), STORE_M_RING_EPOCH));
-    return MESH_OK;
-}
-
-/* Logs why the database cannot be opened. Returns the exit status. */
-static int log_refused(const store_database *d, mesh_err err, const char *why)
-{
-    const char *next = NULL; /* advice for the operator if the data was rejected */
-    if (err == MESH_FULL) {
-        return 2; /* the limit on quarantined databases is reached; the error is already logged */
-    }
-    if (err == MESH_CORRUPT) {
-        next = "nothing was changed; restore a backup, or recover the data into a copy with: parley store salvage";
-    } else if (err == MESH_NOT_FOUND) {
-        next = "nothing was changed; run the same parley restore again, or delete the directory to start without data";
-    } else if (err == MESH_CONFLICT) {
-        next = "nothing was changed; this database belongs to another node or cluster";
-    } else if (err == MESH_UNSUPPORTED) {
-        next = "nothing was changed; run that version again, or restore a backup";
-        why = why[0] != '\0' ? why : "a later version wrote it; downgrade is not possible";
-    }
-    if (next != NULL) {
-        mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path, why, next);
-        return 2;
-    }
-    if (strstr(why, STORE_KV_IN_USE) != NULL) {
-        mesh_log(MESH_ERROR, "database_in_use", "path=%s reason=%s next=%s", d->path, why,
-                 "another process is running this store; stop it first");
-        return 1;
-    }
-    mesh_log(MESH_ERROR, "database_not_open", "path=%s error=%s reason=%s next=%s", d->path, mesh_err_name(err), why,
-             strstr(why, strerror(EACCES)) != NULL
-                 ? "make the user that runs the store the owner of all files in the directory"
-             : strstr(why, strerror(EROFS)) != NULL ? "check the disk, then mount it read-write"
-                                                    : "check the disk");
-    return 1;
-}
-
-static void drop_out(store_database *d)
-{
-    mesh_out_destroy(&d->out);
-    d->out = mesh_out_new(mesh_conf_peers(d->conf));
-}
-
-/* Quarantines the closed database. Errors: as store_kv_quarantine. */
-static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
-{
-    char stamp[32], kept[PATH_MAX + 64] = "";
-    struct tm tm;
-    time_t wall = (time_t)(now.wall / 1000);
-    gmtime_r(&wall, &tm);
-    strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &tm);
-    mesh_err err = store_kv_quarantine(d->path, stamp, kept, sizeof kept);
-    if (err == MESH_OK) {
-        mesh_stats_add(d->stats, STAT_QUARANTINES, 1);
-        mesh_log(MESH_ERROR, "data_quarantined", "path=%s reason=%s kept=%s next=%s", d->path, found, kept,
-                 "the store starts empty and recovers from the other replicas; check the disk, then delete the kept "
-                 "directory");
-    } else if (err == MESH_FULL) {
-        mesh_log(MESH_ERROR, "quarantine_full", "path=%s reason=%s max=%d next=%s", d->path, found,
-                 STORE_QUARANTINES_MAX,
-                 "nothing was changed; this disk has failed repeatedly: replace it, or delete the quarantine-* "
-                 "directories, then start again");
-    } else {
-        mesh_log(MESH_ERROR, "quarantine_failed", "path=%s reason=%s error=%s", d->path, found, mesh_err_name(err));
-    }
-    return err;
-}
-
-/* Schedules the next attempt to open the database. It reads the clock again, because the failed attempt may have
- * taken longer than STORE_REOPEN_MS. With the old time, attempts would run back to back, and the store answers no
- * requests during an attempt. */
-static void schedule_reopen(store_database *d)
-{
-    d->retry_at = mesh_clock_now().mono + STORE_REOPEN_MS;
-}
-
-/* Deletes the disk space reserve. Returns false if there is none. */
-static bool release_reserve(store_database *d)
-{
-    uint64_t size = store_reserve_load(d->path);
-    if (size == 0) {
-        return false;
-    }
-    d->released = true;
-    (void)store_reserve_resize(d->path, size, 0);
-    mesh_log(MESH_WARN, "reserve_released", "path=%s mib=%" PRIu64 " next=%s", d->path, size / MIB,
-             "the disk is full, and the store uses its reserve to serve reads; free disk space");
-    return true;
-}
-
-static void wait_for_space(store_database *d, const char *why)
-{
-    mesh_stats_add(d->stats, STAT_FULLS, 1);
-    mesh_log(MESH_ERROR, "disk_full", "path=%s reason=%s next=%s", d->path, why,
-             "no acknowledged data is lost; all requests are rejected until the database has space to reopen");
-    close_database(d);
-    (void)release_reserve(d);
-    d->disk_full = true;
-    schedule_reopen(d);
-}
-
-static void fail(store_database *d, int status)
-{
-    d->status = status;
-    mesh_loop_stop(d->loop);
-}
-
-/* Like open_once, but handles corrupt data. If the shard has other replicas, quarantines the data and opens an empty
- * database. If this is the shard's only store, tries instead to open the database without its damaged Raft log file.
- * Also returns MESH_FULL if there are too many quarantines (logged). */
-static mesh_err open_or_quarantine(store_database *d, mesh_time now, char *why)
-{
-    mesh_err err = open_once(d, now, why);
-    if (err == MESH_CORRUPT && !d->alone) {
-        err = quarantine(d, now, why);
-        err = err == MESH_OK ? open_once(d, now, why) : err;
-    } else if (err == MESH_CORRUPT && strstr(why, ".raft") != NULL) {
-        err = store_refound_damaged_log(d->conf, d->self, d->path, kv_options(d));
-        err = err == MESH_OK ? open_once(d, now, why) : err;
-    }
-    return err;
-}
-
-/* Like open_or_quarantine, but uses the reserve if the disk is full. */
-static mesh_err open_with_reserve(store_database *d, mesh_time now, char *why)
-{
-    mesh_err err = open_or_quarantine(d, now, why);
-    return err == MESH_NO_SPACE && release_reserve(d) ? open_or_quarantine(d, now, why) : err;
-}
-
-static void open_again(store_database *d, mesh_time now)
-{
-    char why[WHY_SIZE];
-    mesh_err err = open_with_reserve(d, now, why);
-    d->disk_full = err == MESH_NO_SPACE;
-    if (d->disk_full) {
-        schedule_reopen(d);
-    } else if (err != MESH_OK) {
-        fail(d, log_refused(d, err, why));
-    }
-}
-
-/* Quarantines the open database, which is corrupt or stale, and starts empty. Stops the process if that fails. */
-static void quarantine_and_reopen(store_database *d, mesh_time now, const char *found)
-{
-    drop_out(d);
-    close_database(d);
-    mesh_err err = quarantine(d, now, found);
-    if (err == MESH_OK) {
-        open_again(d, now);
-    } else {
-        fail(d, err == MESH_FULL ? 2 : 1);
-    }
-}
-
-/* Stops the process because the log has an entry of a type that this version does not support. All earlier entries
- * are applied and no part of this one is, so a later version can still use the data. */
-static void stop_at_entry(store_database *d)
-{
-    mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path,
-             "the log contains an entry written by a later version; downgrade is not possible",
-             "the entry was not applied; run that version again, or restore a backup");
-    fail(d, 2);
-}
-
-/* Returns the reason to log for corrupt data, with the name of the unreadable file if it is known. why must hold
- * WHY_SIZE bytes. */
-static const char *describe_corruption(const store_database *d, char *why)
-{
-    return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a row cannot be read";
-}
-
-static void check_error(store_database *d, mesh_time now)
-{
-    char why[WHY_SIZE];
-    mesh_err err = store_core_error(d->core);
-    if (err != MESH_OK) {
-        drop_out(d);
-    }
-    if (err == MESH_CORRUPT && !d->alone) {
-        quarantine_and_reopen(d, now, describe_corruption(d, why));
-    } else if (err == MESH_CORRUPT) {
-        mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path, describe_corruption(d, why),
-                 "check the disk; restore a backup, or recover the data into a copy with: parley store salvage");
-        fail(d, 2);
-    } else if (err == MESH_NO_SPACE) {
-        wait_for_space(d, "a write failed");
-    } else if (err == MESH_UNSUPPORTED) {
-        stop_at_entry(d);
-    } else if (err != MESH_OK) {
-        mesh_log(MESH_ERROR, "disk_failed", "path=%s error=%s free_mib=%" PRIu64 " next=%s", d->path,
-                 mesh_err_name(err), store_kv_free_bytes(d->kv) / MIB,
-                 "writes can no longer be acknowledged; stopping, check the disk");
-        fail(d, 1);
-    }
-}
-
-/* Reopens, replaces or quarantines the database if the core asks for it (store_verdict). */
-static void check_verdict(store_database *d, mesh_time now)
-{
-    char why[WHY_SIZE] = "";
-    store_verdict verdict = d->core != NULL ? store_core_verdict(d->core) : STORE_CONTINUE;
-    if (verdict == STORE_CONTINUE) {
-        return;
-    }
-    if (verdict == STORE_QUARANTINE) {
-        quarantine_and_reopen(d, now, "another replica reports that the data is stale");
-        return;
-    }
-    close_database(d);
-    if (verdict == STORE_REOPEN_LATER) {
-        d->retry_at = now.mono + STORE_REOPEN_MS;
-        return;
-    }
-    mesh_err err = verdict == STORE_SWITCH ? store_kv_switch(d->path, why, sizeof why) : MESH_OK;
-    mesh_log(err == MESH_OK ? MESH_INFO : MESH_ERROR, "database_replaced", "path=%s copy=%d error=%s reason=%s",
-             d->path, verdict == STORE_SWITCH, mesh_err_name(err), why);
-    /* Reopen even if the switch to the snapshot failed: store_kv_open completes it or rolls it back. */
-    open_again(d, now);
-}
-
-/* Removes the marker that records a quarantine, once the replica is a voter again. At that point it has recovered all
- * the data that its group relies on. */
-static void check_lost(store_database *d)
-{
-    if (d->lost && d->core != NULL && store_core_votes(d->core)) {
-        mesh_err err = store_kv_clear_lost(d->path);
-        mesh_log(err == MESH_OK ? MESH_INFO : MESH_ERROR, "data_rebuilt", "path=%s error=%s", d->path,
-                 mesh_err_name(err));
-        d->lost = false;
-        mesh_stats_set(d->stats, STAT_LOST, 0);
-    }
-}
 
 /* ---- link events ---- */
 
@@ -482,29 +119,7 @@ bool store_database_lacks_space(const store_database *d)
     return d->disk_full || d->space_low;
 }
 
-mesh_ms store_database_turn(store_database *d, mesh_time now)
-{
-    if (d->core == NULL && now.mono >= d->retry_at) {
-        open_again(d, now);
-    }
-    if (d->core == NULL) {
-        return d->retry_at;
-    }
-    if (now.mono >= d->space_at) {
-        check_space(d, now);
-    }
-    store_kv_fd_clear(d->kv);
-    uint64_t before = d->opens;
-    mesh_ms next = store_core_turn(d->core, now, d->out);
-    check_error(d, now);
-    check_verdict(d, now);
-    check_lost(d);
-    /* If the database was reopened during this turn, schedule the new core's first turn immediately. */
-    next = d->opens != before ? now.mono : next;
-    return mesh_earlier(next, d->core != NULL ? d->space_at : d->retry_at);
-}
-
-/* ---- start and stop ---- */
+/* ---- creation and destruction ---- */
 
 static bool find_path(store_database *d)
 {
@@ -522,17 +137,6 @@ static bool find_path(store_database *d)
         mesh_log(MESH_ERROR, "store_path_refused", "store.path=%s reason=%s", dir, reason);
     }
     return reason == NULL;
-}
-
-int store_database_open(store_database *d, mesh_time now)
-{
-    char why[WHY_SIZE];
-    mesh_err err = open_with_reserve(d, now, why);
-    if (err == MESH_NO_SPACE) {
-        wait_for_space(d, why);
-        return 0;
-    }
-    return err == MESH_OK ? 0 : log_refused(d, err, why);
 }
 
 mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *loop, const mesh_peer_levels *peers,
@@ -564,10 +168,7 @@ void store_database_destroy(store_database **database_p)
     if (d == NULL) {
         return;
     }
-    close_database(d);
-    if (d->released) { /* otherwise the program that filled the disk could take this space before the next start */
-        store_reserve_reclaim(d->path, free_min_bytes(d));
-    }
+    store_database_stop(d);
     mesh_out_destroy(&d->out);
     mesh_stats_destroy(&d->stats);
     mesh_stats_destroy(&d->core_stats);

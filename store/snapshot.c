@@ -3,7 +3,7 @@
  * Sending (store/replica/transfer.h): any replica can send a snapshot, and retains the log that follows it.
  *
  * Receiving (store/replica/fetch.h): consensus requests a snapshot and pauses. The snapshot is written to the incoming
- * database, and the outcome is a verdict for store/database.c:
+ * database, and the outcome is a verdict for store/database_lifecycle.c:
  *   STORE_SWITCH        the snapshot is complete: close the core and the database, and open the snapshot instead
  *   STORE_REOPEN_LATER  the disk cannot store the snapshot: reopen the old database, and the fetch starts over
  *

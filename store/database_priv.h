@@ -1,0 +1,38 @@
+/* Declarations shared by database.c and database_lifecycle.c. */
+#ifndef STORE_DATABASE_PRIV_H
+#define STORE_DATABASE_PRIV_H
+
+#include <limits.h>
+
+#include "store/database.h"
+
+enum { STAT_FREE, STAT_USED, STAT_LOW, STAT_OPEN, STAT_FULLS, STAT_ANSWERED_FULL, STAT_QUARANTINES, STAT_LOST, STATS };
+
+struct store_database {
+    const mesh_conf *conf;
+    mesh_peer self;
+    const mesh_node_conf *node;
+    mesh_loop *loop;
+    const mesh_peer_levels *peers;
+    int status;
+    char path[PATH_MAX];
+    uint64_t opens;  /* number of successful opens */
+    bool alone;      /* no other store in the shard */
+    bool lost;       /* this replica's data was quarantined, and it has not become a voter since */
+    uint64_t *boots; /* boot ID by peer; 0 if the link is down */
+    mesh_out *out;
+    store_kv *kv;     /* NULL while the database is closed */
+    store_core *core; /* NULL while the database is closed */
+    mesh_ms retry_at; /* while closed: time of the next attempt to open */
+    bool disk_full;   /* the database is closed because the disk is full */
+    mesh_ms space_at; /* time of the next free space check */
+    bool space_low;
+    bool released; /* this process has released the reserve */
+    mesh_stats *stats;
+    mesh_stats *core_stats; /* the core's metrics; kept here so that they survive a reopen */
+};
+
+/* Closes the database for the last time, and restores the disk space reserve if this process has released it. */
+void store_database_stop(store_database *database);
+
+#endif
