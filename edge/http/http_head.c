@@ -1,25 +1,19 @@
-/* Parses, validates and routes HTTP request heads, including the Origin (CORS) check and the WebSocket handshake. */
+/* Parses HTTP request heads and the values of their headers. */
 #include "edge/http/http_head.h"
 
-#include <ctype.h>
 #include <llhttp.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#include "edge/auth/jwt.h"
-#include "edge/media/media_signed_url.h"
+#include "edge/http/http_head_priv.h"
 #include "mesh/num.h"
-#include "mesh/origin.h"
-
-static const char *const TOKEN_ARGUMENTS[] = { "token", "access_token", "jwt", "auth", "authorization" };
 
 bool edge_http_head_is(mesh_slice s, const char *text)
 {
     return s.size == strlen(text) && strncasecmp((const char *)s.data, text, s.size) == 0;
 }
 
-static bool starts(mesh_slice s, const char *text)
+bool edge_http_head_starts(mesh_slice s, const char *text)
 {
     size_t n = strlen(text);
     return s.size >= n && strncasecmp((const char *)s.data, text, n) == 0;
@@ -42,8 +36,7 @@ static mesh_slice trim(mesh_slice s)
     return s;
 }
 
-/* Removes the next element from a separated list and trims it. Returns false at the end of the list. */
-static bool next_piece(mesh_slice *list, uint8_t separator, mesh_slice *piece)
+bool edge_http_head_next_piece(mesh_slice *list, uint8_t separator, mesh_slice *piece)
 {
     if (list->data == NULL || list->size == 0) {
         return false;
@@ -58,7 +51,7 @@ static bool next_piece(mesh_slice *list, uint8_t separator, mesh_slice *piece)
 static bool list_has(mesh_slice list, const char *text)
 {
     mesh_slice piece;
-    while (next_piece(&list, ',', &piece)) {
+    while (edge_http_head_next_piece(&list, ',', &piece)) {
         if (edge_http_head_is(piece, text)) {
             return true;
         }
@@ -71,7 +64,7 @@ static mesh_err parse_target(mesh_slice target, edge_http_head *head)
 {
     const uint8_t *end = target.data + target.size;
     const uint8_t *path = target.data;
-    size_t scheme = starts(target, "http://") ? 7 : starts(target, "https://") ? 8 : 0;
+    size_t scheme = edge_http_head_starts(target, "http://") ? 7 : edge_http_head_starts(target, "https://") ? 8 : 0;
     if (scheme > 0) {
         path += scheme;
         while (path < end && *path != '/' && *path != '?') {
@@ -101,7 +94,7 @@ static mesh_err set_once(mesh_slice *field, mesh_slice value)
 static mesh_err take_protocols(edge_http_head *head, mesh_slice list)
 {
     mesh_slice piece;
-    while (next_piece(&list, ',', &piece)) {
+    while (edge_http_head_next_piece(&list, ',', &piece)) {
         bool json = piece.size == 14 && memcmp(piece.data, "parley.v1.json", 14) == 0;
         bool protobuf = piece.size == 18 && memcmp(piece.data, "parley.v1.protobuf", 18) == 0;
         if ((json || protobuf) && !head->offered) {
@@ -130,7 +123,7 @@ typedef struct reading { /* parser state for the llhttp callbacks */
 
 static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
 {
-    if (!starts(value, "bearer ")) {
+    if (!edge_http_head_starts(value, "bearer ")) {
         return MESH_OK;
     }
     return set_once(&head->token, trim(slice(value.data + 7, value.data + value.size)));
@@ -139,7 +132,7 @@ static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
 static void take_codings(reading *r, mesh_slice list)
 {
     mesh_slice coding;
-    while (next_piece(&list, ',', &coding)) {
+    while (edge_http_head_next_piece(&list, ',', &coding)) {
         r->codings += coding.size > 0;
     }
 }
@@ -342,158 +335,12 @@ mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, size_t *si
     return MESH_OK;
 }
 
-/* Detects credentials in the query string, which would leak into browser histories and proxy logs. */
-static bool query_has_token(mesh_slice query)
-{
-    mesh_slice argument;
-    while (next_piece(&query, '&', &argument)) {
-        mesh_slice rest = argument;
-        mesh_slice name = { 0 };
-        if (!next_piece(&rest, '=', &name)) {
-            continue;
-        }
-        for (size_t i = 0; i < sizeof TOKEN_ARGUMENTS / sizeof TOKEN_ARGUMENTS[0]; i++) {
-            if (edge_http_head_is(name, TOKEN_ARGUMENTS[i])) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-static bool origin_allowed(const edge_http_head *head, const char *origins)
-{
-    if (!head->origin.data || mesh_origin_of_host(head->origin, head->host) ||
-        mesh_origin_listed(origins, head->origin)) {
-        return true;
-    }
-    mesh_slice hosts = head->forwarded_host;
-    mesh_slice host;
-    while (next_piece(&hosts, ',', &host)) {
-        if (mesh_origin_of_host(head->origin, host)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Validates Sec-WebSocket-Key, which must be 16 bytes in base64: 22 characters and "==". */
-static bool key_valid(mesh_slice key)
-{
-    if (key.size != 24 || memcmp(key.data + 22, "==", 2) != 0) {
-        return false;
-    }
-    for (size_t i = 0; i < 22; i++) {
-        if (!isalnum(key.data[i]) && key.data[i] != '+' && key.data[i] != '/') {
-            return false;
-        }
-    }
-    return true;
-}
-
-static unsigned refuse(edge_http_head *head, unsigned status, const char *why)
-{
-    head->why = why;
-    return status;
-}
-
-static bool is_path(mesh_slice path, const char *text)
-{
-    return path.size == strlen(text) && memcmp(path.data, text, path.size) == 0;
-}
-
-static unsigned route_upgrade(edge_http_head *head, const char *origins)
-{
-    if (head->method != EDGE_GET) {
-        return 405;
-    }
-    if (!head->version13) {
-        return 426;
-    }
-    if (!key_valid(head->ws_key)) {
-        return refuse(head, 400, "Sec-WebSocket-Key must be 16 bytes in base64");
-    }
-    if (!head->offered) {
-        return refuse(head, 400,
-                      "no supported subprotocol: set Sec-WebSocket-Protocol to parley.v1.json or parley.v1.protobuf");
-    }
-    if (head->body) {
-        return refuse(head, 400, "a WebSocket upgrade request must not have a body");
-    }
-    if (head->token.size > EDGE_HTTP_HEAD_TOKEN_MAX) {
-        (void)snprintf(head->why_text, sizeof head->why_text, EDGE_JWT_TOO_LONG_FORMAT, head->token.size, EDGE_JWT_MAX);
-        return refuse(head, 400, head->why_text);
-    }
-    return origin_allowed(head, origins) ? 101 : 403;
-}
-
-static bool is_description(mesh_slice path)
-{
-    return is_path(path, "/v1/openapi.json") || is_path(path, "/v1/asyncapi.json");
-}
-
-mesh_slice edge_http_head_api_path(const edge_http_head *head)
-{
-    mesh_slice path = head->path;
-    bool api = path.size > 4 && memcmp(path.data, "/v1/", 4) == 0 && !is_path(path, "/v1/ws") && !is_description(path);
-    return api ? slice(path.data + 4, path.data + path.size) : (mesh_slice){ 0 };
-}
-
-/* Routes an API or file request. The Origin check also applies here, to prevent cross-site request forgery. */
-static unsigned route_api_request(edge_http_head *head, const char *origins)
-{
-    if (!origin_allowed(head, origins)) {
-        return 403;
-    }
-    if (head->method == EDGE_OPTIONS) {
-        return 204;
-    }
-    bool file = starts(head->path, EDGE_MEDIA_PATH);
-    bool may = file ? head->method == EDGE_PUT || head->method == EDGE_HEAD : head->method == EDGE_POST;
-    if (!may && head->method != EDGE_GET) {
-        head->allow = file ? "GET, HEAD, PUT, OPTIONS" : "GET, POST, OPTIONS";
-        return refuse(head, 405,
-                      file ? "use PUT with the raw bytes to upload a file, and GET to download it"
-                           : "only GET and POST are allowed");
-    }
-    return file ? 102 : 100;
-}
-
-unsigned edge_http_head_route(edge_http_head *head, const char *origins)
-{
-    bool ws_path = is_path(head->path, "/v1/ws");
-    head->why = NULL;
-    if (!head->host.data && !head->http10) {
-        return refuse(head, 400, "the Host header is missing");
-    }
-    if (head->unknown_coding) {
-        return refuse(head, 501, "Transfer-Encoding: only chunked is supported");
-    }
-    if (query_has_token(head->query)) {
-        return refuse(head, 400,
-                      "a token in the URL leaks into logs: send it in hello, or as the subprotocol entry token.<jwt>");
-    }
-    if (head->upgrade) {
-        return ws_path ? route_upgrade(head, origins) : refuse(head, 404, "the WebSocket endpoint is /v1/ws");
-    }
-    if (edge_http_head_api_path(head).data != NULL) {
-        return route_api_request(head, origins);
-    }
-    if (head->method == EDGE_OTHER_METHOD || head->method == EDGE_POST || head->method == EDGE_PUT) {
-        return 405;
-    }
-    if (head->method == EDGE_OPTIONS && head->preflight && is_description(head->path)) {
-        return 204; /* the API descriptions are public, so every origin may read them */
-    }
-    return ws_path && head->method != EDGE_OPTIONS ? 426 : 200;
-}
-
 /* Returns true if the parameters of a list element contain the weight 0, such as q=0 or q=0.000 (RFC 9110, 12.4.2). */
 static bool has_zero_weight(mesh_slice parameters)
 {
     mesh_slice parameter;
-    while (next_piece(&parameters, ';', &parameter)) {
-        if (starts(parameter, "q=0")) {
+    while (edge_http_head_next_piece(&parameters, ';', &parameter)) {
+        if (edge_http_head_starts(parameter, "q=0")) {
             size_t n = 3;
             while (n < parameter.size && (parameter.data[n] == '0' || parameter.data[n] == '.')) {
                 n++;
@@ -509,9 +356,9 @@ bool edge_http_head_accepts_gzip(const edge_http_head *head)
     mesh_slice list = head->accept_encoding;
     mesh_slice element;
     bool any = false;
-    while (next_piece(&list, ',', &element)) {
+    while (edge_http_head_next_piece(&list, ',', &element)) {
         mesh_slice coding;
-        if (!next_piece(&element, ';', &coding)) {
+        if (!edge_http_head_next_piece(&element, ';', &coding)) {
             continue;
         }
         if (edge_http_head_is(coding, "gzip") || edge_http_head_is(coding, "x-gzip")) {
@@ -526,9 +373,9 @@ bool edge_http_head_has_etag(const edge_http_head *head, const char *etag)
 {
     mesh_slice list = head->if_none_match;
     mesh_slice tag;
-    while (next_piece(&list, ',', &tag)) {
+    while (edge_http_head_next_piece(&list, ',', &tag)) {
         /* Ignore the prefix that marks a weak ETag. A proxy adds it when it compresses the response. */
-        if (starts(tag, "W/")) {
+        if (edge_http_head_starts(tag, "W/")) {
             tag = slice(tag.data + 2, tag.data + tag.size);
         }
         if (edge_http_head_is(tag, etag) || edge_http_head_is(tag, "*")) {
@@ -536,14 +383,4 @@ bool edge_http_head_has_etag(const edge_http_head *head, const char *etag)
         }
     }
     return false;
-}
-
-void edge_http_head_put_upgrade(const edge_http_head *head, mesh_buf *out)
-{
-    mesh_buf_puts(out, "GET /v1/ws HTTP/1.1\r\nHost: edge\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                       "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ");
-    mesh_buf_put(out, head->ws_key.data, head->ws_key.size);
-    mesh_buf_puts(out, "\r\nSec-WebSocket-Protocol: ");
-    mesh_buf_puts(out, head->kind == EDGE_JSON ? "parley.v1.json" : "parley.v1.protobuf");
-    mesh_buf_puts(out, "\r\n\r\n");
 }
