@@ -1,5 +1,4 @@
-/* Builds webhook payloads and parses moderation responses. Field names match those of the client protocol's `message`
- * event. */
+/* Builds webhook payloads. Field names match those of the client protocol's `message` event. */
 #include "push/http/webhook_json.h"
 
 #include <assert.h>
@@ -8,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
 #include "mesh/id.h"
 
 /* The put_* helpers omit empty and zero values. */
@@ -434,85 +432,4 @@ void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_b
     json_t *root = begin(hook, chat);
     json_object_set_new(root, "before", payload);
     finish(root, out);
-}
-
-/* Returns the offset after the JSON string that starts at `at`. The result exceeds text.size if the string is
- * unterminated. */
-static size_t skip_string(mesh_slice text, size_t at)
-{
-    for (at++; at < text.size && text.data[at] != '"'; at++) {
-        at += text.data[at] == '\\' ? 1 : 0;
-    }
-    return at + 1;
-}
-
-/* Finds the rejection in a moderation response that jansson could not parse. Returns the reason from a non-empty
- * top-level `refuse` string, or NULL if there is none.
- *
- * jansson rejects a whole document for one duplicate key, huge number, NaN, NUL or unpaired surrogate. If the
- * backend echoes part of the message, the sender could use one of these to make a rejection unparsable and so bypass
- * moderation. This function therefore scans the text instead of parsing it. */
-static char *find_rejection(mesh_slice text)
-{
-    static const char key[] = "\"refuse\"";
-    bool after_key = false;
-    long depth = 0;
-    for (size_t at = 0, end; at < text.size; at = end) {
-        uint8_t c = text.data[at];
-        end = c == '"' ? skip_string(text, at) : at + 1;
-        if (c == '"' && end <= text.size) {
-            if (after_key && end - at > 2) {
-                json_t *value = json_loadb((const char *)text.data + at, end - at, JSON_DECODE_ANY, NULL);
-                char *reason = mesh_strdup(value != NULL ? json_string_value(value) : "");
-                json_decref(value);
-                return reason;
-            }
-            after_key = depth == 1 && end - at == strlen(key) && memcmp(text.data + at, key, end - at) == 0;
-        } else if (c != ':' && c > ' ') {
-            after_key = false;
-            depth += (c == '{' || c == '[') - (c == '}' || c == ']');
-        }
-    }
-    return NULL;
-}
-
-/* Reads an optional string field. A missing field, null and "" all count as absent. Returns false if the field is
- * neither a string nor null. */
-static bool read_field(const json_t *root, const char *name, char **text_p)
-{
-    const json_t *value = json_object_get(root, name);
-    if (json_string_length(value) > 0) {
-        *text_p = mesh_strdup(json_string_value(value));
-    }
-    return value == NULL || json_is_null(value) || json_is_string(value);
-}
-
-/* Reads the backend's moderation response into `verdict`. Returns why the response is invalid, or NULL if it is
- * valid. */
-static const char *read_verdict(const json_t *root, push_webhook_verdict *verdict)
-{
-    /* accept null, which web frameworks send for a handler that returns nothing */
-    if (!json_is_object(root) && !json_is_null(root)) {
-        return "the response is not a valid JSON object with unique keys";
-    }
-    if (!read_field(root, "refuse", &verdict->refuse)) {
-        return "`refuse` in the response must be a string or null";
-    }
-    if (verdict->refuse == NULL && !read_field(root, "body", &verdict->body)) {
-        return "`body` in the response must be a string or null";
-    }
-    return NULL;
-}
-
-mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict)
-{
-    *verdict = (push_webhook_verdict){ 0 };
-    if (answer.size == 0) {
-        return MESH_OK;
-    }
-    json_t *root = json_loadb((const char *)answer.data, answer.size, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, NULL);
-    verdict->refuse = root == NULL ? find_rejection(answer) : NULL;
-    verdict->invalid = verdict->refuse == NULL ? read_verdict(root, verdict) : NULL;
-    json_decref(root);
-    return verdict->invalid == NULL ? MESH_OK : MESH_MALFORMED;
 }
