@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ACCOUNTS, ASYNCHRONOUS, SYNCHRONOUS } from '../../web/client/arguments.js';
 import { BaseClient } from '../../web/client/client.js';
+import { RequestMethods } from '../../web/client/request_methods.js';
 import { Accounts, Client, marks } from '../../web/client/node.js';
 import { firstCharacter, quoteBody, truncate } from '../../web/client/text.js';
 
@@ -18,8 +19,9 @@ test('every public method that has parameters validates them', () => {
       .map(([name]) => name)
       .join(' ');
   // These have no parameters, return undefined for an unknown ID, or are validated in listeners.js.
-  const others = 'chat directWith connect live close erase on off once readAll';
+  const others = 'chat directWith connect live close erase on off once';
   assert.equal(unchecked(BaseClient, { ...SYNCHRONOUS, ...ASYNCHRONOUS }), others);
+  assert.equal(unchecked(RequestMethods, ASYNCHRONOUS), 'readAll');
   assert.equal(unchecked(Accounts, ACCOUNTS), 'about');
 });
 

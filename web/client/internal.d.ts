@@ -344,10 +344,10 @@ export interface FeedOptions extends Pick<ChannelsOptions, 'cache' | 'fetchPage'
   restart: (chat: string, head: number) => Promise<void>;
   setReactions: (chat: string, counts: Map<number, Reaction[]>) => Promise<void>;
 }
-/** The private methods of a Client that channels/methods.js uses. */
+/** The private methods of a Client that request_methods.js and channels/methods.js use. */
 export interface ClientCalls {
   call: (method: string, ...args: Json[]) => Promise<Json>;
-  write: (type: string, fields: Record<string, Json>) => Promise<Json>;
+  write: (type: string, fields: Record<string, Json>, id?: string) => Promise<Json>;
   set: (type: string, fields: Record<string, Json>) => Promise<void>;
   chat: (id: string) => Chat | undefined;
 }
