@@ -1,4 +1,4 @@
-// Rebuilds a replica while so much is written that the other stores trim their logs far past the start of the rebuild.
+// Rebuilds a replica under a write load that makes the other stores trim their logs far past the start of the rebuild.
 // Checks that the rebuilt replica then becomes the leader again. No message may be lost, duplicated or reordered.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
