@@ -53,7 +53,7 @@ struct edge_media_gc {
     mesh_ms clock;                          /* system clock at the start of the sweep */
     mesh_ms own;                            /* this edge's estimate of the retention time; see edge_media_clock_tick */
     edge_media_use uses[EDGE_MEDIA_CHECKS]; /* message references being checked, grouped by file */
-    uint64_t corrs[EDGE_MEDIA_CHECKS];      /* correlation IDs of the queries; 0 if not sent */
+    uint64_t corrs[EDGE_MEDIA_CHECKS];      /* correlation ID of the store query for each of `uses`; 0 if not sent */
     use_status statuses[EDGE_MEDIA_CHECKS];
     size_t n_uses;
     edge_media_use more[EDGE_MEDIA_CHECKS]; /* references to check in the next round */

@@ -21,8 +21,8 @@
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
-#define EDGE_MEDIA_MARKS 64   /* references recorded per batch */
-#define EDGE_MEDIA_CHECKS 256 /* references checked per batch, enough for 360,000 files a day */
+#define EDGE_MEDIA_MARKS 64   /* references from messages to files that are recorded per batch */
+#define EDGE_MEDIA_CHECKS 256 /* references checked with the stores per batch; enough for 360,000 files a day */
 
 typedef struct edge_media_gc edge_media_gc;
 

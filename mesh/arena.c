@@ -67,7 +67,8 @@ void mesh_arena_reset(mesh_arena *arena)
 {
     size_t kept = 0;
     block **link = &arena->first;
-    const block *unused = arena->current->next; /* this block and all later ones are unchanged since the last reset */
+    /* The blocks after `current` have not been used since the last reset, so the loop stops at the first of them. */
+    const block *unused = arena->current->next;
     while (*link != unused) {
         block *b = *link;
         kept += b->size;

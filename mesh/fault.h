@@ -48,8 +48,8 @@ typedef enum mesh_fault {
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* sent to the wrong node, because the sender's hash ring is outdated */
     FAULT_NOT_LEADER = 501,
-    /* The store changed nothing. The router must first check that the members stored on other shards are below their
-     * chat limit. */
+    /* The store did not apply the request, because it would put users of other shards into a chat. The router must
+     * first check that those users are below their chat limit. */
     FAULT_ASK_ROOM = 502
 } mesh_fault;
 

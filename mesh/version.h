@@ -20,15 +20,18 @@
  * writes a kind of entry only if every voting replica supports it, as reported by store_group_level. */
 #define STORE_GROUP_LEVEL 8
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* adds attach_once entries */
-/* writes fewer rows, by using placeholder users and by sharing long entries */
+/* Writes fewer rows: users who have never connected are only placeholders, and inboxes share one copy of a long
+ * entry. */
 #define STORE_GROUP_LEVEL_SPARSE 3
 #define STORE_GROUP_LEVEL_CONVERSATION 4 /* adds state feeds, receipts and message changes */
-#define STORE_GROUP_LEVEL_APPS 5         /* no chat limit for API key users; message request state in receipts */
-#define STORE_GROUP_LEVEL_REFERENCES 6   /* inbox rows reference messages; longer IDs and content limits */
-#define STORE_GROUP_LEVEL_CHANNELS 7     /* adds channels; makes more derived state exact */
-#define STORE_GROUP_LEVEL_OPERATIONS 8   /* adds online slot moves, stored unread totals and inbox caps */
-#define STORE_CONF_FORMAT 1              /* encoding of the Raft configuration in the log */
-#define STORE_FETCH_VERSION 1            /* progress record of a replica that is receiving a snapshot */
-#define STORE_BACKUP_FORMAT 1            /* backup manifest */
+/* Exempts the users of API keys from the chat limit, and adds the state of message requests to receipts. */
+#define STORE_GROUP_LEVEL_APPS 5
+/* Inbox rows refer to a message instead of containing it. Also allows longer IDs and raises some content limits. */
+#define STORE_GROUP_LEVEL_REFERENCES 6
+#define STORE_GROUP_LEVEL_CHANNELS 7   /* adds channels; makes more derived state exact */
+#define STORE_GROUP_LEVEL_OPERATIONS 8 /* adds online slot moves, stored unread totals and inbox caps */
+#define STORE_CONF_FORMAT 1            /* encoding of the Raft configuration in the log */
+#define STORE_FETCH_VERSION 1          /* progress record of a replica that is receiving a snapshot */
+#define STORE_BACKUP_FORMAT 1          /* backup manifest */
 
 #endif

@@ -17,7 +17,8 @@
 
 #define PUSH_REASON_MAX 64   /* maximum length of a result reason */
 #define PUSH_REFUSALS_MAX 10 /* a registration is removed after this many consecutive rejections */
-/* Minimum time from the first of PUSH_REFUSALS_MAX rejections until the registration is removed. */
+/* A device's registration is removed after PUSH_REFUSALS_MAX rejections, but only if at least this much time has passed
+ * since the first of them. */
 #define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000)
 /* If APNs reports an auth token younger than this as expired, our clock is assumed to be wrong. */
 #define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)

@@ -15,8 +15,8 @@
 
 #define PUSH_SENDER_NAME_MAX 160 /* maximum length of a sender name, such as a Web Push origin */
 #define PUSH_SENDERS_MAX 512     /* maximum senders; beyond it, the least recently used idle one is evicted */
-#define PUSH_WINDOW_MAX 500      /* maximum window for APNs, the APNs sandbox and FCM */
-#define PUSH_WEB_WINDOW_MAX 64   /* maximum window for a Web Push origin */
+#define PUSH_WINDOW_MAX 500      /* maximum requests in flight to APNs, the APNs sandbox or FCM */
+#define PUSH_WEB_WINDOW_MAX 64   /* maximum requests in flight to one Web Push origin */
 #define PUSH_PAUSE_MS (3 * 60 * 1000)
 #define PUSH_FAILURES_MAX 3
 #define PUSH_BACKOFF_MS 2000 /* first pause after repeated failures; doubles up to PUSH_BACKOFF_MAX_MS */

@@ -308,8 +308,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    /* Set job_started, although this request has no password job. Otherwise edge_login_drop would decrement
-     * logins->n, the count of password requests, which never included this request. */
+    /* This request has no password job and was never counted in logins->n, the number of password requests. Set
+     * job_started anyway, because edge_login_drop would otherwise decrement that count. */
     own->job_started = true;
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);

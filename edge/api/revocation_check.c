@@ -165,7 +165,8 @@ uint64_t edge_revocation_check_ban(edge_core *core, const char *user, mesh_out *
         return 0;
     }
     Mesh__Token newest = MESH__TOKEN__INIT;
-    newest.issued_ms = INT64_MAX; /* no revocation covers it */
+    /* the latest possible issue time, so that no token revocation applies to this query */
+    newest.issued_ms = INT64_MAX;
     Mesh__Blocks blocks = MESH__BLOCKS__INIT;
     blocks.user = (char *)(uintptr_t)user;
     blocks.limit = 1;

@@ -316,7 +316,9 @@ static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, cha
     allowed += strspn(allowed, " ");
     bool any = allowed[0] == '\0' || strcmp(allowed, "*") == 0;
     size_t n = strcspn(allowed, " ");
-    char only[MESH_TENANT_MAX + 2]; /* one spare byte, so that truncation cannot make an overlong name valid */
+    /* The first name in `allowed`. The spare byte keeps an overlong name too long after truncation, so that it stays
+     * invalid. */
+    char only[MESH_TENANT_MAX + 2];
     (void)snprintf(only, sizeof only, "%.*s", (int)n, allowed);
     bool single = !any && allowed[n + strspn(allowed + n, " ")] == '\0';
     const char *tenant = claim != NULL ? json_string_value(claim) : single ? only : "default";

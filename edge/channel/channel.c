@@ -82,8 +82,8 @@ void edge_channel_watch(edge_core *core, edge_viewer *viewer, edge_session *s, c
         return;
     }
     if (viewer->channel != NULL) {
-        /* The session already watches this chat. If its permission check is in flight, queue another one. The store
-         * may have answered that check before the change that caused this call. */
+        /* The session already watches this chat. If its permission check is in flight, queue another check, because the
+         * store may have answered before the user's access to the chat changed. */
         if (viewer->state == EDGE_VIEWER_CHECKING) {
             edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
         }
@@ -280,7 +280,8 @@ void edge_channel_update_routers(edge_core *core)
     for (edge_channel *channel = mesh_table_first(all->by_chat); channel != NULL;
          channel = mesh_table_next(all->by_chat)) {
         if (edge_pending_router(core, channel->chat) != channel->router) {
-            /* No unsubscribe is sent to the previous router, which lets the subscription expire. */
+            /* The chat has a new router. Send no unsubscribe to the previous one: the subscription there expires by
+             * itself. */
             channel->followed = MESH_NO_PEER;
             set_phase(all, channel, EDGE_CHANNEL_READY, 0);
         }

@@ -15,10 +15,10 @@
 /* Longest interval between two reads of a channel. The edge also refreshes the member and reaction counts, and
  * renews its subscription at the router, at this interval. */
 #define EDGE_CHANNEL_POLL_MS 2000
-#define EDGE_CHANNEL_READ_MS 2000  /* timeout of a read */
-#define EDGE_CHANNEL_RETRY_MS 250  /* delay after a read fails */
-#define EDGE_CHANNEL_READS_MAX 256 /* reads in flight per edge; other channels wait */
-#define EDGE_CHANNEL_CHECK_MAX 500 /* maximum users whose read permission is checked in one read */
+#define EDGE_CHANNEL_READ_MS 2000  /* timeout for reading a channel from its store */
+#define EDGE_CHANNEL_RETRY_MS 250  /* delay before a failed store read is retried */
+#define EDGE_CHANNEL_READS_MAX 256 /* store reads in flight per edge; other channels wait for their turn */
+#define EDGE_CHANNEL_CHECK_MAX 500 /* maximum users whose access to the channel is checked in one store read */
 
 void edge_channel_init(edge_core *core, edge_viewer_changed *on_change);
 void edge_channel_fini(edge_core *core); /* all viewers must have left */
@@ -34,15 +34,16 @@ uint64_t edge_channel_position(const edge_viewer *viewer);
 
 /* Handles a router's announcements of new posts, and schedules a read of each affected channel. */
 void edge_channel_heads(edge_core *core, const Mesh__Hints *hints);
-/* Returns the channel `chat`, or NULL if this edge does not watch it. `removals` is the number of member removals
- * that the edge must have applied to the channel's viewers. If it has applied fewer, a removed user may still be a
- * viewer, so the function schedules a read and returns NULL. */
+/* Returns the channel `chat` if this edge watches it and has applied at least `removals` member removals to its
+ * viewers. Otherwise returns NULL. If removals are missing, a removed user may still be a viewer, so the function also
+ * schedules a read of the channel from its store. */
 edge_channel *edge_channel_find_current(edge_core *core, const char *chat, uint64_t removals);
 /* Handles msg and returns true if it is the response to a channel read. */
 bool edge_channel_response(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Resubscribes to each channel whose router has changed. Call this after the hash ring changes or a router goes up
  * or down. */
 void edge_channel_update_routers(edge_core *core);
-mesh_ms edge_channel_turn(const mesh_turn *turn, edge_core *core); /* sends due reads; returns the next deadline */
+/* Sends the store reads of the channels that are due. Returns the next deadline. */
+mesh_ms edge_channel_turn(const mesh_turn *turn, edge_core *core);
 
 #endif

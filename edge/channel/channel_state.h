@@ -8,11 +8,12 @@
 
 typedef enum edge_viewer_state {
     EDGE_VIEWER_JOINING,  /* needs a permission check, and receives no posts until then */
-    EDGE_VIEWER_CHECKING, /* a JOINING viewer whose check is in flight */
+    EDGE_VIEWER_CHECKING, /* a JOINING viewer whose permission check is in flight */
     EDGE_VIEWER_ACTIVE,
-    /* was ACTIVE and needs another permission check; the whole channel's posts are held until then */
+    /* The viewer was ACTIVE and needs another permission check. Until that check ends, no viewer of the channel gets
+     * new posts. */
     EDGE_VIEWER_HELD,
-    EDGE_VIEWER_RECHECKING, /* a HELD viewer whose check is in flight */
+    EDGE_VIEWER_RECHECKING, /* a HELD viewer whose permission check is in flight */
     EDGE_VIEWER_STATES
 } edge_viewer_state;
 
@@ -22,7 +23,7 @@ typedef struct edge_viewer {      /* one session that has one chat in focus */
     edge_viewer_state state;
     /* The latest seq that the client reported having. Reset to 0 when the viewer becomes ACTIVE. */
     uint64_t known;
-    bool in_channel; /* the chat was a channel at the last read */
+    bool in_channel; /* the last response from the store showed that the chat is a channel */
     TAILQ_ENTRY(edge_viewer) link;
 } edge_viewer;
 
@@ -30,10 +31,10 @@ typedef struct edge_viewer {      /* one session that has one chat in focus */
 typedef void edge_viewer_changed(edge_core *core, edge_viewer *viewer);
 
 typedef enum edge_channel_phase {
-    EDGE_CHANNEL_READY, /* to be read as soon as possible */
+    EDGE_CHANNEL_READY, /* to be read from the store as soon as possible */
     EDGE_CHANNEL_READING,
     EDGE_CHANNEL_IDLE,
-    EDGE_CHANNEL_PAUSED, /* the last read failed */
+    EDGE_CHANNEL_PAUSED, /* the last store read failed; waiting to retry */
     EDGE_CHANNEL_PHASES
 } edge_channel_phase;
 
@@ -52,9 +53,11 @@ typedef struct edge_channel {
     bool known;    /* the store has confirmed that the chat is a channel; the fields below are then valid */
     uint64_t seq;  /* the last entry sent to the viewers */
     uint64_t head; /* the last entry that is known to exist */
-    /* position in the channel's sequence of member removals, up to which the viewers are updated */
+    /* The store counts the members removed from the channel. This is the count up to which the edge has applied those
+     * removals to the viewers. */
     uint64_t removals;
-    /* Entries up to this seq have already caused a permission check of all viewers, if they required one. */
+    /* Some entries, such as a change of the rules, require a new permission check of all viewers. Entries up to this
+     * seq have been handled, and must not trigger that check again. */
     uint64_t checked_seq;
     uint32_t member_count;
     struct edge_channel_reacted {
@@ -64,8 +67,8 @@ typedef struct edge_channel {
 } edge_channel;
 
 typedef struct edge_channels {
-    mesh_table *by_chat;                                    /* owns the channels */
-    mesh_table *by_corr;                                    /* the channels in phase READING */
+    mesh_table *by_chat; /* owns the channels */
+    mesh_table *by_corr; /* the channels with a store read in flight, by correlation ID */
     TAILQ_HEAD(, edge_channel) phases[EDGE_CHANNEL_PHASES]; /* each list is ordered by `due` */
     size_t n_viewers;
     edge_viewer_changed *on_change;

@@ -180,7 +180,7 @@ static void add_counts(mesh_arena *arena, const edge_core *core, edge_channel *c
                        Client__Posts *posts)
 {
     if (page->member_count == 0) {
-        return; /* the read did not ask for counts */
+        return; /* the edge did not ask the store for counts in this read */
     }
     posts->member_count = page->member_count != channel->member_count ? page->member_count : 0;
     channel->member_count = page->member_count;
@@ -251,8 +251,8 @@ static void admit(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 static void apply_no_channel(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 {
     for (edge_viewer_state state = EDGE_VIEWER_CHECKING; state < EDGE_VIEWER_STATES; state++) {
-        /* The chat is not a channel, so remove the viewers in every state except JOINING. Those may have arrived
-         * after the store responded, so they wait for the next read. */
+        /* The store says that the chat is not a channel, so remove its viewers. Keep those in state JOINING until the
+         * next read, because they may have arrived after the store responded. */
         end_viewers(turn, core, channel, state, NULL);
     }
     channel->known = false;

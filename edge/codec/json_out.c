@@ -53,7 +53,7 @@ void edge_json_print_uint(uint64_t v, mesh_buf *out)
 
 size_t edge_json_enum_prefix(const ProtobufCEnumDescriptor *desc)
 {
-    size_t n = 1; /* the trailing "_" */
+    size_t n = 1; /* starts at 1 for the "_" that ends the prefix */
     for (const char *s = desc->short_name; *s != '\0'; s++) {
         n += *s >= 'A' && *s <= 'Z' && s != desc->short_name ? 2 : 1;
     }
@@ -166,7 +166,8 @@ static bool writes_zeros(const ProtobufCMessage *message)
     return of == &client__member__descriptor || of == &client__shown__descriptor || of == &client__status__descriptor;
 }
 
-/* Selects the fields that such a message writes when they are 0. Clients test or display these fields directly. */
+/* Returns true for the fields that are written even when they are 0, in the messages that writes_zeros selects. Clients
+ * test or display these fields directly. */
 static bool is_written_when_zero(const ProtobufCFieldDescriptor *field)
 {
     static const char *const names[] = { "kind", "unread", "read_seq", "role", "to", "show" };

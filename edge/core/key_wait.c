@@ -150,8 +150,9 @@ mesh_ms edge_key_wait_turn(const mesh_turn *turn, edge_core *core, edge_key_wait
         next = TAILQ_NEXT(h, link);
         bool key_missing = core->key_missing;
         release(turn, core, &h->call, h->session);
-        /* `release` sets key_missing if the token's key is still unknown, which requests another fetch. Undo that if
-         * the last fetch started after this input arrived, because another fetch would not help. */
+        /* If the token's signing key is still unknown, `release` sets key_missing to request another key fetch. Undo
+         * that request if the fetch that just ended started after this input arrived, because fetching again would not
+         * find the key either. */
         if (!h->late) {
             core->key_missing = key_missing;
         }

@@ -224,7 +224,8 @@ void edge_handle_chat_uninvite(const edge_ctx *ctx, const Client__ChatUninvite *
     to.invite = &invite;
     to.off = true;
     MESH_MSG(msg, INVITE_SET, invite_set, &to);
-    edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_INVITE_LIST); /* the client gets `done` */
+    /* the store responds with an InviteList, but the client gets only `done` */
+    edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_INVITE_LIST);
 }
 
 static bool on_invites(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)

@@ -43,7 +43,7 @@ typedef struct edge_moderation {       /* moderation state; one instance per edg
     /* messages without a verdict, by the ID (ticket) of their webhook call */
     mesh_table *tickets;
     struct edge_held_message_list awaiting_verdict; /* messages without a verdict, ordered by deadline */
-    struct edge_held_message_list calls;            /* the messages not yet passed to the I/O layer */
+    struct edge_held_message_list calls; /* the messages whose webhook call the I/O layer has not started yet */
     uint64_t last_ticket;
     size_t n, bytes;   /* number and size of held messages */
     unsigned failures; /* consecutive failures */

@@ -20,9 +20,9 @@ edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Sends a request that the webhook rejected to the store, to find out whether this is a retry of a request that the
- * store has already saved. The store only compares send->request_hash, and saves nothing. `send` can therefore stand
- * for any request type, provided that it carries the hash that the store computes for that type. */
+/* Handles a request that the moderation webhook rejected. It may be a retry of a request that is already stored, so
+ * this asks the store. The store only compares send->request_hash, and saves nothing. `send` can therefore represent
+ * any request type, provided that it carries the hash that the store computes for that type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";

@@ -119,9 +119,9 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* Clear token_unsent, because this attach carries the current token to the store for its revocation check. Keep
-     * the flag if an earlier attach is still pending. The router then treats the new attach as a repeat, so the
-     * store may check only the earlier attach's token. */
+    /* This attach carries the session's current token to the store, which checks it for revocation, so clear
+     * token_unsent. The exception is when an earlier attach is still pending. The router then treats the new attach as
+     * a repeat, and the store may check only the earlier attach's token. */
     s->token_unsent = s->token_unsent && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;

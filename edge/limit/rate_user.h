@@ -20,12 +20,12 @@
 
 #include "edge/session/session.h"
 
-/* Each of the next three constants is an amount of work that costs as much as sending one message. */
-#define EDGE_COST_BYTES 4096       /* request bytes beyond the first 4096 */
-#define EDGE_COST_USERS 10         /* members added or removed, or users looked up */
-#define EDGE_COST_IMPORTED 10      /* messages in one import */
-#define EDGE_COST_READ_BYTES 16384 /* response bytes */
-#define EDGE_COST_ROWS 50          /* rows of a page, or recipients of a message after the first 50 */
+/* Each of the next five constants is an amount of work that costs as much as sending one message. */
+#define EDGE_COST_BYTES 4096       /* this many request bytes, not counting the first 4096 */
+#define EDGE_COST_USERS 10         /* this many members added or removed, or users looked up */
+#define EDGE_COST_IMPORTED 10      /* this many imported messages */
+#define EDGE_COST_READ_BYTES 16384 /* this many response bytes */
+#define EDGE_COST_ROWS 50 /* this many rows in a page, or this many recipients of a message beyond the first 50 */
 
 /* each chat in a chat list counts as this many rows, because it takes several reads */
 #define EDGE_COST_CHAT_ROWS 5

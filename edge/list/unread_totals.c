@@ -103,8 +103,8 @@ static bool on_totals(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
 void edge_unread_totals_handle(const edge_ctx *ctx, const Client__Unread *unread)
 {
     (void)unread;
-    /* The totals need read receipts. With receipts disabled, a shard below store feature level 8 does not tell the
-     * user's shard which messages the user has read. */
+    /* Unread totals need read receipts. If receipts are disabled, a chat's shard below feature level 8 does not report
+     * to the user's shard which messages the user has read. */
     if (!ctx->core->receipts) {
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Unread totals require the setting edge.receipts = 1.");
     } else if (edge_handle_channels_ready(ctx)) {

@@ -39,7 +39,8 @@ bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 /* Records n references from messages to files, as marker objects in the bucket. Sets errs[i] to MESH_OK or MESH_IO for
  * each reference. */
 void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_pending_use *named, size_t n, mesh_err *errs);
-/* Reads the file's references that follow `last`. Sets file->is_unreadable if the request fails. */
+/* Reads the next batch of the messages that reference a file, starting after the reference `last`. Sets
+ * file->is_unreadable if the request to the bucket fails. */
 void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);
 /* Continues scanning the bucket. Fills `uses` with up to `max` references from messages to files, and returns their
  * number. The caller then asks the stores whether those messages still exist. If a file's batch of references does

@@ -27,7 +27,9 @@ typedef struct edge_media_signed_url {
     char name[4 * MESH_ATTACHMENT_NAME + 1];
 } edge_media_signed_url;
 
-mesh_ms edge_media_signed_url_begin(mesh_ms wall); /* start of the current interval; URLs expire two intervals later */
+/* Rounds `wall` down to a multiple of EDGE_MEDIA_SIGNED_URL_MS. A URL created at `wall` expires two such intervals
+ * after the result. */
+mesh_ms edge_media_signed_url_begin(mesh_ms wall);
 void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link, mesh_buf *out);
 /* Verifies and parses the path and query of a request. Returns an error message for the client, or NULL if the URL is
  * valid. */

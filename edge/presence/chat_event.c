@@ -14,7 +14,7 @@
 typedef struct delivery {
     Client__Event event;
     edge_session_id sender;
-    int64_t cost;        /* per viewer */
+    int64_t cost;        /* what each delivery to a viewer deducts from the edge's rate limit for custom events */
     mesh_buf encoded[2]; /* indexed by codec; filled on first use */
 } delivery;
 

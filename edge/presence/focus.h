@@ -18,7 +18,7 @@
 #include "edge/session/ctx.h"
 
 #define EDGE_FOCUS_MAX 8        /* maximum focused chats per session; focusing another evicts the oldest */
-#define EDGE_FOCUS_PER_TICK 256 /* queue entries sent to routers per tick */
+#define EDGE_FOCUS_PER_TICK 256 /* maximum subscriptions whose updates are sent to routers per EDGE_FOCUS_TICK_MS */
 #define EDGE_FOCUS_TICK_MS 20
 
 typedef enum edge_hint_kind { EDGE_HINT_TYPING, EDGE_HINT_READ_BY, EDGE_HINT_KINDS } edge_hint_kind;
@@ -51,7 +51,7 @@ typedef struct edge_focuses { /* all focus subscriptions; one instance per edge 
     struct edge_focus_list all, queue;
     struct edge_focus_list notify_queue; /* subscriptions with undelivered events: edge/presence/hints.c */
     size_t n_notify;
-    edge_pacer pacer; /* paces notify_queue */
+    edge_pacer pacer; /* limits how fast the events in notify_queue are delivered */
     /* rate limit for delivering custom events to clients: edge/presence/chat_event.c */
     edge_token_bucket event_budget;
     mesh_ms next; /* when the next batch may be sent to routers */

@@ -14,8 +14,8 @@
 /* Time without a frame after which the edge resubscribes at a router. It doubles each time that it expires. */
 #define EDGE_HINTS_SILENT_MS 5000
 #define EDGE_HINTS_SILENT_MAX_MS 300000 /* upper limit of that timeout, reached if a router never sends any frame */
-/* The equivalent of EDGE_HINTS_SILENT_MS for a router at which this edge has only presence subscriptions. It is
- * longer because such a router sends a frame only every 5 s. */
+/* Like EDGE_HINTS_SILENT_MS, the time without a frame after which the edge resubscribes at a router. This longer value
+ * applies if the edge has only presence subscriptions there, because the router then sends a frame only every 5 s. */
 #define EDGE_HINTS_IDLE_MS 12000
 #define EDGE_HINTS_RESUBSCRIBE_MS 2000 /* minimum interval between resubscriptions at a router */
 

@@ -163,9 +163,9 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
         sub->permissions = answer->may.data[i] & PRESENCE_MAY_ALL;
         sub->user->permissions = (sub->user->permissions | sub->permissions) & PRESENCE_MAY_ALL;
         if (!same) {
-            /* The permissions are new, or the client has not received this user's presence yet, so queue an update.
-             * Clear `delivered` until the update is sent. If the router reports the same permissions again in the
-             * meantime, the update is then still known to be due. */
+            /* Queue an update, because the permissions have changed or the client has not received this user's presence
+             * yet. Clear `delivered` until the update is sent, so that it stays due even if the router repeats the same
+             * permissions first. */
             sub->delivered = false;
             mark_changed(core, sub);
         }

@@ -19,7 +19,8 @@
 #define EDGE_WATCH_MAX 200  /* maximum users in one watch list */
 #define EDGE_WATCH_TIMES 20 /* maximum `watch` requests from one client per EDGE_WATCH_PERIOD_MS */
 #define EDGE_WATCH_PERIOD_MS 10000
-#define EDGE_WATCH_PER_TICK 256 /* lists sent to routers per tick */
+/* watch lists sent to routers per EDGE_WATCH_TICK_MS; raised for a mass resubscription */
+#define EDGE_WATCH_PER_TICK 256
 #define EDGE_WATCH_TICK_MS 20
 /* Interval between batches of downgrades, which tell routers to send less of a user's presence, or none. */
 #define EDGE_WATCH_DOWNGRADE_MS 250
@@ -93,13 +94,13 @@ TAILQ_HEAD(edge_watch_list, edge_watch);
  * the subscriptions. */
 typedef struct edge_watch_slot {
     mesh_peer router; /* MESH_NO_PEER if none is up */
-    uint16_t round;   /* starts at 1 */
+    uint16_t round;   /* the generation counter; starts at 1 */
     uint32_t n_users; /* watched users in this slot */
 } edge_watch_slot;
 
 typedef union edge_watch_place {
     edge_watch *watch;
-    uintptr_t next_free; /* 0 ends the free list */
+    uintptr_t next_free; /* index of the next unused entry; 0 ends the free list */
 } edge_watch_place;
 
 typedef struct edge_watches { /* all presence subscriptions; one per edge core, unused if presence is disabled */
@@ -108,7 +109,8 @@ typedef struct edge_watches { /* all presence subscriptions; one per edge core, 
     edge_watch_place *lists; /* all watch lists, indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
-    bool invalidated; /* a slot with watched users has begun a new round since the last edge_watch_resubscribe */
+    /* The permissions of some watched users have been invalidated since the last edge_watch_resubscribe. */
+    bool invalidated;
     struct edge_watch_list subscribe_queue; /* lists to send to routers */
     struct edge_watch_list notify_queue;    /* lists with updates for their client */
     size_t n_subscribe, n_notify, per_tick;
@@ -159,8 +161,9 @@ void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to
 void edge_watch_update_routers(edge_core *core);
 /* Invalidates the permissions that this router has reported. Called when one of its frames was lost. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
-/* Invalidates the cached presence permissions of the users in the slots that this router has gained. The slots are
- * given as the bitmap Hints.gained_slots. If the bitmap is not valid, this applies to all of the router's slots. */
+/* Call this when a router has taken over slots of the hash ring. Invalidates the cached presence permissions of the
+ * users in those slots. `gained` is the bitmap Hints.gained_slots; if it is not valid, all of the router's slots are
+ * invalidated. */
 void edge_watch_gained(edge_core *core, mesh_peer router, mesh_slice gained);
 /* renews all subscriptions whose permissions were invalidated */
 void edge_watch_resubscribe(edge_core *core);

@@ -102,8 +102,8 @@ static void add_downgrade(const mesh_turn *turn, edge_core *core, watch_batch **
     bool nobody = person->newest == 0;
     unsigned may = permissions_of(core, person);
     if (router == MESH_NO_PEER || (!nobody && (may & person->permissions) == person->permissions)) {
-        /* Send no downgrade. Either the router is down, or a new subscriber needs everything that the router is
-         * sending. */
+        /* Leave the subscription at the router as it is. Either the router is down, or a new subscriber needs
+         * everything that the router is sending. */
         return;
     }
     person->permissions &= (uint8_t)may & PRESENCE_MAY_ALL;

@@ -181,9 +181,10 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
     return to;
 }
 
-/* Returns true if the entry promotes the session's user from subscriber to admin of a channel, or demotes them back.
- * Only owners, admins and the users of API keys (the staff) are full members of a channel. Two role changes are
- * excluded. A new owner may already have been an admin, and the user of an API key is on the staff in any role. */
+/* Returns true if the entry moves the session's user into or out of a channel's staff: from subscriber to admin, or
+ * back. The staff are the owner, the admins and the users of API keys. Becoming the owner does not count, because the
+ * user may already have been an admin. The user of an API key is on the staff in any role, so its role changes do not
+ * count either. */
 static bool is_own_staff_change(const edge_session *s, const Mesh__Entry *entry)
 {
     if (s->key_user != NULL && strcmp(s->key_user, s->user) == 0) {

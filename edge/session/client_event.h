@@ -14,7 +14,7 @@
  *
  * There is one exception. When a member deletes a message only for themselves, all other members get that deletion
  * in the plain form, so that it stays private. */
-bool edge_client_event_has_forms(const Mesh__Entry *entry); /* false if both forms are identical */
+bool edge_client_event_has_forms(const Mesh__Entry *entry); /* false if the full and plain forms are identical */
 edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry);
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,

@@ -46,7 +46,7 @@ struct edge_core {
 
     mesh_rand rand;
     mesh_ring *ring;
-    mesh_ms registry_age_due; /* when EDGE_METRIC_REGISTRY_AGE is next measured */
+    mesh_ms registry_age_due; /* when to next update the metric EDGE_METRIC_REGISTRY_AGE */
     mesh_stats *stats;
     mesh_arena *arena; /* scratch memory for one call into the core */
     edge_codec_push push[EDGE_FORMS];

@@ -128,7 +128,7 @@ struct edge_session {
     struct edge_export_page *export_page; /* the page of `user.export` being built, or NULL */
     struct edge_http_session *web;        /* state of an HTTP session; NULL for a WebSocket */
     bool read_resumed;                    /* one of the postponed reads has been sent and awaits its response */
-    bool ack_queued;                      /* `acked` must be sent to the router */
+    bool ack_queued;                      /* the client's latest ack (`acked`) is waiting to be sent to the router */
     bool active_sent;                     /* whether the user was last reported to the router as active */
     bool ping_due;                        /* the I/O layer should check that the client is alive */
     bool close_reported;                  /* close_code was passed to the I/O layer */

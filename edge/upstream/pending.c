@@ -40,7 +40,7 @@ mesh_peer edge_pending_router(const edge_core *core, const char *key)
 
 uint64_t edge_pending_corr(edge_core *core)
 {
-    core->last_corr += core->last_corr == UINT64_MAX ? 2 : 1; /* never 0 */
+    core->last_corr += core->last_corr == UINT64_MAX ? 2 : 1; /* skips 0 when the counter wraps */
     return core->last_corr;
 }
 

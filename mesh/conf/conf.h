@@ -197,9 +197,10 @@ size_t mesh_conf_shard_capacity(const mesh_conf *conf); /* at least 1 */
  * then has MESH_OPERATOR_LINKS - 1 extra values, so that several `parley` commands can be connected at once with the
  * same operator key. For an extra value, mesh_conf_node returns the operator node. */
 size_t mesh_conf_peers(const mesh_conf *conf);
-const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* a node or an extra value */
-mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name);           /* MESH_NO_PEER if not found */
-size_t mesh_conf_shards(const mesh_conf *conf);                              /* highest shard number + 1 */
+/* `peer` is a node's index or an operator's extra value */
+const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer);
+mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name); /* MESH_NO_PEER if not found */
+size_t mesh_conf_shards(const mesh_conf *conf);                    /* highest shard number + 1 */
 /* Fills `stores` with up to MESH_REPLICAS_MAX stores of a shard, in node list order. Returns their number. */
 size_t mesh_conf_stores(const mesh_conf *conf, uint32_t shard, mesh_peer stores[MESH_REPLICAS_MAX]);
 /* Appends a copy of node to the node list. Errors: MESH_FULL if there are already MESH_NODES_MAX nodes; MESH_MALFORMED

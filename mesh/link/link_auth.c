@@ -24,8 +24,9 @@
 
 #define RAW_KEY 32
 #define ZAP_ENDPOINT "inproc://zeromq.zap.01"
-#define ZAP_PARTS 7                        /* version, request, domain, address, identity, mechanism, key */
-#define MAX_SOCKETS (16 * MESH_NODES_MAX)  /* 3 per dialed link, 3 more for hints, and those that are still closing */
+#define ZAP_PARTS 7 /* version, request, domain, address, identity, mechanism, key */
+/* Each dialed link needs 3 sockets, and 3 more for hints. The rest is for sockets that are still closing. */
+#define MAX_SOCKETS (16 * MESH_NODES_MAX)
 #define FILES_WANTED (16 * MESH_NODES_MAX) /* a socket has one descriptor, and its connection another */
 #define SELF_TEST_MS 5000
 

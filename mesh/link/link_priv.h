@@ -113,7 +113,9 @@ struct mesh_link {
     /* indexed by mesh_peer, including the extra entries for operators (see mesh_conf_peers) */
     mesh_link_peer *peers;
     size_t n_nodes, n_peers;
-    size_t first_extra; /* the entries from n_nodes up to this one are reserved for nodes that are added later */
+    /* Index of the first extra entry for operators. The entries from n_nodes up to it are reserved for nodes that are
+     * added later. */
+    size_t first_extra;
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
     size_t backlog;     /* total bytes in the peers' `in` lists */
@@ -184,7 +186,8 @@ void mesh_link_queue_flush(mesh_link *link, mesh_link_peer *peer); /* retries th
 
 /* Logs an operator's request if it changes something or reads user content. */
 void mesh_link_audit_asked(mesh_link_peer *peer, const Mesh__Msg *msg);
-/* Logs the result if this frame to an operator contains the response to the audited request. */
+/* Call this for a frame that is sent to an operator. If it contains the response to the request that
+ * mesh_link_audit_asked logged, writes the result to the audit log. */
 void mesh_link_audit_answered(mesh_link *link, mesh_link_peer *peer, mesh_slice frame);
 
 /* ---- link_peer.c: peer state machine and link-level messages ---- */

@@ -33,7 +33,8 @@ uint32_t mesh_ring_level(const mesh_ring *ring);
  * from a faulty node. A node that adopted such an epoch would reject all genuine rings as outdated. While this
  * ring's epoch is 0, any epoch is accepted. */
 bool mesh_ring_is_epoch_jump(const mesh_ring *ring, uint64_t epoch);
-/* largest plausible epoch increase; `parley store salvage` on shard 0 adds 1,000,000 */
+/* Largest plausible increase of the ring's epoch (its version number). For comparison, `parley store salvage` on shard
+ * 0 adds 1,000,000. */
 #define MESH_RING_EPOCH_JUMP_MAX 100000000
 /* Fills set with the slot map of a new cluster: one range of equal length per shard, allocated from arena. The map
  * changes only when a slot is moved, so a shard added later starts without slots. */
@@ -45,7 +46,7 @@ Mesh__Ring *mesh_ring_message(const mesh_ring *ring, mesh_arena *arena);
 
 mesh_peer mesh_ring_router(const mesh_ring *ring, mesh_slot slot); /* MESH_NO_PEER if no router is live */
 mesh_peer mesh_ring_router_of(const mesh_ring *ring, const char *qid);
-mesh_slot mesh_ring_slot(const mesh_ring *ring, const char *qid); /* by the config's hash key */
+mesh_slot mesh_ring_slot(const mesh_ring *ring, const char *qid); /* hashes qid with cluster.hash_key */
 uint32_t mesh_ring_shard(const mesh_ring *ring, mesh_slot slot);
 uint32_t mesh_ring_shard_of(const mesh_ring *ring, const char *qid);
 mesh_peer mesh_ring_store_of(const mesh_ring *ring, const char *qid); /* the first store of the id's shard; for tests */

@@ -24,7 +24,7 @@ static const Client__Event *answer_of(sim_op *op)
     return op->answer;
 }
 
-/* ---- the log ---- */
+/* ---- the chat's entries ---- */
 
 /* Returns the text that a post or an edit asks for, or NULL for other requests. */
 static const char *text_of(const sim_op *op)
@@ -54,7 +54,8 @@ static const char *requested_text(const channel_model *m, const Client__Message 
     return "";
 }
 
-/* Takes the order of the entries from the owner's history, and their texts from the requests. */
+/* Builds the model's list of the chat's entries, m->log. Their order comes from the owner's history, and their texts
+ * from the clients' requests. */
 static bool build_log(channel_model *m)
 {
     for (bool more = true; more;) {
@@ -215,7 +216,8 @@ static uint64_t unread_on_device(const channel_model *m, const sim_client *c)
     return count - mesh_max(own_count, sim_state(c, m->chat)->read_count);
 }
 
-/* Compares the chat list and the device with the posts that remain after the user's read position. */
+/* Counts the undeleted posts after the user's read position, and compares that number with the unread counts in the
+ * chat list and on the device. */
 static void check_counts(const channel_model *m, sim_client *c, const Client__Summary *listed)
 {
     uint64_t due = 0, position = mesh_max(listed->read_seq, last_own_post(c));
@@ -228,8 +230,9 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
     for (uint64_t seq = position + 1; seq <= m->log.head; seq++) {
         due += m->log.entries[seq].post && !m->log.entries[seq].deleted;
     }
-    /* A subscriber's state feed learns of deleted posts from the next pass. unread_on_device uses the `count` of the
-     * head, so a device that knows only an earlier `count` computes a lower bound. */
+    /* A subscriber's device learns of deleted posts only in the next round of channel notifications, so wait for that
+     * round. unread_on_device starts from the post count at the channel's latest entry. A device that knows only an
+     * earlier count would compute a lower bound. */
     if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER) {
         (void)SIM_WAIT(m->s, PASS_MS, unread_on_device(m, c) <= due);
     }
@@ -239,8 +242,8 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
     }
 }
 
-/* The inbox, the chat list and the state feed come from the user's shard. They must agree with `head`, which comes from
- * the chat's shard and is NULL if the user is not in the chat. */
+/* Checks that the user's inbox, chat list and state feed, which come from the user's shard, agree with `head`. `head`
+ * is the chat's summary from the chat's own shard, or NULL if the user is not in the chat. */
 static void check_user_shard(const channel_model *m, sim_client *c, const Client__Summary *head)
 {
     const Client__Event *e = answer_of(sim_chats(c, 0));
@@ -262,7 +265,9 @@ static void check_user_shard(const channel_model *m, sim_client *c, const Client
         }
         sim_check_totals(m->s, c, sums);
     }
-    /* Only the user's shard knows which messages a member has sent, and which deletions the member has received. */
+    /* The unread count from the chat's shard may be too high for a full member, because only the user's shard knows
+     * which messages the member has sent and which deletions the member has received. Require equal counts only if the
+     * inbox holds nothing but channel notices. */
     bool exact = true;
     for (size_t i = 0; i < c->n_got; i++) {
         exact = exact && c->got[i].message->notice != NULL;
@@ -317,7 +322,8 @@ static void check_next_post(const channel_model *m)
 
 void channel_check(channel_model *m)
 {
-    /* Stop updating the owner's local log, so that the history requests below cannot fill its gaps. */
+    /* The requests below use the owner's client. Stop that device from observing their responses, or the history pages
+     * would fill gaps in its copy of the chat and hide them. */
     m->viewers[0].client->observe = NULL;
     sim_check_replicas_wait(m->s);
     sim_check_replicas(m->s);
@@ -336,8 +342,9 @@ void channel_check(channel_model *m)
         check_absence(m, &m->absences[i]);
     }
     for (size_t user = 0; user < CHANNEL_USERS; user++) {
-        /* A user who joins a group or a channel's staff receives an entry for that change. The entry reveals any gap in
-         * the device's local log. */
+        /* Check the device's copy of the chat if it has the chat open or its user is a full member. A user who joins a
+         * group or a channel's staff receives an entry for that change, which lets the device detect any gap in its
+         * copy. */
         if (m->role[user] != CLIENT__ROLE__ROLE_NONE && (m->viewers[user].focused || !is_subscriber(m, user))) {
             check_viewer(m, &m->viewers[user]);
         }

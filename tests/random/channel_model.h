@@ -38,14 +38,14 @@ typedef struct channel_viewer {
 
 typedef struct channel_absence {
     size_t user;
-    uint64_t after; /* the user may not receive entries after this seq */
-    mesh_ms until;  /* when the user's return was requested, or MESH_NEVER */
+    uint64_t after; /* the user has left, and must not receive entries after this seq */
+    mesh_ms until;  /* when a request to let the user rejoin was sent, or MESH_NEVER */
 } channel_absence;
 
 typedef struct channel_model {
     sim *s;
     const char *chat;
-    const char *invite; /* a link without limits */
+    const char *invite; /* an invite link without limits */
     bool channel;
     Client__Role role[CHANNEL_USERS];
     bool banned[CHANNEL_USERS];

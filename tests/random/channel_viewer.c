@@ -54,8 +54,8 @@ static void on_posts(channel_viewer *v, const Client__Posts *posts)
     v->wanted = mesh_max(v->wanted, posts->last_seq);
 }
 
-/* Handles an inbox item. A channel notice only reports the channel's last seq, and does not make the device fetch
- * posts. A subscriber's local log therefore depends on live delivery alone. */
+/* Handles an inbox item, which is a chat entry or a channel notice. A notice only reports the channel's last seq, and
+ * the device fetches no posts for it. A subscriber's copy of the chat therefore depends on live delivery alone. */
 static void on_inbox(channel_viewer *v, Client__Message *m)
 {
     if (m->notice) {
@@ -75,7 +75,7 @@ static void fetch_gap(channel_viewer *v)
         sim_op *op = sim_history(v->client, v->chat, 0, v->log.head, v->log.head == 0, 200);
         op->keep = true;
         v->fetch = op;
-        v->wanted = 0; /* no further request follows if this one is denied */
+        v->wanted = 0; /* so that a denied history request is not repeated */
     }
 }
 

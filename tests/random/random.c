@@ -317,7 +317,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     bool channels = asked_channels || (!asked_keep && !asked_model && seed % CHANNELS_ONE_IN == 0);
     bool modelled = channels || asked_model || (!asked_keep && seed % MODEL_ONE_IN == 0);
     p.keeps = asked_keep && !modelled;
-    unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0; /* half of the runs truncate their logs constantly */
+    /* Half of the runs purge deleted texts from the Raft log after 6 s, so they truncate the log constantly. */
+    unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0;
     current_seed = seed;
     p.s = sim_new((sim_conf){ .edges = p.edges,
                               .routers = p.routers,

@@ -118,8 +118,8 @@ TEST(replica_is_rebuilt_after_corruption_found_on_read)
                 sim_disk_wipe_at(s, store);
                 sim_start(s, store);
             }
-            /* Damage one replica at a time: a wiped member counts towards the quorum until it is removed from the
-             * group. */
+            /* Wait for the rebuild before damaging the next replica. A wiped replica still counts towards the size of
+             * the quorum until it is removed from the Raft group. */
             WITHIN(s, 20000,
                    sim_disk_sound(s, store) == 3 && sim_replicas_in_sync(s, store) &&
                        scenario_store_metric(s, store, "parley_store_voters") == 3);
@@ -166,7 +166,8 @@ TEST(stale_disk_of_a_replaced_member_is_quarantined)
     send_messages(s, ann, "bob", 3);
     sim_run(s, 1000);
     sim_kill(s, store);
-    /* the saved image still has the Raft ID that was removed from the group */
+    /* Go back to the disk image from before the rebuild. It has the store's old Raft ID, which is no longer in the
+     * group. */
     assert_true(sim_disk_stale_at(s, store));
     sim_start(s, store);
     rebuilt(s, store, 2);
@@ -211,7 +212,9 @@ TEST(shard_does_not_bootstrap_after_all_replicas_lose_their_data)
             char store[32];
             snprintf(store, sizeof store, "store%u", i);
             sim_kill(s, store);
-            if (i <= wiped) { /* the first store in the config, which would bootstrap the group */
+            /* Only store1 is ever wiped. As the first store in the config, it is the one that would bootstrap a new
+             * Raft group. */
+            if (i <= wiped) {
                 sim_disk_wipe_at(s, store);
             } else {
                 assert_true(sim_disk_flip_at(s, store, true));
@@ -327,7 +330,7 @@ TEST(leader_low_on_space_stays_until_a_replica_with_space_is_up)
             sim_space_at(s, name, false);
         }
     }
-    sim_run(s, 1000); /* leadership may move once, until the stores know that both are low on space */
+    sim_run(s, 1000); /* leadership may move once before each running store knows that the other is low on space too */
     leader_of(s, leader);
     uint64_t before = elections(s);
     sim_op *send = sim_send(ann, "bob", "no room");
@@ -348,7 +351,7 @@ TEST(writes_are_rejected_while_all_replicas_are_low_on_space)
     char leader[32], follower[32];
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 5000)->chat;
     sim_space(s, false);
-    sim_run(s, 1000); /* leadership may move once, until the stores know that all are low on space */
+    sim_run(s, 1000); /* leadership may move once before the stores know that all of them are low on space */
     leader_of(s, leader);
     uint64_t before = elections(s);
     sim_op *send = sim_send(ann, "bob", "no room");

@@ -26,7 +26,8 @@ TEST(preferred_leaders_are_spread_over_zones_and_hosts)
     for (unsigned host = 0; host < 12; host++) {
         assert_int_equal(leaders[host / 4][host % 4], 5);
     }
-    for (uint32_t shard = 0; shard < 60; shard++) { /* later shards have changed nothing */
+    /* Adding further shards must not have changed the preferred leader of an earlier shard. */
+    for (uint32_t shard = 0; shard < 60; shard++) {
         assert_int_equal(store_balance_preferred(conf, shard), preferred[shard]);
     }
     mesh_conf_destroy(&conf);

@@ -202,7 +202,8 @@ TEST(invitations_cannot_exhaust_a_users_chat_limit)
         WITHIN(s, 20000, asked[i]->state == OP_DONE);
     }
     sim_run(s, 2000);
-    for (int i = 0; i < 10; i++) { /* these groups would be on different shards */
+    /* bob is at the limit. Try ten more groups, so that they fall on different shards. */
+    for (int i = 0; i < 10; i++) {
         sim_op *more = sim_create(bots[i], "buy more", "bob", false);
         WITHIN(s, 20000, more->state != OP_WAITING);
         assert_int_equal(more->state, OP_REFUSED);

@@ -65,16 +65,16 @@ TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
         WITHIN(s, 20000, !c->channels || (sim_live(c) && c->resyncs == 2));
     }
     sim_run(s, 12000);
-    assert_int_equal(notices_sent(s), 2); /* one notice of the membership for each subscriber */
+    assert_int_equal(notices_sent(s), 2); /* each of the two subscribers is told of their membership once */
     assert_true(lists(waiting, chat) && lists(notified, chat) && !lists(late, chat));
 
-    /* After the restore, both subscribers are queued for the next channel notice, although only one of them has read
-     * the channel. */
+    /* Both subscribers must be notified of the first post after the restore, although only one of them had read the
+     * channel before the backup. */
     assert_int_equal(scenario_acked(s, sim_post(ann, chat, "after"), 10000)->seq, seq + 1);
     WITHIN(s, 12000, has_notice(waiting, news, seq + 1) && has_notice(notified, news, seq + 1));
     assert_false(has_notice(late, news, seq + 1) || has_notice(banned, news, seq + 1));
     finished(sim_join(banned, invite), OP_REFUSED);
-    finished(sim_join(late, invite), OP_DONE); /* the link's only use was rolled back */
+    finished(sim_join(late, invite), OP_DONE); /* the restore undid the single use that the invite link allows */
     finished(sim_join(connect_user(s, "fay"), invite), OP_REFUSED);
     assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);

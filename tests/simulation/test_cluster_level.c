@@ -39,7 +39,8 @@ TEST(first_ring_of_a_new_cluster_has_the_level)
 {
     sim *s =
         sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .replicas = 3, .seed = 62, .warm_later = true });
-    sim_kill(s, "store6"); /* a store that has not started delays the ring, but does not lower its level */
+    /* A store that has not started delays the first ring, but must not lower the cluster level in that ring. */
+    sim_kill(s, "store6");
     WITHIN(s, 10000, sim_epoch(s, "edge1") > 0);
     assert_int_equal(scenario_edge_metric(s, "edge1", "parley_edge_cluster_level"), STORE_GROUP_LEVEL);
     sim_start(s, "store6");
@@ -64,8 +65,8 @@ TEST(one_old_node_of_any_role_keeps_the_level_down_until_it_is_upgraded)
     }
 }
 
-/* The ring carries the cluster level into every shard's log. A cluster that serves only HTTP requests therefore also
- * reaches the new level. */
+/* Every shard learns the cluster level (the feature level that all nodes support) from the ring, and records it in its
+ * Raft log. The level therefore also rises in a cluster that serves only HTTP requests. */
 TEST(every_shard_applies_the_level_although_no_device_attaches)
 {
     sim *s = cluster("edge2");

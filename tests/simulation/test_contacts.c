@@ -63,7 +63,7 @@ TEST(checker_detects_leaked_presence)
     assert_non_null(strstr(sim_violations(s), "invalid last-seen time of ann: 60001"));
     op = sim_status(ann, CLIENT__STATUS_SHOW__STATUS_SHOW_INVISIBLE, "", 0);
     WITHIN(s, 1000, op->state == OP_DONE);
-    /* tolerated: this update could have been sent before ann became invisible */
+    /* not a violation, because this update could have been sent before ann became invisible */
     sim_check_presence(bob, "ann", true, 0);
     assert_null(strstr(sim_violations(s), "invisible"));
     sim_run(s, 1000);
@@ -133,7 +133,7 @@ static bool is_quiet(sim *s)
 static void compare(sim *s)
 {
     WITHIN(s, 30000, is_quiet(s));
-    sim_run(s, 3000); /* lets blocks reach the other shards */
+    sim_run(s, 3000); /* lets the other shards learn which users were blocked */
     for (int user = 0; user < PEOPLE; user++) {
         for (int watcher = 0; watcher < PEOPLE; watcher++) {
             unsigned may;

@@ -122,7 +122,8 @@ TEST(other_shards_keep_serving_messages_and_new_devices)
         char members[160];
         snprintf(members, sizeof members, "%s %s", dan->user, hal->user);
         const char *dead = group_at(s, eve, members, 0, NULL);
-        const char *mixed = group_at(s, eve, members, 1, NULL); /* hal's inbox will be unavailable */
+        /* This group's own shard will stay up, but the shard of its member hal will not. */
+        const char *mixed = group_at(s, eve, members, 1, NULL);
         const char *other = group_at(s, eve, dan->user, 2, NULL);
         post_and_check(s, eve, dan, dead);
         post_and_check(s, eve, hal, mixed);

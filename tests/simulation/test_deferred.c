@@ -8,7 +8,7 @@
 
 typedef struct party {
     sim *s;
-    sim_client *hal, *dan, *eve; /* on shards 0, 2 and 1 */
+    sim_client *hal, *dan, *eve; /* hal is on shard 0, dan on shard 2 and eve on shard 1 */
     const char *chats[2];        /* groups of all three users, on shards 0 and 2 */
     unsigned posts;
     mesh_ms slowest;

@@ -23,7 +23,8 @@ TEST(offline_device_converges_after_edits_and_deletes)
     old->plain = true;
     sim_hello(old, "edge2");
     WITHIN(s, 1000, sim_live(old));
-    for (uint32_t shard = 0; shard < 2; shard++) { /* bob's inbox is on the chat's shard in one of the two rounds */
+    /* one round has the chat on the shard of bob's inbox, and the other does not */
+    for (uint32_t shard = 0; shard < 2; shard++) {
         const char *g = scenario_group_at(s, ann, "bob cyd", shard);
         WITHIN(s, 2000, sim_find(away, g, 1));
         sim_bye(away);

@@ -166,7 +166,9 @@ TEST(deposed_router_is_fenced_off)
     WITHIN(s, 5000, sim_epoch(s, "edge1") > epoch);
     assert_true(sim_ring_has(s, "edge2", "router1"));
     assert_false(sim_ring_has(s, "edge1", "router1"));
-    sim_run(s, 1500); /* bob's session moves to router2, so the store rejects older ring epochs for his slot */
+    /* Let bob's session move to router2. From then on, the store rejects requests for his slot that carry an older ring
+     * epoch, such as those from router1. */
+    sim_run(s, 1500);
     sim_client *other = sim_client_new(s, bob_id, "laptop");
     other->sticky = true;
     sim_hello(other, "edge2");

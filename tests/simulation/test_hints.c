@@ -60,7 +60,7 @@ TEST(typing_reaches_only_devices_with_the_chat_open)
     sim_run(r.s, 200);
     assert_string_equal(sim_saw(laptop), r.ann_types);
     assert_string_equal(sim_saw(r.ann), ""); /* not echoed to the typing device */
-    assert_string_equal(sim_saw(r.cyd), ""); /* a member who does not have the chat open */
+    assert_string_equal(sim_saw(r.cyd), ""); /* cyd is a member, but does not have the chat open */
     sim_typing(r.ann, r.chat, false);
     EXPECT_EVENT(r.s, ROUTER_HINTS_MS + 50, r.bob, r.nobody_types);
     scenario_end(&r.s);
@@ -71,7 +71,8 @@ TEST(typing_ends_with_the_message)
     room r = open_room(scenario_new(2, 2, 302));
     sim_typing(r.ann, r.chat, true);
     EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
-    sim_typing(r.ann, r.chat, true); /* sent just before the message, and must not arrive after the message */
+    /* This typing update is sent just before the message, and bob must not receive it after the message. */
+    sim_typing(r.ann, r.chat, true);
     scenario_acked(r.s, sim_post(r.ann, r.chat, "done"), 500);
     EXPECT_EVENT(r.s, 500, r.bob, r.nobody_types);
     sim_run(r.s, 1000);

@@ -5,7 +5,8 @@ TEST(cluster_of_600_nodes_delivers_messages)
 {
     sim *s = sim_new((sim_conf){ .edges = 300, .routers = 3, .shards = 297, .seed = 600, .warm_later = true });
     sim_run(s, 400); /* cheaper than checking after every event whether all nodes are ready */
-    /* The two edges have peer numbers that are equal in their low 8 bits. */
+    /* These two edges have peer numbers that differ by 256, so code that truncated a peer number to 8 bits would
+     * confuse them. */
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge44");
     sim_client *bob = scenario_connect(s, "bob", "phone", "edge300");
     const char *chat = scenario_acked(s, sim_create(ann, "a group", "bob", false), 1000)->chat;

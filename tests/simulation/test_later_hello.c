@@ -3,8 +3,9 @@
 #include "edge/core/core.h"
 #include "scenario.h"
 
-/* The phone's first attach is lost on its way to the leader, and the router could resend it to the next leader. By then
- * the phone has sent another hello and the clock has jumped, so the store could not tell which hello came first. */
+/* The attach (inbox subscription) for the phone's first hello is lost on its way to the shard's leader. The router
+ * could resend it to the next leader. By then the phone has sent another hello and the clock has jumped, so the store
+ * could not tell which hello came first. */
 static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
 {
     char leader[32];
@@ -45,8 +46,9 @@ TEST(superseded_attach_is_not_resent_after_a_forward_clock_jump)
     lost_attach_meets_the_next_leader(300000, 92);
 }
 
-/* An attach is stuck in a link while its store loses and regains leadership. Meanwhile another leader has handled it,
- * and the phone has sent a second hello. The hellos are not numbered, so only their order distinguishes them. */
+/* The attach for the phone's first hello is stuck in a cut link to the leader. Leadership moves to another store, which
+ * handles that attach and then a second hello. Leadership moves back, and the stuck attach finally arrives. The hellos
+ * carry no attempt number, so only their order distinguishes them. */
 TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
 {
     char leader[32];

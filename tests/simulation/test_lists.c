@@ -51,7 +51,8 @@ TEST(stored_totals_survive_failover_and_slot_move_and_follow_a_restore)
     WITHIN(s, 20000, sim_shard(s, "default/bob") != home && !sim_moving(s));
     check_stored_total(s, bob, 69);
 
-    /* In the backup, bob's shard has messages that are missing from their chats on the other shard. */
+    /* Make a backup in which bob's shard is copied later than the other shard. His shard then has messages that are
+     * missing from the chats on the other shard. */
     assert_true(sim_backup_make(s));
     uint64_t kept = 0, era = bob->era;
     for (size_t i = 1; i <= 20; i++) {
@@ -71,7 +72,8 @@ TEST(stored_totals_survive_failover_and_slot_move_and_follow_a_restore)
     sim_destroy(&s);
 }
 
-/* Until the upgrade raises the cluster level, stores write rows without the has_position field. */
+/* The chats are created while one store runs an old release, so their rows lack the field has_position
+ * (proto/store.proto). The unread totals must be exact after the upgrade anyway. */
 TEST(totals_are_exact_for_chats_from_before_the_upgrade)
 {
     sim *s =

@@ -56,7 +56,8 @@ static void trio_end(trio *t)
     scenario_end(&t->s);
 }
 
-/* The current leader has never received a confirmation from the stale replica in its term. */
+/* A replica returns with an old disk after an election. The leader must detect that, although the replica has confirmed
+ * no log entries to it in the current Raft term. */
 TEST(stale_disk_is_detected_in_a_later_term)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {

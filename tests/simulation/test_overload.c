@@ -5,7 +5,9 @@
 #define PEOPLE 30
 #define SECONDS 6
 #define PER_S 300
-#define BODY 20000 /* message size in bytes; 13 messages fill a log entry, and STORE_PIPELINE entries share a sync */
+/* Message size in bytes. 13 such messages fill a Raft log entry, and one disk sync covers up to STORE_PIPELINE
+ * entries. */
+#define BODY 20000
 
 typedef struct tally {
     unsigned in_time, late, busy, unavailable;

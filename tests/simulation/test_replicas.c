@@ -83,9 +83,9 @@ TEST(leader_that_cannot_reach_its_followers_is_replaced)
     scenario_end(&s);
 }
 
-/* A leader cannot know whether it has been replaced. An entry that was already in flight when a read arrived proves
- * nothing, because followers may have confirmed it before they elected a new leader. A read therefore waits for the
- * commit of a newer entry. */
+/* A leader cannot know whether it has been replaced, so it must confirm its leadership before it serves a read. The
+ * commit of a Raft entry that was already in flight when the read arrived is no proof: followers may have confirmed
+ * that entry and then elected a new leader. The read therefore waits for the commit of a newer entry. */
 TEST(read_waits_for_a_newer_commit)
 {
     sim *s = replicas_new(1, 1025);

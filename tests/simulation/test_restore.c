@@ -16,7 +16,7 @@ TEST(restore_undoes_later_changes_and_resyncs_all_devices)
     sim_bye(away);
     uint64_t lost = scenario_acked(s, sim_post(bob, chat, "after"), 2000)->seq;
     const sim_op *unpin = sim_chat_pin(ann, chat, true), *read = sim_read(ann, chat, lost);
-    /* Wait for the responses, or the client would retry both requests later. */
+    /* Wait for the responses. Otherwise the client would retry both requests after the restore. */
     WITHIN(s, 2000, unpin->state == OP_DONE && read->state == OP_DONE);
     WITHIN(s, 2000, !sim_state(laptop, chat)->pinned && sim_state(laptop, chat)->read_seq == lost);
     uint64_t era = ann->era;

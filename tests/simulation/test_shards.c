@@ -41,7 +41,7 @@ TEST(unavailable_shard_affects_only_its_own_data)
     const char *chat = scenario_group_at(s, hal, "eve ann", 0);
     scenario_acked(s, sim_post(eve, chat, "before"), 500);
     sim_run(s, 500);
-    sim_kill(s, "store2"); /* ann's shard */
+    sim_kill(s, "store2"); /* the only store of ann's shard */
     size_t had = hal->n_got;
     scenario_acked(s, sim_post(eve, chat, "while it is dead"), 500);
     WITHIN(s, 500, hal->n_got == had + 1);
@@ -79,8 +79,8 @@ TEST(offline_users_receive_long_texts_from_any_shard)
     scenario_end(&s);
 }
 
-/* The store's links stay up while its disk is full. After it reopens its database, it must therefore learn the ring
- * even though no router reconnects. */
+/* A store closes its database while its disk is full, but its links stay up. No router reconnects when it reopens the
+ * database, and the store must learn the ring anyway. */
 TEST(reopened_store_learns_the_ring)
 {
     sim *s = shards_new(2, 1, 930);

@@ -141,7 +141,8 @@ TEST(one_snapshot_is_enough_under_load)
         assert_true(sum(s, behind, "parley_store_copy_given_bytes_total") >= 1000000);
         keep_writing(s, ann, behind, 6000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
-        sim_run(s, STORE_TRANSFER_GRACE_MS); /* the source keeps its log for a grace period */
+        /* The sender of the snapshot retains its Raft log for this long after the transfer. */
+        sim_run(s, STORE_TRANSFER_GRACE_MS);
         assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
         assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 0);
         scenario_end(&s);
@@ -182,7 +183,8 @@ TEST(log_is_retained_until_the_receiver_has_caught_up)
     }
 }
 
-/* With an empty disk the replica has a new Raft ID, which the snapshot's configuration does not contain. */
+/* A replica with an empty disk gets a new Raft ID, so it is not a member in the Raft configuration that the snapshot
+ * contains. One snapshot must still be enough. */
 TEST(new_replica_needs_only_one_snapshot)
 {
     for (uint64_t seed = 2060; seed < 2061; seed++) {
@@ -251,7 +253,8 @@ TEST(snapshot_completes_after_the_receiver_restarts)
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 700000);
         sim_kill(s, behind);
-        keep_writing(s, ann, "store1", 1000, 5000); /* writes more than the log that the stores retain */
+        /* Write more than the Raft log that the stores retain. */
+        keep_writing(s, ann, "store1", 1000, 5000);
         sim_start(s, behind);
         keep_writing(s, ann, behind, 4000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
@@ -277,12 +280,13 @@ TEST(low_disk_space_releases_the_retained_log)
     char behind[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2040 }, behind, &ann);
-    for (int i = 0; i < 2 * BIGS; i++) { /* makes the transfer outlast the following steps */
+    for (int i = 0; i < 2 * BIGS; i++) { /* enlarges the snapshot, so that its transfer outlasts the steps below */
         scenario_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
     }
     sim_start(s, behind);
     sim_lose(s, behind, NULL, MESH__MSG__BODY_TAIL_ENTRIES, UINT_MAX);
-    write_until_copied(s, ann, behind, 1500000); /* long enough for the log to need compaction */
+    /* Write for long enough that the stores would normally compact their Raft logs. */
+    write_until_copied(s, ann, behind, 1500000);
     sim_run(s, 500);
     for (unsigned i = 1; i <= 3; i++) {
         char store[32];
@@ -292,7 +296,9 @@ TEST(low_disk_space_releases_the_retained_log)
             sim_space_at(s, store, false);
         }
     }
-    sim_run(s, 2 * STORE_KV_HOLD_MS); /* for this long, the stores keep the log for their own crash recovery */
+    /* Rows can stay in memory for STORE_KV_HOLD_MS, and a store keeps its Raft log for crash recovery until they are
+     * flushed. */
+    sim_run(s, 2 * STORE_KV_HOLD_MS);
     assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
     sim_space(s, true);
@@ -316,8 +322,9 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
         sim_send(ann, "bob", text_of(BIG));
         sim_run(s, 10);
     }
-    /* Each of the two stores gives up retaining its log at most twice: first the entries after the index that it
-     * offered, and then the entries after the snapshot's own index. */
+    /* Each of the two other stores retains Raft log entries for the lagging replica, and gives up at the size limit.
+     * That happens at most twice per store: for the entries after the index that the store offered, and then for those
+     * after the snapshot's own index. */
     assert_in_range(sum(s, behind, "parley_store_log_holds_dropped_total"), 2, 4);
     install_without_tail(s, ann, behind);
     keep_writing(s, ann, behind, 8000, 40000);
@@ -327,8 +334,9 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
 
 /* ---- the log tail ---- */
 
-/* Starts the lagging replica and writes texts of this size until its snapshot is installed. Every chunk is lost once,
- * which makes the transfer slow. Returns true if the leader has compacted the log after the snapshot by then. */
+/* Starts the lagging replica and writes texts of this size until its snapshot is installed. Every chunk of the snapshot
+ * is lost once, which makes the transfer slow. Returns true if, by then, the leader has discarded Raft log entries that
+ * come after the snapshot. */
 static bool outrun_the_snapshot(sim *s, sim_client *ann, const char *behind, size_t size)
 {
     unsigned long long copied = 0;
@@ -370,7 +378,8 @@ TEST(rebuild_finishes_however_far_the_log_moves)
     scenario_end(&s);
 }
 
-/* A purge of deleted text compacts the log, even if a lagging replica has asked the store to retain the log. */
+/* Purging a deleted text compacts the Raft log, even if a lagging replica has asked the store to retain that log. The
+ * replica's rebuild must finish anyway. */
 TEST(rebuild_finishes_although_a_purge_compacts_the_log)
 {
     char behind[32];
@@ -410,7 +419,8 @@ TEST(replica_takes_a_new_snapshot_if_the_log_after_its_tail_is_gone)
     sim *s = one_is_behind((sim_conf){ .seed = 2140 }, behind, &ann);
     (void)outrun_the_snapshot(s, ann, behind, 100);
     sim_kill(s, behind);
-    for (int i = 0; i < 100; i++) { /* outlasts the replica's request to retain the log */
+    /* Keep writing until the stores stop retaining their Raft logs for the crashed replica. */
+    for (int i = 0; i < 100; i++) {
         scenario_acked(s, sim_send(ann, "bob", text_of(SMALL)), 5000);
         sim_run(s, STORE_TRANSFER_GRACE_MS / 50);
     }

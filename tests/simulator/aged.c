@@ -75,7 +75,8 @@ static place place_of(mesh_slice key)
 {
     place at = { (char)key.data[0], (const char *)key.data + STORE_KEY_SLOT, 0 };
     size_t size = STORE_KEY_SLOT + strnlen(at.id, key.size - STORE_KEY_SLOT) + 1;
-    bool last = at.table == 't'; /* table 't' has a thread before the number, so the number is the key's last 8 bytes */
+    /* Keys of table 't' have a thread ID before the number, so there the number is the key's last 8 bytes. */
+    bool last = at.table == 't';
     at.number = key.size >= size + 8 ? mesh_get_u64be(last ? key.data + key.size - 8 : key.data + size) : 0;
     return at;
 }
@@ -102,8 +103,8 @@ static bool is_expired(const sim_node *n, store_kv_iter *it, uint64_t before, me
     return key.data[0] == 'x' || !is_last || store_retention_rules_has_content(entry);
 }
 
-/* Returns true if a shard's copy of a message still has its text, although the message has expired on the chat's
- * shard. */
+/* Returns true if a message has expired on its chat's shard, but this shard's copy of the message still has the
+ * text. */
 static bool copy_has_expired_text(sim *s, store_fsm *fsm, place at, mesh_arena *arena)
 {
     Mesh__Entry *copy;

@@ -14,7 +14,9 @@
 #define LIVE_MS 30000
 #define WHOLE_MS 60000
 #define QUIET_MS 15000 /* time allowed for pending deliveries: the longest retry delay, plus a margin */
-#define LAST_MS 11000  /* time for two periodic checks of the inbox head, enough to recover a lost final entry */
+/* Time for two of the routers' periodic reports of each inbox's last position. That is enough to detect and resend a
+ * lost final entry. */
+#define LAST_MS 11000
 
 /* ---- settling ---- */
 
@@ -363,8 +365,8 @@ static void check_ledger(check *k)
             const Client__Message *m = k->chats[i].entries[e];
             bool asked = !m || m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
             for (const sim_op *op = k->s->ops; op && !asked; op = op->next_all) {
-                /* A rejected send can explain this entry only if the send was a retry, because an earlier attempt may
-                 * have been stored. */
+                /* Every stored message must come from a client's send. A send that was finally rejected counts only if
+                 * it was tried more than once, because an earlier attempt may have been stored. */
                 asked = op->request->body_case == CLIENT__REQUEST__BODY_SEND && op->tries > (op->state == OP_REFUSED) &&
                         same_send(op, m);
             }

@@ -43,7 +43,7 @@ static references find_references(const store_fsm *fsm, mesh_arena *arena)
     return refs;
 }
 
-/* Removes the references to this copy and returns their number. */
+/* Removes from `refs` all references to the message copy with this key, and returns their number. */
 static uint64_t take(references *refs, mesh_slice key)
 {
     size_t before = refs->n;

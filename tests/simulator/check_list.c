@@ -76,8 +76,8 @@ static void check_unread(check *k, const check_chat *chat, size_t u, const Clien
         sim_violation(k->s, "%s has %" PRIu64 " unread and %u mentions in %s, not %" PRIu64 " and %" PRIu64,
                       k->users[u], sum->unread, sum->mentions, chat->id, unread, mentions);
     }
-    /* A user who connected late had no state feed at first. The client takes the unread count for that earlier period
-     * from the chat list. */
+    /* A user who first connected late had no state feed before that. The count that the client derives may then be too
+     * high, and the client takes the unread count for that period from the chat list instead. */
     bool late = k->reader[u]->first > 0 && derived > sum->unread;
     if ((derived != sum->unread && !late) || in_feed != sum->mentions) {
         sim_violation(k->s, "%s derives %" PRIu64 " unread and %u mentions in %s, but lists %" PRIu64 " and %u",

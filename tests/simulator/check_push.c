@@ -149,7 +149,7 @@ static void check_notification(check *k, const sim_notification *ring)
         unread += got->inbox_seq <= ring->upto && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT &&
                   strcmp(m->sender, ring->user) != 0 && !has_read(k, ring->user, m->chat, m->seq, ring->at - SURE_MS);
     }
-    /* The checker's device has read the inbox from its first entry. */
+    /* The unread count above is complete only if the checker's device has read the inbox from its first entry. */
     bool whole = u < k->n_users && k->reader[u]->first == 0;
     if (whole && ring->messages > unread) {
         sim_violation(k->s, "%s/%s was notified of %u messages up to %" PRIu64 ", but had %u unread", ring->user,

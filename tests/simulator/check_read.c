@@ -181,7 +181,9 @@ static void put_together(check *k, check_chat *chat, const Client__Message *m, c
     if (*at && !sim_same_entry(*at, m, false)) {
         sim_violation(k->s, "%s %" PRIu64 " is a different entry for %s", chat->id, m->seq, who);
     } else if (!*at || (*at)->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
-        *at = m; /* other members see a private entry without its content, so prefer the version that has the content */
+        /* A "delete for me" entry reaches the other members as an empty placeholder, so prefer the version that has the
+         * content. */
+        *at = m;
     }
 }
 

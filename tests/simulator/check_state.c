@@ -5,7 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define STATE_MS 12000 /* time allowed for state to reach all devices: two inbox head checks, plus a margin */
+/* Time allowed for per-user state to reach all devices: two of the routers' periodic reports of the latest positions,
+ * plus a margin. */
+#define STATE_MS 12000
 
 /* Connects a new device, which loads the whole state from the store. */
 static sim_client *newcomer(sim *s, const char *user)
@@ -30,7 +32,8 @@ static void check_devices(sim *s, const char *user, const sim_client *fresh)
     }
 }
 
-/* Checks the read counts in a device's state against the chat's entries. check_list.c checks their exact values. */
+/* Checks that each read position in a device's state, and the message count stored with it, fit the chat's entries.
+ * check_list.c checks the exact values. */
 static void check_marks(check *k, const sim_client *fresh)
 {
     for (size_t i = 0; i < k->n_chats; i++) {

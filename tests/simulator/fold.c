@@ -10,7 +10,7 @@
 #define REACTED_MAX 64
 
 typedef struct folded {
-    const Client__Message *message; /* the last copy received */
+    const Client__Message *message; /* the message as the device last received it */
     const char *body;
     uint64_t edited_ms;
     bool deleted;
@@ -180,7 +180,7 @@ bool sim_same_entry(const Client__Message *a, const Client__Message *b, bool pla
     }
     x.inbox_seq = y.inbox_seq = x.era = y.era = 0;
     x.n_reactions = y.n_reactions = x.replies = y.replies = 0;
-    x.n_user_names = y.n_user_names = 0; /* display names can change */
+    x.n_user_names = y.n_user_names = 0; /* ignored, because display names can change */
     x.quote = y.quote = NULL;
     /* a message whose sender had no name yet may show the sender's current name */
     if (x.sender_name[0] == '\0' || y.sender_name[0] == '\0') {

@@ -46,17 +46,18 @@ typedef struct sim_node {
     unsigned disk_times;
     bool holding; /* a background flush of queued rows is scheduled */
     bool disk_held, disk_full, disk_broken;
-    bool disk_old;   /* the store started on a stale disk image, and has not yet detected the staleness or caught up */
-    bool disk_broke; /* the disk failed since this boot, even if it was repaired before the process noticed */
+    bool disk_old; /* the store started on a stale disk image, and has not yet detected the staleness or caught up */
+    /* The disk has failed since the node started. Stays set if the disk is repaired before the node notices. */
+    bool disk_broke;
     mesh_out *out;
     mesh_out *hints;           /* outgoing hint frames; routers only */
     struct mesh_table *opened; /* an edge's sockets by session, including closed ones */
     struct sim_input *inputs, **inputs_end;
     sim_us wake;       /* time of the next turn, or SIM_NEVER */
-    uint64_t wake_tag; /* scheduled turns with a different tag are ignored */
+    uint64_t wake_tag; /* identifies the latest scheduled turn; turns that were scheduled earlier are ignored */
     unsigned spins;
     bool flushing;
-    mesh_peer_levels levels; /* stores only */
+    mesh_peer_levels levels; /* the feature levels that this node's peers have reported; stores only */
     uint64_t *peer_boot;     /* boot ID of each peer that this node sees as up; 0 if down */
 } sim_node;
 #define SIM_NEVER INT64_MAX
@@ -134,7 +135,7 @@ typedef struct sim_late { /* a delayed message */
     struct sim_late *next, **at;
     sim_node *to;
     mesh_peer from;
-    bool any_span; /* delivered even if the link went down in the meantime */
+    bool any_span; /* delivered even if the link went down in the meantime; set for Raft messages */
     uint64_t boot; /* the receiver's boot ID */
     mesh_buf frame;
 } sim_late;
@@ -258,9 +259,10 @@ void sim_operator_settle(sim *s); /* starts adding all removed stores back */
 /* invariants.c */
 void sim_invariants_init(sim *s);
 void sim_invariants_fini(sim *s);
-void sim_invariants_reset(sim *s);           /* resets all records after a restore */
-void sim_invariants_watch_disk(sim_node *n); /* monitors what this store applies */
-void sim_invariants_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg); /* records claims of leadership */
+void sim_invariants_reset(sim *s);           /* forgets the recorded leaders and entries; call after a restore */
+void sim_invariants_watch_disk(sim_node *n); /* monitors the Raft log entries that this store applies */
+/* Records the sender as the leader of its term if msg is a message that only a leader sends. */
+void sim_invariants_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg);
 
 /* socket.c */
 sim_socket *sim_socket_open(sim_client *c, sim_node *edge);
@@ -274,7 +276,10 @@ void sim_socket_flush(sim_node *edge, mesh_time now);
 sim_fn sim_socket_arrive_up, sim_socket_arrive_down;
 
 /* poll.c: a socket emulated with long polling */
-#define SIM_POLL 10 /* sim_item kind for polls; `span` is the request number and `boot` the HTTP status (0 if lost) */
+
+/* The kind of a sim_item that carries a poll. Such an item uses its field `span` for the request number, and `boot` for
+ * the HTTP status, which is 0 if the response was lost. */
+#define SIM_POLL 10
 void sim_poll_open(sim_socket *k);
 void sim_poll_fini(sim_socket *k);
 void sim_poll_send(sim_socket *k, mesh_slice bytes);

@@ -22,7 +22,9 @@ typedef struct leadership {
     const sim_node *leader;
 } leadership;
 
-typedef struct seen { /* hashes first seen at a log index; 0 if none yet */
+/* The hashes of the Raft entry and of all rows at one log index, from the first replica that applied it. 0 if none
+ * has. */
+typedef struct seen {
     uint64_t entry, digest;
     const sim_node *entry_by, *digest_by;
 } seen;

@@ -258,8 +258,9 @@ bool sim_disk_has_pending(const sim_disk *disk)
            (last_synced(disk) > disk->open->logged || last_wanted(disk) > 0);
 }
 
-/* Simulates the data loss of a crash: keeps a random prefix of the queued batches and rolls back the rest. Raft log
- * batches are stored separately, so more of them may survive. Log batches up to the ticket `logged` always survive. */
+/* Simulates the data loss of a crash: keeps a random number of the oldest unsynced batches and rolls back the rest. A
+ * real store keeps the Raft log in separate files, so Raft log batches may survive even if older batches of rows do
+ * not. Raft log batches with a ticket up to `logged` always survive. */
 static void lose_tail(sim_disk *disk, mesh_rand *rand, uint64_t logged)
 {
     uint64_t n = 0, known = 0;

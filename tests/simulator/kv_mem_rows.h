@@ -39,7 +39,7 @@ static row *row_new(mesh_slice key, mesh_slice value)
     return r;
 }
 
-static uint64_t share(const row *r) /* the row's contribution to the digest */
+static uint64_t share(const row *r) /* the row's contribution to the disk's hash of all rows (sim_disk_digest) */
 {
     return r != NULL && r->key_size > 0 && r->bytes[0] != 0 ? r->hash : 0;
 }

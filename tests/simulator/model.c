@@ -76,9 +76,10 @@ static const char *client_msg_id(const Client__Request *r)
     }
 }
 
-/* Returns the seq of the entry that the request created, or 0 if it created none. Two responses leave this open. An ack
- * with `dup` answers both a retry and a request without effect. A rejected retry may have been overtaken by its delayed
- * first attempt. In these cases the sender's device is searched for an entry with the request's client_msg_id. */
+/* Returns the seq of the entry that the request created, or 0 if it created none. Two kinds of response do not show
+ * which is the case. An ack with `dup` can mean a retry or a request without effect. A rejected retry may have been
+ * overtaken by its delayed first attempt, which was stored. For these two, the function searches the sender's device
+ * for an entry with the request's client_msg_id. */
 static uint64_t created_entry(const sim_op *op, const char **chat_p)
 {
     const Client__Sent *sent = sim_sent(op);
@@ -132,7 +133,7 @@ static void replay_send(const model *m, model_chat *chat, uint64_t seq, const Cl
     if (send->to[0]) {
         join(chat, seq, MODEL_BIT(e->sender) | sim_model_users(m, &send->to, 1));
     }
-    e->text = send->body; /* resolve_forward sets the text of a forwarded message */
+    e->text = send->body; /* for a forwarded message, resolve_forward sets the text later */
     e->mentions = sim_model_users(m, send->mentions, send->n_mentions) & chat->members;
     e->mention_all = send->mention_all;
     e->reply_to = send->reply_to;
@@ -262,8 +263,9 @@ static const char *received_text(const model *m, const char *chat, uint64_t seq)
     return "";
 }
 
-/* Acks do not order a forward relative to the edits of its source, which is in another chat. The model therefore
- * accepts any version of the source that the sender may see and that was current during the request. */
+/* Determines the text of a forwarded message. The original is in another chat, so the acks do not show whether an edit
+ * of the original came before or after the forward. The model therefore accepts any version of the original that the
+ * sender may see and that was current during the request. */
 static void resolve_forward(const model *m, model_chat *chat, uint64_t seq)
 {
     model_entry *e = &chat->entries[seq];
@@ -283,7 +285,9 @@ static void resolve_forward(const model *m, model_chat *chat, uint64_t seq)
 static void find_devices(model *m)
 {
     for (sim_client *c = m->s->clients; c; c = c->next) {
-        if (strcmp(c->device, SIM_READER) == 0) { /* sim_client_new creates it just before the user's first client */
+        /* sim_client_new creates the checker's device just before the user's first client, so that client is
+         * c->next. */
+        if (strcmp(c->device, SIM_READER) == 0) {
             assert(m->n_users < MODEL_USERS);
             m->offline[m->n_users] = c;
             m->connected[m->n_users++] = c->next;

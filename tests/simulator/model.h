@@ -52,7 +52,7 @@ typedef struct model_chat {
     uint64_t head;
     model_users members;
     uint64_t joined[MODEL_USERS]; /* the entry that last added the user */
-    uint64_t last[MODEL_USERS];   /* the last entry that the user receives, or 0 */
+    uint64_t last[MODEL_USERS];   /* by user: seq of the last entry that the user receives, or 0 */
     uint64_t read[MODEL_USERS];
 } model_chat;
 

@@ -153,7 +153,8 @@ void sim_model_check(sim *s)
     sim_check_replicas_wait(s);
     sim_check_replicas(s);
     if (sim_model_build(&m, s)) {
-        /* The rows come first, because the acks of the offline devices let the stores trim the inboxes. */
+        /* Check the rows before the offline devices connect. Their acks would let the stores trim the inboxes, and so
+         * remove rows that must be checked. */
         sim_model_check_rows(&m, "after the run");
         for (size_t user = 0; user < m.n_users; user++) {
             check_device(&m, user, m.connected[user]);

@@ -93,7 +93,9 @@ static void check_texts(const sim_client *c, size_t user, const model_chat *chat
 typedef struct local { /* a device's copy of one message */
     const Client__Message *message;
     model_view view;
-    bool fetch_text, fetch_quote; /* an edit arrived without its text, so the device would read history */
+    /* An edit of the message, or of the message that it quotes, arrived without its text. A real device would fetch
+     * that text from history. */
+    bool fetch_text, fetch_quote;
 } local;
 
 static void apply_to_message(const model *m, const sim_client *c, local *l, const Client__Message *change)
@@ -193,8 +195,8 @@ void sim_model_check_inbox(const model *m, size_t user, const sim_client *c)
             continue;
         }
         check_texts(c, user, chat, entry, c == m->offline[user]);
-        /* An inbox lacks the changes made while the user was not a member. It therefore determines only the messages
-         * since the user last joined. The device reads older ones from history. */
+        /* Check only the messages since the user last joined. The inbox lacks the changes that were made while the user
+         * was not a member, so a device reads older messages from history. */
         if (chat->entries[entry->seq].text && (chat->members & MODEL_BIT(user)) && entry->seq >= chat->joined[user]) {
             check_local(m, user, c, chat, i);
         }

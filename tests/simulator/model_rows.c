@@ -22,7 +22,8 @@ static bool is_current(const model *m, const char *tag, size_t size)
     return false;
 }
 
-/* Returns the number of texts in the row. */
+/* Reports each deleted or replaced text in the row as a violation. Returns the number of tagged texts (MODEL_TAG) in
+ * the row. */
 static size_t check_row(const model *m, const char *store, char table, mesh_slice value, const char *when)
 {
     const char *at = (const char *)value.data, *end = at + value.size;

@@ -82,7 +82,7 @@ static void go_up(sim_link *l, int i, uint64_t span, uint64_t boot)
 {
     sim_side *side = &l->side[i];
     sim_node *n = l->end[i];
-    if (side->up) { /* the peer reconnected, which ends the previous span */
+    if (side->up) { /* the peer has reconnected, so report the previous connection as down */
         sim_node_input(n, IN_DOWN)->peer = l->end[!i]->self;
     }
     *side = (sim_side){ .up = true, .span = span, .tag = side->tag + 1 };
@@ -302,7 +302,8 @@ void sim_net_died(sim_node *n)
                 l->trying = false;
                 l->try_tag++;
             }
-            /* loses only a random tail, because data that the kernel had accepted is still sent */
+            /* Of the frames that the crashed node has sent, lose only a random number of the newest. Data that its
+             * kernel had accepted is still delivered. */
             sim_pipe_lose_tail(s, &l->pipe[e]);
             sim_pipe_clear(&l->pipe[!e]);
             update_liveness(l);

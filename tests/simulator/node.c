@@ -101,7 +101,8 @@ static void die_of_disk(sim_node *n, const char *what)
 {
     sim_trace(n->s, "%s: %s", n->name, what);
     sim_node_die(n);
-    if (!n->disk_broken) { /* the disk was already repaired, so nothing else would restart the node */
+    /* The test has already repaired the disk, so nothing else would restart the node. */
+    if (!n->disk_broken) {
         sim_node_boot(n);
     }
 }
@@ -116,7 +117,7 @@ static void store_failed(sim_node *n)
         die_of_disk(n, "a write failed");
         return;
     }
-    /* a read hit the corrupt row, which may have been overwritten since */
+    /* True if a read has hit the injected corrupt row. That row may have been overwritten since. */
     bool read_it = store_kv_error(n->kv) == MESH_CORRUPT;
     bool flipped = err == MESH_CORRUPT && s->conf.replicas > 1 && (read_it || sim_disk_is_flipped(n->disk));
     if (err != MESH_NO_SPACE && !flipped) {

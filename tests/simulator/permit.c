@@ -10,8 +10,8 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 
-#define LATE_MS 300          /* time after the ack of a change in which an older presence update may still arrive */
-#define OTHERS_LATE_MS 15000 /* maximum delay until a change to the watcher's own settings applies */
+#define LATE_MS 300 /* how long after the ack of a visibility change an outdated presence update may still arrive */
+#define OTHERS_LATE_MS 15000 /* how long a change to the watcher's own settings may take to affect what it sees */
 #define MINUTE_MS 60000
 
 /* ---- rows ---- */

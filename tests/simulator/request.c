@@ -115,7 +115,7 @@ static void on_fault(sim_op *op, const Client__Error *e)
 static void check_sent(const sim_op *op, const Client__Sent *sent)
 {
     sim *s = op->by->s;
-    /* A former subscriber is not allowed to see any entry, so the ack of a repeated chat.leave does not describe an
+    /* The ack of a repeated chat.leave in a channel has no message ID, because a former subscriber may not see any
      * entry. */
     bool left = op->by->channels && sent->dup && op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE;
     /* If a former member's request changes nothing, its ack refers to an earlier entry. That entry may have expired. */
@@ -156,7 +156,8 @@ void sim_op_answer(sim_client *c, const Client__Event *e)
     mesh_buf_fini(&bytes);
     op->answer = (Client__Event *)copy;
     op->answered = sim_now(c->s);
-    /* true if the client connected before the restore, so the old cluster responded */
+    /* If the client connected before the last restore from a backup, this response is from before the restore too, so
+     * the request's effect may be lost. */
     op->undone = c->connected <= c->s->restored;
     if (e->body_case == CLIENT__EVENT__BODY_ERROR) {
         on_fault(op, e->error);

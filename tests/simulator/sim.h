@@ -59,7 +59,8 @@ typedef struct sim_conf {
     bool before;            /* configure a moderation webhook; see sim_moderation_silent */
     bool known;             /* set cluster.users to "known" */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
-    const char *old_node;   /* until sim_upgrade, this node runs a release that predates cluster levels */
+    /* Name of a node that runs an old release, one without cluster-wide feature levels, until sim_upgrade is called. */
+    const char *old_node;
 } sim_conf;
 
 /* ---- the cluster ---- */
@@ -121,14 +122,15 @@ sim_noise_counts sim_noise_counted(const sim *s); /* since sim_new */
 /* Disk faults. They apply to one store, or to all stores if `store` is NULL. */
 void sim_disk_slow_at(sim *s, const char *store, unsigned times); /* multiplies the sync time; 1 is normal */
 void sim_disk_fill_at(sim *s, const char *store);                 /* writes and opens fail with MESH_NO_SPACE */
-void sim_disk_free_at(sim *s, const char *store);                 /* ends sim_disk_fill_at and sim_disk_break_at */
+void sim_disk_free_at(sim *s, const char *store);                 /* repairs a disk that is full or broken */
 /* The next write fails with MESH_IO and the node exits. A restart repairs the disk. */
 void sim_disk_break_at(sim *s, const char *store);
 void sim_disk_wipe_at(sim *s, const char *store); /* gives a stopped store an empty disk */
 /* Corrupts a random row; see sim_disk_flip. Returns false if no row was corrupted. */
 bool sim_disk_flip_at(sim *s, const char *store, bool at_open);
-void sim_disk_keep_at(sim *s, const char *store);  /* saves an image of the disk */
-bool sim_disk_stale_at(sim *s, const char *store); /* restores that image on a stopped store; false if there is none */
+void sim_disk_keep_at(sim *s, const char *store); /* saves an image of the disk */
+/* Replaces a stopped store's disk with the image that sim_disk_keep_at saved. Returns false if there is no image. */
+bool sim_disk_stale_at(sim *s, const char *store);
 /* Restarts the store on its saved disk image. This requires one of two conditions:
  * - All other replicas are running and know that the store's log was longer. The stale disk must then be quarantined.
  * - All replicas are in sync.
@@ -169,9 +171,11 @@ bool sim_erase(sim *s, const char *qid);
 bool sim_erased(sim *s, const char *qid);
 /* Advances the wall clock by `days`. Client tokens expire after four days. From now on a resync is not a violation. */
 void sim_age(sim *s, unsigned days);
-/* Advances the wall clock by at most a day, and waits for the retention clocks. Call it after sim_age. */
+/* Advances the wall clock by at most a day, and waits until the clocks by which the shards expire messages have caught
+ * up. Call it after sim_age. */
 void sim_pass_hours(sim *s, unsigned hours);
-void sim_check_aged(sim *s);                          /* replaces sim_check after sim_age and sim_settle */
+/* The final check of a run that called sim_age. Call it after sim_settle, instead of sim_check. */
+void sim_check_aged(sim *s);
 void sim_disconnect_user(sim *s, const char *user);   /* permanently disconnects the user's devices */
 void sim_check_logs(sim *s, mesh_ms ms);              /* checks that texts deleted so far leave all logs within `ms` */
 void sim_check_user_erased(sim *s, const char *user); /* after sim_erased: checks that the user's texts are gone */
@@ -363,8 +367,9 @@ bool sim_blocks(const sim_client *c, const char *user);
 bool sim_same_state(const sim_client *a, const sim_client *b);
 
 const Client__Sent *sim_sent(const sim_op *op); /* the ack of a successful operation, or NULL */
-const char *sim_chat(const sim_op *op);         /* the chat in that ack, or "" */
-const sim_got *sim_find(const sim_client *c, const char *chat, uint64_t seq); /* the first copy received, or NULL */
+const char *sim_chat(const sim_op *op);         /* the chat ID in the ack of `op`, or "" */
+/* Returns the entry `seq` of the chat as the client first received it, or NULL if it has not arrived. */
+const sim_got *sim_find(const sim_client *c, const char *chat, uint64_t seq);
 /* Returns the events that `c` received since the last call, one per line, such as "message d:.. 1 ann hi". */
 const char *sim_saw(sim_client *c);
 
@@ -398,7 +403,8 @@ const sim_notification *sim_last_notification(const sim *s, const char *user,
 /* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. For PUSH_HELD, until_ms is the wall time
  * at which the hold ends. */
 void sim_push_verdict(sim *s, Mesh__PushVerdict verdict, const char *reason, uint64_t until_ms);
-/* maximum delays to notify and to respond; MESH_NEVER skips the step */
+/* Sets the maximum delays until a push node notifies the device (ring_ms) and until it responds to the store
+ * (answer_ms). MESH_NEVER skips that step. */
 void sim_push_slow(sim *s, mesh_ms ring_ms, mesh_ms answer_ms);
 void sim_push_poison(sim *s, const char *user); /* jobs for this user crash the push node; NULL turns this off */
 sim_op *sim_register(sim_client *c, const char *token); /* a NULL token unregisters */

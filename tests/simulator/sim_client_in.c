@@ -170,7 +170,7 @@ static void take_event(sim_client *c, const Client__Event *e)
     case CLIENT__EVENT__BODY_PRESENCE:
         sim_watch_update(c, e->presence);
         break;
-    case CLIENT__EVENT__BODY_POSTS: /* left to the observer */
+    case CLIENT__EVENT__BODY_POSTS: /* channel posts are handled by the callback c->observe */
         break;
     case CLIENT__EVENT__BODY_PONG:
         c->pong_head = e->pong->inbox_head;

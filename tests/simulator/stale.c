@@ -11,12 +11,13 @@ void sim_disk_keep_at(sim *s, const char *store)
     bool runs = n->store && n->store->cons;
     sim_disk_keep(n->disk);
     n->kept_id = runs ? store_consensus_id(n->store->cons) : 0;
-    /* This is an upper bound on the image's last index, because entries that are not yet durable are missing from the
-     * image. */
+    /* The store's last Raft log index is only an upper bound for the saved image, which lacks the entries that are not
+     * yet durable. */
     n->kept_last = runs ? store_consensus_last_index(n->store->cons) : 0;
 }
 
-/* Returns true if all other replicas are running and have seen this store confirm entries beyond the saved image. */
+/* Returns true if all other replicas are running and have seen this store confirm Raft log entries that its saved disk
+ * image lacks. */
 static bool all_know(const sim *s, const sim_node *old)
 {
     for (size_t i = 0; i < s->n_nodes; i++) {
