@@ -25,7 +25,9 @@ void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     fsm->era = row.era;
     for (mesh_slot slot = 0; msg->genesis->renew && slot < MESH_SLOTS; slot++) {
-        if (fsm->eras[slot] != 0) { /* the slot came from another shard and kept its era */
+        /* The slot moved here and still has the inbox history ID (era) of its old shard. Use this shard's new era
+         * instead. */
+        if (fsm->eras[slot] != 0) {
             fsm->eras[slot] = 0;
             store_slot_save(fsm, slot);
         }

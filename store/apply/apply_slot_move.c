@@ -95,7 +95,8 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
     answer->slot_taken = t;
 }
 
-/* A deleted chat may arrive with entries that are not deleted yet. Its job hides them from this shard's inboxes. */
+/* Call for each chat row that arrives with a slot. A deleted chat can arrive before all of its entries are deleted. In
+ * that case, schedules the background job that hides those entries from this shard's inboxes. */
 static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -168,7 +169,8 @@ static void apply_changes(store_fsm *fsm, const store_slot *s, mesh_slice change
     mesh_slice bytes, value;
     store_key key;
     while (store_slot_journal_next_change(&changes, &change, &bytes, &value) == MESH_OK) {
-        fsm->needs_purge = true; /* the change may replace text that was deleted on the source shard */
+        /* The change may overwrite text that was deleted on the source shard, so purge the old value from disk. */
+        fsm->needs_purge = true;
         if (change == STORE_SLOT_CHANGE_COPY || change == STORE_SLOT_CHANGE_JOBS) {
             update_copies(fsm, change, value);
             continue;

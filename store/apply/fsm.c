@@ -84,7 +84,8 @@ static void write_applied_row(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
-/* Marks the ack of a write to a channel, so that the router announces the channel's new head. */
+/* Sets the `channel` flag in the ack of a write to a channel. The flag tells the router to announce the channel's new
+ * last entry. */
 static void mark_channel(store_fsm *fsm, Mesh__Msg *answer)
 {
     store_chat *chat;
@@ -205,7 +206,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         store_erase_chat_settle(fsm);
         store_apply_inboxes(fsm);
         store_notice_dispatch_settle(fsm);
-        store_message_retention_settle(fsm); /* may create more notices */
+        store_message_retention_settle(fsm); /* may queue notices, so notices are dispatched again below */
         store_notice_dispatch_settle(fsm);
         store_state_feed_save(fsm);
         store_push_settle(fsm);

@@ -60,8 +60,8 @@ static bool may_delete_more(const gone *g)
     return g->rows < STORE_SLOT_GONE_ROWS && g->copied < GONE_BYTES;
 }
 
-/* Continues after the slot's last deleted key. Starting at its first key would step over the tombstones of all rows
- * deleted so far. */
+/* Deletes a batch of the slot's rows in one table. It starts after the last deleted key, because starting at the slot's
+ * first key would make LevelDB step over the tombstones of all rows deleted so far. */
 static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
 {
     store_key key;
@@ -138,7 +138,8 @@ void store_slot_cleanup_discard(store_fsm *fsm, mesh_slot slot, uint64_t era)
     store_slot *s = &fsm->slots[slot];
     gone g = { 0 };
     if (s->source_era != 0) {
-        /* Delete nothing yet, because iterators do not see the rows that this log entry has written. */
+        /* Only record that the received rows must be discarded. A later log entry starts to delete them, because
+         * iterators do not see the rows that the current log entry has written. */
         s->source_era = 0;
         s->discard_from = fsm->applied + 1;
         mesh_buf_clear(&s->after);

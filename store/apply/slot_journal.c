@@ -87,7 +87,8 @@ void store_slot_journal_note_entry(store_fsm *fsm, const Mesh__Entry *entry)
         note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
     }
     if (entry->deleted) {
-        /* For example, the last entry of a chat has expired. It stays as a tombstone, above expired_seq. */
+        /* The delivered entry is itself deleted, so the new shard must update its copy too. For example, an expired
+         * last entry of a chat is kept as a tombstone, and expired_seq does not cover it. */
         bare.seq = entry->seq;
         note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
     }
@@ -160,7 +161,8 @@ static mesh_err read_row(reader *r, mesh_slice key)
     return store_slot_export_row(r->fsm, r->arena, key, &r->value, &r->whole);
 }
 
-/* Errors: MESH_NOT_FOUND if this shard does not have the entry; MESH_CORRUPT. */
+/* Reads the current state of the chat entry that a journal record identifies, in order to send it to the new shard.
+ * Errors: MESH_NOT_FOUND if this shard does not have the entry; MESH_CORRUPT. */
 static mesh_err read_copy(reader *r, mesh_slice packed)
 {
     ProtobufCMessage *message;

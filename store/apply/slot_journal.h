@@ -13,21 +13,24 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* SlotRows.changes has the format of store/kv/kv_rows.h, in any order. Each key starts with one of these bytes. Danger:
- * they are stored in log entries and journal rows. */
+/* The kinds of change in SlotRows.changes. That field is a list of keys and values in the format of store/kv/kv_rows.h,
+ * but not necessarily sorted. Each key starts with one of these bytes. Danger: the bytes are stored in log entries and
+ * journal rows. */
 typedef enum store_slot_change {
     STORE_SLOT_CHANGE_PUT = 1,    /* the row's key follows */
     STORE_SLOT_CHANGE_DELETE = 2, /* the row's key follows */
-    STORE_SLOT_CHANGE_COPY = 3,   /* the value is an Entry to merge into its copy, if there is one */
-    STORE_SLOT_CHANGE_JOBS = 4    /* the value is an Entry for store_erase_names_schedule */
+    STORE_SLOT_CHANGE_COPY = 3,   /* the value is an Entry that updates the new shard's copy of it, if any */
+    STORE_SLOT_CHANGE_JOBS = 4    /* the value is an Entry that reports an erasure, expiry or chat deletion */
 } store_slot_change;
 
-/* Starts to record the changes to the slot. The recording ends with the log entry that freezes the slot. */
+/* Starts to record the keys that change in a slot that is being copied to another shard. The recording ends with the
+ * log entry in which this shard stops serving the slot. */
 void store_slot_journal_start(store_fsm *fsm, mesh_slot slot);
 /* Call after store_slot_load. Continues the recording if a slot is being copied. */
 void store_slot_journal_resume(store_fsm *fsm);
 
-/* Call for each chat entry that another shard delivers. */
+/* Call for each chat entry that another shard delivers. While a slot is being copied, records in the journal any edit,
+ * deletion, erasure or expiry that the entry reports. */
 void store_slot_journal_note_entry(store_fsm *fsm, const Mesh__Entry *entry);
 
 /* Writes the journal rows of the current log entry. Call it after the last write to a slot's rows. */
@@ -36,12 +39,12 @@ void store_slot_journal_settle(store_fsm *fsm);
 typedef struct store_slot_journal_part {
     size_t rows;    /* number of journal rows */
     store_key upto; /* key of the last one; empty if there is none */
-    bool last;      /* the journal ends here */
+    bool last;      /* no journal rows follow these */
 } store_slot_journal_part;
 
-/* Reads the journal rows after the key `after`, and appends the changes that they list to `changes`. The part being
- * built already has `used` bytes, and is filled up to STORE_SLOT_PART bytes. Describes the journal rows that were read
- * in *part, which must have no rows yet. Errors: MESH_CORRUPT. */
+/* Reads the journal rows after the key `after`, and appends the changes that they list to `changes`, for a SlotRows
+ * message. That message already has `used` bytes, and is filled up to STORE_SLOT_PART bytes. On return, *part describes
+ * the journal rows that were read; part->rows must be 0 before the call. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_slot_journal_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, mesh_slice after,
                                            size_t used, mesh_buf *changes, store_slot_journal_part *part);
 

@@ -122,7 +122,7 @@ void store_slot_touch(store_fsm *fsm, mesh_slot slot)
 typedef struct collector { /* writes a leaving slot's pending deliveries to 'w' rows */
     store_fsm *fsm;
     mesh_slot slot;
-    uint64_t number; /* number of the next row */
+    uint64_t number; /* sequence number in the key of the next 'w' row */
     Store__OutboxItem items[STORE_SLOT_OUTBOX_ITEMS];
     Store__OutboxItem *list[STORE_SLOT_OUTBOX_ITEMS];
     size_t n;
@@ -187,7 +187,8 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
         err = mesh_wire_unpack(&store__outbox_row__descriptor, store_kv_iter_value(it), fsm->arena, &message);
         const Store__OutboxRow *row = (const Store__OutboxRow *)message;
         for (size_t i = 0; err == MESH_OK && i < row->n_items; i++) {
-            /* notices stay in this shard's outbox, because any shard can send them */
+            /* Only chat entries move with the slot. Notices (`marks`) stay in this shard's outbox, because any shard
+             * can send them. */
             if (row->items[i]->marks.len == 0) {
                 collect(c, row->items[i]->chat, row->items[i]->seq);
             }
@@ -240,7 +241,7 @@ static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *
 {
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;
     mesh_err err = store_inbox_row_expand(fsm, arena, entry_p);
-    if (err == MESH_NOT_FOUND) { /* send the row without a body */
+    if (err == MESH_NOT_FOUND) { /* the referenced entry is missing, so send the inbox row without a body */
         (*entry_p)->body_elsewhere = (*entry_p)->body_elsewhere && !legacy;
         if (store_retention_rules_reference_expired(fsm, *entry_p)) {
             store_retention_rules_tombstone(*entry_p);
@@ -262,7 +263,8 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
         return MESH_CORRUPT;
     }
     Mesh__Entry *entry = (Mesh__Entry *)message;
-    /* Expand the row if it is an inbox row. Only those contain the chat ID; a chat's own rows have it in their key. */
+    /* Fill in the referenced entry if this is an inbox row. Only inbox rows have `chat` set; a chat's own entry rows
+     * have the chat ID in their key. */
     if (entry->chat[0] != '\0' && expand_inbox_row(fsm, arena, id, &entry) != MESH_OK) {
         return MESH_CORRUPT;
     }

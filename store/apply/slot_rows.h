@@ -11,9 +11,10 @@ MESH_MUST mesh_err store_slot_load(store_fsm *fsm);
 void store_slot_save(store_fsm *fsm, mesh_slot slot);
 void store_slot_set_after(store_slot *s, mesh_slice key);
 
-/* Returns true if the slot is being copied to another shard and is not frozen yet. */
+/* Returns true if the slot is being copied to another shard while this shard still serves it. */
 bool store_slot_is_copying(const store_slot *s);
-/* Returns the slot's move number (how many times it has moved) for the move that is copying or removing it. */
+/* Each slot numbers its moves between shards. Returns the number of the move that is taking the slot away from this
+ * shard. */
 uint64_t store_slot_outgoing_move(const store_slot *s);
 
 /* Returns the slot that is being copied or is leaving, or MESH_SLOTS if none is. Only one slot leaves at a time. */

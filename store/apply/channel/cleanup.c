@@ -5,7 +5,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_clock.h"
 
-enum { REACTIONS, DEDUPE, COOLDOWNS, TABLES }; /* the order of a pass */
+enum { REACTIONS, DEDUPE, COOLDOWNS, TABLES }; /* the tables that a cleanup pass visits, in order */
 
 typedef struct step {
     store_fsm *fsm;
@@ -112,8 +112,8 @@ static void visit(step *s, unsigned table, store_kv_iter *it, const store_key *p
     store_kv_iter_next(it);
 }
 
-/* Visits the rows of one table from the key `from` on. Returns true at the end of the table, and otherwise sets the
- * chat's position to the next row. */
+/* Cleans up the chat's rows in one table, starting at the key `from`. Returns true if it reached the end of the table.
+ * Otherwise stores the key at which the next step continues in chat->cleanup_at. */
 static bool visit_table(step *s, unsigned table, const store_key *prefix, mesh_slice from)
 {
     store_kv_iter *it = store_kv_iter_new(s->fsm->kv, store_key_slice(prefix));

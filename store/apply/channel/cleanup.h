@@ -18,11 +18,12 @@
 /* Returns true if cleanup passes apply to the chat. They apply to channels, and to groups that used to be channels
  * and may still have a channel's rows. */
 bool store_cleanup_covers(const store_chat *chat);
-/* Schedules a pass and saves the chat. Does nothing if the chat is not covered, or if a pass is already waiting. */
+/* Schedules a cleanup pass and saves the chat. Does nothing if store_cleanup_covers is false for the chat, or if a pass
+ * is already scheduled. */
 void store_cleanup_schedule(store_fsm *fsm, store_chat *chat);
 /* Returns true if store_cleanup_step has work to do. now_ms is the time of the retention clock. */
 bool store_cleanup_is_due(const Store__ChatRow *row, uint64_t now_ms);
-/* Runs one step if a pass is due or in progress, and then saves the chat. */
+/* Runs one step of the chat's cleanup pass, if one is due or in progress, and then saves the chat. */
 void store_cleanup_step(store_fsm *fsm, store_chat *chat);
 
 #endif

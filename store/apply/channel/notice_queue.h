@@ -16,7 +16,8 @@
 Store__NoticeQueueRow *store_notice_queue_get(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat);
 void store_notice_queue_save(store_fsm *fsm, const store_chat *chat, const Store__NoticeQueueRow *queue);
 
-/* Appends the subscriber, unless the subscriber is already waiting. The caller saves both rows. */
+/* Adds the subscriber to the end of the notice queue, unless the subscriber is already in it. The caller saves `queue`
+ * and `subscriber`. */
 void store_notice_queue_add(store_fsm *fsm, const store_chat *chat, Store__NoticeQueueRow *queue, const char *user,
                             Store__SubscriberRow *subscriber);
 /* Removes the subscriber, if the subscriber is waiting. The caller saves the subscriber's row. */
@@ -25,7 +26,8 @@ void store_notice_queue_remove(store_fsm *fsm, const store_chat *chat, Store__Su
  * caller removes the subscriber with store_notice_queue_remove, and saves the queue. */
 const char *store_notice_queue_next(store_fsm *fsm, const store_chat *chat, Store__NoticeQueueRow *queue);
 
-/* Returns true if a pass or scan is running, or if a new or removed post requires another pass. */
+/* Returns true if the channel has notification work to do: a notification pass or a scan of all subscribers is running,
+ * or a new or removed post requires another pass. */
 bool store_notice_queue_is_due(const Store__NoticeQueueRow *queue);
 /* Writes or deletes the channel's row in table 'N', according to store_notice_queue_is_due. */
 void store_notice_queue_schedule(store_fsm *fsm, const store_chat *chat, const Store__NoticeQueueRow *queue);

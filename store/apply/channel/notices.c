@@ -21,8 +21,9 @@
  * and name, the notices of one request would otherwise exceed MESH_MSG_MAX. Danger: this value affects how log entries
  * are applied. To change it, follow rule 6 in proto/README.md. */
 #define NAMED_BYTES (384u * 1024)
-/* A step that sends notices also visits one subscriber for recounts per this many notices. Danger: this value affects
- * how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* A recount corrects a subscriber's unread count after posts were deleted or expired. While a pass is sending notices,
+ * it checks only one subscriber for a recount per this many notices. Danger: this value affects how log entries are
+ * applied. To change it, follow rule 6 in proto/README.md. */
 #define NOTICES_PER_RECOUNT 4
 
 typedef struct channel {
@@ -56,7 +57,8 @@ static Mesh__ChannelNotice describe(const channel *c, Mesh__NoticeReason reason)
     return notice;
 }
 
-/* The caller saves `row`. */
+/* Queues a channel notice for the subscriber, and records in `row` the last seq that it announces. The caller saves
+ * `row`. */
 static void send_notice(const channel *c, const char *user, Store__SubscriberRow *row, Mesh__ChannelNotice *notice)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -186,14 +188,15 @@ static void mention(const channel *c, const Mesh__Entry *post, const char *user)
 
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
 {
-    if (!chat->channel || post->count == 0) { /* imported history has no count and is never unread */
+    if (!chat->channel || post->count == 0) { /* an imported post has a count of 0 and is never unread */
         return;
     }
     channel c = open_channel(fsm, chat);
     bool was_due = store_notice_queue_is_due(c.queue);
     c.queue->post_seq = post->seq;
     if (!was_due && c.queue->taken == c.queue->added) {
-        c.queue->pass_seq = post->seq; /* no subscriber is waiting */
+        /* No subscriber is waiting for a notice, so this post needs no notification pass. */
+        c.queue->pass_seq = post->seq;
     } else if (!was_due) {
         store_notice_queue_schedule(fsm, chat, c.queue);
     }
@@ -374,7 +377,8 @@ static void send_recount(const channel *c, const char *user, const Store__Subscr
     marks.read_count = row->read_count;
     store_deleted_index_attach_removed(c->fsm, c->chat, &marks);
     if (marks.read_count == row->read_count) {
-        marks.read_count = 0; /* the read position has not moved */
+        /* The read position has not moved, so leave it out of the notice. */
+        marks.read_count = 0;
     }
     if (marks.read_count > 0 || marks.recount_seq > 0) {
         store_notice_send(c->fsm, &marks);
@@ -391,7 +395,9 @@ static void scan_step(const channel *c, size_t limit)
         if (row != NULL && queue->scan_roster) {
             Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_ROSTER);
             send_notice(c, users[i], row, &notice);
-            send_recount(c, users[i], row); /* the restore may have undone an earlier one */
+            /* This scan follows a restore from a backup, which may have undone an earlier correction of the unread
+             * count. */
+            send_recount(c, users[i], row);
         }
         if (row != NULL) {
             notify_or_wait(c, users[i], row);
@@ -432,7 +438,9 @@ static void recount_step(const channel *c, size_t limit)
     queue->recount_after = n == limit ? users[n - 1] : (char *)(uintptr_t) "";
 }
 
-/* The leader enforces the interval between passes, except during recounts, when it logs steps without a pause. */
+/* Returns true if a new notification pass may start. Normally the leader enforces the minimum interval between passes.
+ * While unread counts are being corrected (recounts), the leader submits steps without a pause, so the interval is
+ * checked here. */
 static bool may_start_pass(const channel *c)
 {
     const Store__NoticeQueueRow *queue = c->queue;
@@ -445,9 +453,11 @@ static bool may_start_pass(const channel *c)
     return queue->post_seq > queue->pass_seq && c->fsm->stamp >= queue->pass_ms + STORE_NOTICE_PASS_EVERY_MS;
 }
 
-/* A pass notifies the waiting subscribers of new posts, and starts the recounts unless earlier ones are still running.
- * Notices never wait for recounts. Recounts continue at a lower rate meanwhile, because a large, busy channel always
- * has notices to send. */
+/* Runs one step of a notification pass, which notifies the waiting subscribers of new posts. A new pass also starts to
+ * correct the unread counts for removed posts (recounts), unless earlier recounts are still running.
+ *
+ * Notices never wait for recounts. Recounts slow down while notices are being sent, but do not stop, because a large,
+ * busy channel always has notices to send. */
 static void pass_step(const channel *c, size_t limit)
 {
     Store__NoticeQueueRow *queue = c->queue;
@@ -472,7 +482,7 @@ void store_notices_apply_pass(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     (void)answer;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, msg->channel_pass->chat, &chat);
-    if (err == MESH_NOT_FOUND) { /* a salvage lost the chat */
+    if (err == MESH_NOT_FOUND) { /* the chat was lost when a damaged database was salvaged */
         store_key key;
         store_key_pass(&key, fsm->slot, msg->channel_pass->chat);
         store_rows_remove(fsm->rows, &key);

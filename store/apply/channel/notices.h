@@ -16,13 +16,14 @@
  * proto/README.md. */
 #define STORE_NOTICES_STEP_MAX 500
 
-/* Saves the row of a new subscriber and sends a roster notice. `by` is the user who made the request, or empty
- * if a member becomes a subscriber. */
+/* Saves the row of a new subscriber, and notifies the user's shard of the subscription (NOTICE_ROSTER). `by` is the
+ * user who made the request, or empty if a member becomes a subscriber. */
 void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row,
                           const char *by);
 
-/* Call before deleting a subscriber's row. If the user becomes a member (`promoted`), no notice is sent, because the
- * user's inbox receives the entry that announces the change. */
+/* Notifies the user's shard that a subscription has ended. Call it before deleting the subscriber's row. If the user
+ * becomes a member (`promoted`), no notice is sent, because the user's inbox receives the entry that announces the
+ * change. */
 void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *user, bool promoted);
 
 /* Call after appending a message. Notifies the subscribers that it mentions or replies to, and schedules a pass that

@@ -10,8 +10,8 @@ mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const
                                    const Mesh__ChatEdit *edit, bool *changes);
 /* Applies a change that passed store_apply_rules_check, and describes it in the entry for the members. */
 void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit, Mesh__Entry *entry);
-/* Call after appending the entry. If it takes the role of a channel's admin away, that user becomes a subscriber. The
- * caller saves the chat. */
+/* Call after appending the entry for a role or rule change. If the entry demotes an admin of a channel, that user
+ * becomes a subscriber. The caller saves the chat. */
 void store_apply_rules_appended(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry);
 
 #endif

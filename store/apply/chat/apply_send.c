@@ -281,8 +281,8 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Read *read = msg->read;
-    /* With receipts disabled, the authors of the messages are not notified. The user's own shard still needs the read
-     * position. */
+    /* read->marks is false if read receipts are disabled, and the authors of the messages are then not notified. The
+     * reader's own shard still needs the read position. */
     bool syncs = read->marks || fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, read->chat, &chat);

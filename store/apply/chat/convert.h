@@ -14,8 +14,9 @@ bool store_convert_may_grow(const store_chat *chat);
 /* Returns the number of current members that the chat has as a channel: its owner, admins and bots. */
 uint32_t store_convert_staff(const store_chat *chat);
 
-/* Converts a group whose staff is at most STORE_STAFF_MAX, and saves the chat. `entry` is a new ENTRY_RULES entry,
- * which this function completes and appends. Check store_notice_budget_spent first. */
+/* Converts a group to a channel and saves the chat. The group must have at most STORE_STAFF_MAX staff (owner, admins
+ * and bots). `entry` is a new ENTRY_RULES entry, which this function completes and appends. Check
+ * store_notice_budget_spent first. */
 void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
 
 store_fsm_handler store_apply_chat_convert;

@@ -59,8 +59,8 @@ static Mesh__Entry *remove_members(store_fsm *fsm, store_chat *chat, const Mesh_
     return entry;
 }
 
-/* Reduces the chat to the row that keeps its ID from being reused. It stops being a channel, which ends the access of
- * all subscribers and viewers. */
+/* Marks the chat as deleted and clears its row, which remains only to keep the chat ID from being reused. A channel
+ * stops being a channel, which ends the access of all subscribers and viewers. */
 static void close_chat(store_fsm *fsm, store_chat *chat)
 {
     store_key key;
@@ -203,8 +203,8 @@ void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)
     }
     chat->purge_steps = marks->purge_step;
     store_chat_save(chat, fsm->rows);
-    /* Schedule the removal of names again at each step, because the chat may have moved to this shard since it was
-     * deleted. */
+    /* Schedule the job that removes the chat's content from this shard's copies of its entries. Do so at every step,
+     * because the chat may have moved to this shard since it was deleted. */
     store_erase_names_schedule_chat(fsm, chat->id, chat->head_seq);
     step s = { .fsm = fsm, .chat = chat };
     const mesh_slice at = { marks->purge_at.data, marks->purge_at.len };

@@ -280,8 +280,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         (void)delete_messages(fsm, chat, marks, at, left);
         return;
     }
-    /* For a subscriber of a channel, find the messages through the user's dedupe rows, which serve as an index.
-     * Scanning the channel's whole log for each erased subscriber could take far too long. */
+    /* To erase a channel subscriber's posts, find them through the user's dedupe rows, which record the seq of each
+     * request. Scanning all of the channel's entries for each erased subscriber could take far too long. */
     bool indexed = chat->channel && store_chat_member(chat, marks->user) == NULL;
     if (indexed && at.from > 0) {
         if (delete_messages(fsm, chat, marks, at, left)) {

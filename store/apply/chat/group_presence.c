@@ -1,4 +1,5 @@
-/* Sends the member lists of small groups to their members, and stores them there. */
+/* Sends the member list of a small group to each member's shard, and stores the list there. Presence checks use these
+ * lists to tell whether two users share a group. */
 #include "store/apply/chat/group_presence.h"
 
 #include <string.h>
@@ -126,8 +127,8 @@ void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t fi
             refresh(fsm, fsm->pending[i].entry->chat, false);
         }
     }
-    /* Send the group's first member list if the leader has asked for it. If this log entry may not send more
-     * notices, a later request sends the list. */
+    /* The leader sets msg->group_presence if the tenant shares presence in groups. The group then sends its member list
+     * for the first time. If this log entry may not send more notices, a later request sends the list. */
     if (msg->group_presence && mesh_qid_chat_valid(msg->key) && !store_notice_budget_spent(fsm)) {
         refresh(fsm, msg->key, true);
     }

@@ -23,10 +23,10 @@
 
 /* Returns true if the leader should set Msg.group_presence in the log entry of this request. */
 bool store_group_presence_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg);
-/* Sends the lists that have changed. Call it after a message has been applied, with the value that fsm->n_pending had
- * before. */
+/* Sends the member list of each small group whose members the request has changed. Call it after applying the request.
+ * first_pending is the value of fsm->n_pending before the request was applied. */
 void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t first_pending);
-/* Stores the list in marks->peers for the user marks->to. */
+/* Runs on a user's shard. Stores the group member list (marks->peers) that a notice carries for the user marks->to. */
 void store_group_presence_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
 
 #endif

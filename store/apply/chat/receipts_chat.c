@@ -243,7 +243,8 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         marks.others_delivered_seq = delivered != NONE ? delivered : 0;
         marks.others_read_seq = read != NONE ? read : 0;
     }
-    /* a former subscriber may not have received the recount for deleted and expired posts yet */
+    /* The new member may have been a subscriber whose unread count still includes deleted or expired posts, so add the
+     * correction to the notice. */
     store_deleted_index_attach_removed(fsm, chat, &marks);
     if (marks.read_count > 0 || marks.recount_seq > 0 || member->n_spans > 1) {
         store_notice_send(fsm, &marks);
@@ -348,8 +349,8 @@ void store_receipts_chat_recount(store_fsm *fsm, const Mesh__Marks *ask)
     mesh_err err = store_chats_get(fsm->chats, ask->to, &chat);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     if (err != MESH_OK || chat->head_seq < ask->recount_seq) {
-        /* The chat is missing or behind the user's shard because it was restored from a backup. The user's shard would
-         * reject any recount. */
+        /* This shard was restored from a backup, and the chat is now missing or older than the user's shard expects.
+         * Send no count, because the user's shard would reject it. */
         return;
     }
     const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, ask->user);

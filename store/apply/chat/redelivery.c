@@ -26,7 +26,8 @@ static void deliver(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
     uint64_t target = store_copy_merge_target_seq(entry);
     entry->chat = mesh_arena_strdup(fsm->arena, chat->id);
     if (target != 0 && target <= chat->expired_seq) {
-        /* The target has expired. Do not look it up: if this log entry deleted its row, the row is still readable. */
+        /* The message that this entry quotes, edits or deletes has expired. Do not look it up: a row that the current
+         * log entry has deleted is still readable, and would supply the expired text. */
         store_entry_resolve_target(entry, NULL);
     } else if (store_entry_resolve_fill(fsm, fsm->arena, entry) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
@@ -100,7 +101,8 @@ bool store_redelivery_step(store_fsm *fsm, store_chat *chat)
         return false;
     }
     if (fsm->n_pending + STORE_REDELIVERY_CHANGES >= STORE_ENTRY_OPS) {
-        return true; /* the outbox row might overflow, so the leader must repeat the step */
+        /* This log entry's outbox row might overflow. Do nothing now, and let the leader repeat the step. */
+        return true;
     }
     uint64_t from = mesh_max(mesh_max(chat->redelivery_seq, chat->expired_seq + 1), first_missed(chat));
     uint64_t next = repeat_changes(fsm, chat, from);

@@ -13,7 +13,7 @@
  * proto/README.md. */
 #define STORE_REDELIVERY_ROWS 256             /* entries read */
 #define STORE_REDELIVERY_BYTES (1024u * 1024) /* bytes of entries read */
-#define STORE_REDELIVERY_CHANGES 16           /* entries delivered */
+#define STORE_REDELIVERY_CHANGES 16           /* edits and deletions delivered again */
 
 bool store_redelivery_is_enabled(const store_fsm *fsm);
 

@@ -17,7 +17,7 @@ void store_reply_mention(store_fsm *fsm, const store_chat *chat, char *const *us
 /* Reads an entry of any kind, as stored. Returns FAULT_NOT_FOUND if it does not exist or the member may not see it. */
 mesh_fault store_reply_entry(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,
                              Mesh__Entry **entry_p);
-/* Returns true if this entry is hidden from at least one current member. */
+/* Returns true if at least one current member may not see the chat's entry `seq`. */
 bool store_reply_closed(const store_chat *chat, uint64_t seq);
 
 #endif

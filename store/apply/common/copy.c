@@ -201,8 +201,8 @@ void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__
     bool was_changed = from != NULL && (from->deleted || from->edited_seq > 0);
     if (!c.exists && refs == 0 && !store_fsm_has_legacy_inboxes(fsm)) {
         if (was_changed) {
-            /* No copy exists, but an earlier one with the text from before this edit or deletion may still be in a
-             * LevelDB file. save() deletes the key again, which includes it in the next purge from disk. */
+            /* This shard has no copy of the edited or deleted message. However, a LevelDB file may still hold a deleted
+             * copy with the old text. save() deletes the key again, so that the next purge from disk covers it. */
             save(&c);
         }
         return;

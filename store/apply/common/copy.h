@@ -27,8 +27,8 @@ void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__
 /* Removes `refs` references from a copy, and deletes it if none is left. */
 void store_copy_release(store_fsm *fsm, const char *chat, uint64_t seq, uint64_t refs);
 
-/* Removes the entry from its copy and keeps the reference count. Call it when the chat has moved to this shard,
- * where the chat's own row now provides the entry. */
+/* Removes the stored chat entry from a copy's row, and keeps only the reference count. Call it when the chat has moved
+ * to this shard, because inboxes then read the chat's own row. */
 void store_copy_strip(store_fsm *fsm, const char *chat, uint64_t seq);
 
 /* Removes the user's display name and mentions from a copy, or all content if `user` is empty.

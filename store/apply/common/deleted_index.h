@@ -25,7 +25,7 @@ uint64_t store_deleted_index_after(store_fsm *fsm, mesh_arena *arena, const stor
 /* Adds a recount (the number of deleted messages after the read position) to `marks`, a notice that carries a read
  * position to a current member or a subscriber. Does nothing if no message after that position is deleted. */
 void store_deleted_index_attach(store_fsm *fsm, const store_chat *chat, Mesh__Marks *marks);
-/* Sets the read position in a notice to the end of the expired messages. */
+/* Sets the read position in the notice `marks` so that all of the chat's expired messages count as read. */
 void store_deleted_index_skip_expired(const store_chat *chat, Mesh__Marks *marks);
 /* Like store_deleted_index_attach, but first moves the read position past any unread messages that have expired. */
 void store_deleted_index_attach_removed(store_fsm *fsm, const store_chat *chat, Mesh__Marks *marks);

@@ -50,7 +50,8 @@ bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *no
 /* Updates a copy for which store_entry_resolve_concerns is true: sets the message's current text, or marks it as
  * deleted. The copy borrows from `now` and arena. */
 void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now);
-/* Applies the new state of a message to the entries that the current log entry created and that are not sent yet. */
+/* Call after a message was edited or deleted; `now` is its new state. Updates the chat entries that the current log
+ * entry has queued for delivery, so that they do not carry the old text. */
 void store_entry_resolve_pending(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *now);
 /* Copies the fields that an edit can change. */
 void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now);

@@ -19,7 +19,8 @@ bool store_admin_allows(const store_fsm *fsm, const char *chat_id, const char *u
  * get it through store_subscriber_lookup_requester. */
 store_member *store_admin_member(const store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 
-/* Sets `by_admin` and `assigned` in an entry that a request with an API key appends. The entry must have its seq. */
+/* Call for a chat entry that a request with an API key appends, after the entry has its seq. Sets `by_admin` if the
+ * sender has admin access and is not a member. Sets `assigned` if the entry creates the chat or adds members. */
 void store_admin_mark_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);
 
 #endif

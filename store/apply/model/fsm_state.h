@@ -93,9 +93,11 @@ typedef enum store_sweep_phase {
 /* Progress of the background work on inboxes and copies; see store/apply/user/inbox_sweep.h. */
 typedef struct store_sweep {
     store_sweep_phase phase;
-    store_key next;     /* the key at which the phase continues; empty at its start */
-    uint64_t step_ms;   /* stamp of the last step */
-    bool counting;      /* the cluster has a second shard, so references to chats on this shard are counted too */
+    store_key next;   /* the key at which the current phase continues; empty at the start of a phase */
+    uint64_t step_ms; /* timestamp of the log entry that ran the last step */
+    /* True once the cluster has a second shard. From then on, the shard also counts the inbox rows that reference
+     * entries of its own chats (store/apply/common/copy.h). */
+    bool counting;
     bool has_name_jobs; /* true if jobs that remove erased users' names may exist */
 } store_sweep;
 
@@ -153,7 +155,8 @@ typedef struct store_fsm {
     bool registered_only;           /* the current message may only add registered users to a chat */
     const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for a quota or a rejected new member, or NULL */
-    char **fault_users;             /* users to report in an ask_room error */
+    /* users on other shards whose chat limits the router must check; returned with FAULT_ASK_ROOM */
+    char **fault_users;
     size_t n_fault_users;
     mesh_slot slot; /* slot of the current message's key */
     /* wall-clock time of the read request being served; log entry handlers must use `stamp` instead */
@@ -213,8 +216,8 @@ void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes);
  * 6 in proto/README.md. */
 typedef struct store_totals_limits {
     size_t min_chats;  /* a user with fewer chats has no stored sums */
-    size_t open_chats; /* maximum open chats per user */
-    size_t load_chats; /* maximum chats loaded per log entry */
+    size_t open_chats; /* maximum recently changed chats per user that are left out of the sums */
+    size_t load_chats; /* maximum existing chats that one log entry adds while it builds sums */
 } store_totals_limits;
 extern store_totals_limits store_fsm_totals_limits;
 /* Returns true if the shard maintains stored unread totals for the user. */

@@ -89,7 +89,7 @@ enum store_metric {
     STORE_M_COPY_BAD,
     STORE_M_COPY_INDEX, /* the snapshot being fetched */
     STORE_M_COPY_BYTES,
-    STORE_M_TAIL_TAKEN, /* the log entries that follow that snapshot */
+    STORE_M_TAIL_TAKEN, /* new log entries that arrive while this replica is rebuilt from a snapshot */
     STORE_M_TAIL_APPLIED,
     STORE_M_LOG_BYTES,
     STORE_M_LOG_HELD,
@@ -97,7 +97,7 @@ enum store_metric {
     STORE_M_FORGET_LAG,
     STORE_M_FORGET_LIMIT,
     STORE_M_HOLDS_DROPPED,
-    STORE_M_ABSENT, /* referenced entries that are missing */
+    STORE_M_ABSENT, /* references to chat entries that are missing from the database */
     STORE_M_KV_ROWS,
     STORE_M_KV_BYTES,
     STORE_M_KV_SYNCS,

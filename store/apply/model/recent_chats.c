@@ -22,7 +22,7 @@ typedef struct place {
 
 typedef struct import {
     uint64_t seq, ms;
-    size_t place;     /* index in `places`; valid until store_recent_begin */
+    size_t place;     /* index in `places`; invalid once store_recent_begin has sorted that array */
     const char *chat; /* valid only in store_recent_begin */
     bool only_imported;
 } import;

@@ -39,9 +39,9 @@ struct store_rows {
     size_t n_dirty, cap_dirty;
     row *spare[SPARE_ROWS];
     size_t n_spare;
-    store_rows_watcher *watcher; /* may be NULL */
+    store_rows_watcher *watcher; /* called before a write that affects unread counts (store_rows_watch); may be NULL */
     void *watcher_arg;
-    store_rows_watcher *tracker; /* may be NULL */
+    store_rows_watcher *tracker; /* called for every write and deletion (store_rows_track); may be NULL */
     void *tracker_arg;
 };
 

@@ -42,7 +42,7 @@
 #define STORE_SLOT_RETRY_MS 50 /* retry delay for a request whose slot is on another shard */
 /* The tables whose rows move with their slot, one letter each, in ascending order. */
 #define STORE_SLOT_TABLES "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz"
-#define STORE_SLOT_JOURNAL "~" /* the journal's table, which must sort after all of those */
+#define STORE_SLOT_JOURNAL "~" /* the table of the slot move journal; it must sort after all of STORE_SLOT_TABLES */
 
 /* The state of a slot on this shard, according to the shard's own log:
  *   BY_MAP -> LEAVING -> GONE -> ARRIVING -> HELD -> LEAVING ...
@@ -58,9 +58,10 @@ typedef enum store_slot_state {
 typedef struct store_slot {
     store_slot_state state;
     uint32_t shard;  /* the new shard while leaving, the old shard while arriving */
-    uint64_t move;   /* number of the last move known to this shard */
+    uint64_t move;   /* a slot's moves are numbered; this is the last number that this shard knows */
     uint64_t mapped; /* shard 0 only: the highest `move` of this slot that has been applied to the slot map */
-    /* progress: the last key that was received, deleted after the slot left, or checked for stale copies */
+    /* The key after which the current phase of the move continues. The phases that use it receive the slot's rows,
+     * delete them after the slot has left, or remove redundant copies after it has arrived. */
     mesh_buf after;
     /* True while the slot is being copied to `shard` and this shard still serves it, recording changes in a journal.
      * `state` and `move` keep their old values until the slot is frozen. */
@@ -72,7 +73,9 @@ typedef struct store_slot {
     /* While such a slot arrives: the source shard's history ID (era) for the rows received so far. It is 0 while those
      * rows are being discarded. */
     uint64_t source_era;
-    /* The discarded rows are deleted only once this log index is applied. It matters only within one log entry. */
+    /* When the rows received so far must be discarded, their deletion waits until the log entry with this index is
+     * applied, because iterators do not see that entry's writes before then. The value has no effect after that
+     * entry. */
     uint64_t discard_from;
 } store_slot;
 

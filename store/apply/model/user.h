@@ -17,8 +17,8 @@
 /* Maximum unanswered chats per user: chats that others have added the user to, and that the user has neither answered
  * nor left. Adding the user to another fails with FAULT_TOO_MANY_CHATS. */
 #define STORE_USER_ASKED_MAX 5000
-/* At this number of unanswered chats, the user cannot be added to more groups. It is lower than STORE_USER_ASKED_MAX so
- * that group invitations cannot crowd out direct messages. */
+/* A user with this many unanswered chats cannot be added to more groups. The limit is lower than STORE_USER_ASKED_MAX
+ * so that group invitations cannot crowd out direct messages. */
 #define STORE_USER_INVITED_MAX 4000
 /* maximum distinct chat retention periods tracked per inbox; see store/apply/user/inbox_retention.h */
 #define STORE_USER_RULES 4
@@ -92,7 +92,7 @@ typedef struct store_erasing {
     uint64_t number; /* identifies the erasure: its start time in ms, always increasing */
     store_erase_phase phase;
     uint32_t chats, unfinished_chats; /* number of chats asked to erase the user, and how many have not finished */
-    char after[MESH_QID_MAX + 1];     /* the last contact or chat processed */
+    char after[MESH_QID_MAX + 1];     /* ID of the last contact or chat that the erasure has processed */
 } store_erasing;
 
 typedef struct store_user {
@@ -132,7 +132,9 @@ typedef struct store_user {
     uint64_t state_head;           /* state_seq of the last change in the state feed */
     struct store_state *state;     /* feed items read by the current log entry, or NULL */
     struct store_inbox_tail *tail; /* see store/apply/user/inbox_tail.h; NULL if there is none */
-    uint64_t totals_entry;         /* identifies the last log entry that wrote to a chat or loaded unread totals */
+    /* index of the last log entry that wrote this user's row for a chat, or continued to build the user's unread
+     * totals */
+    uint64_t totals_entry;
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */
 } store_user;

@@ -114,7 +114,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     /* Nothing is unread after the user's own message or departure. ask->own_count may not show this yet, because it
      * comes from the user's inbox, which receives the entry later. */
     bool cleared = !store_member_present(member) || store_unread_is_cleared_by(summary->last, member->user);
-    /* Count the deleted messages here, because a subscriber's own shard does not receive the deletions. */
+    /* Leave deleted messages out of the unread count. The chat's shard must do this, because the shard of a channel
+     * subscriber does not receive deletions. */
     if (!cleared && summary->last->count > seen) {
         uint64_t position = mesh_max(mesh_max(member->read_count, ask->position), chat->expired_count);
         seen = mesh_max(seen, position + store_deleted_index_after(fsm, arena, chat, member->user, position));
@@ -179,8 +180,8 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     for (size_t i = 0; i < heads->n_chats; i++) {
         store_chat *chat;
         if (!store_fsm_owns_id(fsm, heads->chats[i]->chat)) {
-            /* The chat is on another shard, so return the item to the router. It can be borrowed, because the
-             * request outlives the response. */
+            /* The chat is on another shard, so list it in `elsewhere` for the router. The response can borrow the item
+             * from the request, which outlives the response. */
             list->elsewhere[list->n_elsewhere++] = heads->chats[i];
             continue;
         }

@@ -9,7 +9,7 @@
 #include "store/apply/read/read.h"
 
 #define COUNTED_POSTS 20 /* number of newest posts whose reaction counts a response includes */
-#define COUNTED_ROWS 100 /* maximum entries searched for those posts */
+#define COUNTED_ROWS 100 /* maximum chat entries examined to find the newest COUNTED_POSTS posts */
 
 static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
@@ -41,8 +41,8 @@ static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_cha
         if (user == NULL || user[0] == '\0') {
             page->recheck = true;
         } else if (!may_read(fsm, arena, chat, user)) {
-            /* Report the user only if they still cannot read the channel. They may have rejoined, or anyone may be
-             * allowed to read it. */
+            /* Report a removed user only if the user still cannot read the channel. The user may have rejoined since
+             * the removal, or the channel may be readable by anyone. */
             page->removed[page->n_removed++] = user;
         }
     }

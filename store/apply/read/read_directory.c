@@ -27,7 +27,7 @@ typedef struct scanner {
     store_fsm *fsm;
     mesh_arena *arena;
     Mesh__DirectoryScan *scan;
-    char *prefix; /* folded */
+    char *prefix; /* the search prefix, normalized with mesh_text_fold */
     size_t n_tables;
     store_kv_iter *iters[TABLES_MAX];
 } scanner;
@@ -45,7 +45,8 @@ static bool has_word_prefix(const char *name, const char *prefix)
     return at != NULL;
 }
 
-/* Adds a user, unless it belongs to `parley probe`. An erased user is listed only after registering again. */
+/* Adds a user to the results, except for the test users of `parley probe`. An erased user is listed only after
+ * registering again. */
 static mesh_err add_user(scanner *s, const char *id)
 {
     store_user *user;
@@ -148,7 +149,7 @@ static bool is_here(const scanner *s)
     return s->scan->slot < MESH_SLOTS && store_fsm_owns(s->fsm, (mesh_slot)s->scan->slot);
 }
 
-/* Moves to the start of a later slot, but stops at a slot that this shard does not own. */
+/* Advances the scan to the start of `slot`. Stops earlier if it reaches a slot that this shard does not own. */
 static void skip_to(scanner *s, uint32_t slot)
 {
     s->scan->after = (char *)"";
@@ -157,7 +158,8 @@ static void skip_to(scanner *s, uint32_t slot)
     }
 }
 
-/* Visits the next ID, or skips the slots that have no further ID of the tenant. */
+/* Processes the tenant's next user or chat ID in the current slot. If there is none, advances the scan to the next slot
+ * that may have one. */
 static mesh_err visit(scanner *s)
 {
     Mesh__DirectoryScan *scan = s->scan;

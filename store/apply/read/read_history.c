@@ -32,10 +32,12 @@ typedef struct view { /* the part of a chat that one user may see */
     const store_chat *chat;
     const char *user;
     uint64_t left; /* the last entry that a former member received; 0 for a current member */
-    /* for exports: identify the target when another user changed or reacted to this user's message */
+    /* Set for exports. An entry in which another user changes or reacts to this user's message then gets a quote that
+     * identifies the message. */
     bool names;
-    uint64_t thread;                        /* only this message and its replies; 0 for all entries */
-    store_message_finder *messages;         /* skips changes; NULL unless the request has messages_only */
+    uint64_t thread; /* only this message and its replies; 0 for all entries */
+    /* skips edits, reactions and other changes; NULL unless the request has messages_only */
+    store_message_finder *messages;
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
     unsigned n_ranges;
     size_t bytes, elements; /* size of the page so far */

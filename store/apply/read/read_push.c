@@ -36,7 +36,7 @@ typedef struct builder {
     uint64_t now_ms;
     bool previews;
     size_t n_unseen, n_chats;
-    size_t named; /* long entries read so far */
+    size_t named; /* long messages read so far to check for deletion; limited to STORE_PUSH_REFERENCED */
     unseen_message *unseen;
     unseen_chat *chats; /* ordered by their newest message */
 } builder;
@@ -224,7 +224,7 @@ static bool is_mention(const unseen_chat *w, uint64_t seq)
 
 typedef struct sums {
     uint64_t newest; /* inbox_seq of the newest message that warrants a notification */
-    uint64_t oldest; /* inbox_seq of the oldest such message */
+    uint64_t oldest; /* inbox_seq of the oldest message that warrants a notification */
     uint64_t oldest_ms;
 } sums;
 

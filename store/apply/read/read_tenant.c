@@ -12,7 +12,7 @@ typedef struct scan {
     mesh_arena *arena;
     store_kv_iter *it;
     char table;
-    mesh_slice tenant; /* including the slash */
+    mesh_slice tenant; /* the tenant's ID prefix, including the slash */
     size_t limit, steps, bytes;
     Mesh__TenantPage *page; /* the response; its `slot` and `after` hold the scan's current position */
 } scan;

@@ -23,8 +23,9 @@ static mesh_err count(request *r, const char *chat, store_totals_counts *counts)
     return store_totals_count(r->fsm, r->arena, r->fsm->slot, r->user, chat, counts);
 }
 
-/* Hands over a chat whose counts are only estimates: lists it in the response and subtracts it from the sums. The edge
- * then gets the exact counts from the chat's shard. If the list is full, the estimate stays in the sums. */
+/* Call for a chat whose unread counts are only estimates. Lists the chat in the response's `to_verify` and subtracts
+ * its counts from the sums. The edge then gets the exact counts from the chat's shard. If the list is full, the
+ * estimate stays in the sums. */
 static void hand_over(request *r, const char *chat, store_totals_counts counts)
 {
     if (r->totals->n_to_verify == MESH_CHAT_LIST_MAX) {

@@ -20,7 +20,7 @@ typedef struct builder {
     mesh_arena *arena;
     const store_webhook *hook;
     const store_chat *chat; /* NULL if the chat no longer exists */
-    bool probe;             /* the only member is a probe user, so no events are sent */
+    bool probe;             /* the chat's only member is a test user of `parley probe`, so no events are sent */
     Mesh__HookJob *job;
     Mesh__HookDone *done;
     size_t bytes, elements;
@@ -124,7 +124,8 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
         store_kv_iter_next(it);
     }
     *whole = !store_kv_iter_valid(it);
-    /* If no rows remain, advance to the chat's last seq, even if the rows of the last entries are missing. */
+    /* If the job reached the end of the chat's rows, mark everything up to the chat's last seq as done. This also skips
+     * any last entries whose rows are missing. */
     m->done->upto = *whole ? head : m->done->upto;
     if (err == MESH_OK) {
         err = store_kv_iter_status(it);

@@ -14,7 +14,7 @@
 #define STORE_SEARCH_WORDS_MAX 16 /* words per query */
 
 typedef struct store_search_text {
-    mesh_buf query, text; /* both folded */
+    mesh_buf query, text; /* both normalized for matching (folded) by mesh/text_fold.h */
     mesh_buf points;      /* scratch space for folding */
     struct store_search_word {
         size_t at, size; /* location in `query` */

@@ -118,8 +118,8 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
         bool again = once && attach->session != 0 && attach->session == device->session;
         device->generation += again ? 0 : 1;
     } else if (attach->attempt > device->attempt && device->attempt > 0) {
-        /* An older session holds the device, because its hello arrived late through another router. Reassign the device
-         * to this newer session. */
+        /* This session reattaches and finds the device held by an older session, whose hello arrived late through
+         * another router. Give the device back to this newer session. */
         device->generation = attach->generation > device->generation ? attach->generation : device->generation + 1;
     } else if (attach->generation < device->generation) {
         return NULL;
@@ -153,15 +153,15 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     if (!store_user_ban_admits(fsm, fsm->arena, user, fsm->stamp, answer)) {
-        /* If the user was erased, purge the log from disk, because this attach has written the user's name to it. */
+        /* The rejected attach has put the user's name into the Raft log. If the user was erased, purge the log from
+         * disk. */
         fsm->needs_purge = fsm->needs_purge || user->erasing != NULL;
         return;
     }
     if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
-        fsm->needs_purge =
-            /* If the user was erased, purge the log from disk, because this rejected attach has written the user's
-             * name to it. */
-            fsm->needs_purge || user->erasing != NULL;
+        /* The rejected attach has put the user's name into the Raft log. If the user was erased, purge the log from
+         * disk. */
+        fsm->needs_purge = fsm->needs_purge || user->erasing != NULL;
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
     }

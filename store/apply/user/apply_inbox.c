@@ -184,8 +184,8 @@ static delivery begin_delivery(store_fsm *fsm, const Mesh__Entry *entry, size_t 
     } else if (entry->n_marks == 0) {
         d.counted = store_inbox_row_pack(fsm, entry, d.row);
     }
-    /* Keep reference-counted rows readable for the rest of this log entry. If it trims one of them, it must read the
-     * row to release its references. */
+    /* Keep reference-counted inbox rows readable for the rest of this log entry. If the same log entry trims such a row
+     * from the inbox, it must read the row to release the row's references. */
     d.use = d.counted ? STORE_ROW_ENTRY : use;
     return d;
 }
@@ -319,7 +319,7 @@ static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Re
     mesh_slot slot = mesh_id_slot(fsm->hash_key, to->user);
     result->era = fsm->eras[slot];
     if (!store_fsm_owns(fsm, slot)) {
-        /* This shard does not own the user, so the sender has a different slot map. The sender will retry. */
+        /* The user is not stored on this shard, so the sender must have a different slot map. The sender will retry. */
         result->state = MESH__APPEND_STATE__APPEND_REFUSED;
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
@@ -368,12 +368,12 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
     return user->head;
 }
 
-/* Applies the notices in an append, which has one recipient per notice. Success is reported as DUP, so that the
- * router does not forward the append's entry to sessions.
+/* Applies the notices in an append, which has one recipient per notice. Success is reported as DUP, so that the router
+ * does not forward the append's entry to sessions.
  *
- * The result for a channel notice also contains the inbox's head, from which the router learns that the user's
- * sessions must read the inbox. A channel notice is therefore accepted only from the user's current router. Other
- * notices are accepted even from an outdated router. */
+ * The result for a channel notice also contains the inbox's head, which tells the router that the user's sessions must
+ * read the inbox. Only the user's current router can act on that, so a channel notice from an outdated router is
+ * refused. Other notices are accepted from any router. */
 static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t epoch, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {

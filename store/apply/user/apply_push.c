@@ -185,7 +185,8 @@ static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim
             store_rows_delete(fsm->rows, &key);
         }
     } else if (claim->number < row.number) {
-        if (!same) { /* this claim arrived late: another device has registered the token in the meantime */
+        if (!same) {
+            /* This registration arrived late. Another device has since registered the same token, and keeps it. */
             notify_displaced(fsm, claim->user, claim->device, claim->number);
         }
     } else {
@@ -406,7 +407,8 @@ static bool apply_result(store_fsm *fsm, store_user *user, store_device *device,
         push->refused_since_ms = push->refusals++ == 0 ? fates->at_ms : push->refused_since_ms;
     }
     switch (result->verdict) {
-    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* from store_read_push_idle: there was nothing to send */
+    /* nothing was sent; the result only advances notified_upto (see store_read_push_idle) */
+    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE:
         push->notified_upto = mesh_max(push->notified_upto, upto);
         return false;
     case MESH__PUSH_VERDICT__PUSH_SENT:

@@ -81,8 +81,8 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
     if (is_odd(position->request)) {
         notify_request(fsm, user, chat, ++position->request);
         if (!mesh_id_is_direct(chat) && store_presence_is_shared_in_groups(fsm, chat)) {
-            /* The group's members may now see the user's presence. This changes no row, so it may depend on the config.
-             */
+            /* The user has answered the group's message request, so its members may now see the user's presence. The
+             * condition above may depend on this replica's config, because notifying the router changes no row. */
             store_presence_notify_router(fsm, user->id, true);
         }
     }
@@ -120,7 +120,9 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *dire
     return row.standing != STORE_STANDING_ANSWERED && (row.standing != STORE_STANDING_OLD || row.own_count == 0);
 }
 
-/* Handles a chat that another user has added this user to, and marks it as a message request if needed. */
+/* Call when another user adds this user to a chat. Records the chat as unanswered, or as assigned if an API key added
+ * the user. If the user has message requests enabled and was added by a stranger, also marks the chat as a message
+ * request. */
 static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *adder_chat, bool assigned,
                 Store__UserChatRow *position)
 {
@@ -160,9 +162,9 @@ static bool names(const Mesh__Entry *entry, const char *user)
     return i < entry->n_users;
 }
 
-/* Returns true if the next entry of this chat starts a membership, because the user is new to the chat or has left
- * the channel. A current subscriber who becomes a member is not new, and the chat stays answered or unanswered as
- * before. */
+/* Returns true if the chat's next entry starts a new membership for the user: either the user has never been in the
+ * chat, or the user has left the channel. A subscriber who is promoted to member does not count as new, so the chat
+ * stays answered or unanswered as before. */
 static bool is_new_member(const Store__UserChatRow *position)
 {
     return position->roster_version > 0 ? position->standing == STORE_STANDING_LEFT : position->last_seq == 0;
@@ -182,7 +184,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         notify_name(fsm, user, entry->chat);
     }
     if (entry->seq <= position->news_seq) {
-        /* A later channel notice arrived before this entry and has already set the chat's standing, so keep that. */
+        /* A newer channel notice has overtaken this entry and already recorded whether the chat is unanswered, answered
+         * or left. Keep that state. */
         return;
     }
     if ((entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT && own) ||
@@ -195,8 +198,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct),
             entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
     } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
-        /* A subscriber with a pending message request has just become a member. Send the request counter again,
-         * because the chat stores it only for members. */
+        /* A subscriber who has not accepted the channel's message request has just become a member. Tell the chat about
+         * the pending request again, because the chat stores that state only for members. */
         notify_request(fsm, user, entry->chat, position->request);
     }
 }
@@ -212,8 +215,9 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
     if (notice->own) {
         answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
     } else if (joins) {
-        /* Another user has added this user. adder_chat identifies that user, but only the first notice carries it.
-         * If a later notice arrives first, adder_chat is empty and that user counts as a stranger. */
+        /* Another user has added this user to the channel. adder_chat is the direct chat of the two users, and only the
+         * first notice carries it. If a later notice arrives first, adder_chat is empty, and the user who did the
+         * adding counts as a stranger. */
         ask(fsm, user, chat, notice->adder_chat, notice->assigned, position);
     }
     if (joins) {
@@ -248,7 +252,8 @@ void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Mark
     Store__UserChatRow row;
     store_key key;
     if (find_chat(fsm, user, marks->chat, &key, &row) == MESH_OK && row.last_seq <= marks->left_seq) {
-        /* Mark the chat as left. The check above shows that the user has not rejoined it by writing since then. */
+        /* The inbox has no entry of this chat after the one at which the user left, so the user has not rejoined. Mark
+         * the chat as left. */
         answer(fsm, user, marks->chat, &row, STORE_STANDING_LEFT);
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
     }
@@ -302,7 +307,7 @@ mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person
         set_blocked(fsm, user, item, on);
     }
     if (item->row.person->block == 0) {
-        return FAULT_NONE; /* never blocked */
+        return FAULT_NONE; /* the user has never blocked this person, so no notices are needed */
     }
     mesh_id_direct(user->id, person, &chat);
     Mesh__Marks marks = MESH__MARKS__INIT;

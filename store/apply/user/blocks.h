@@ -22,8 +22,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Call when an entry is appended to the user's inbox. Updates whether the chat counts as asked, answered or left in
- * `position`, the user's row for the chat. The caller saves that row. */
+/* Call when an entry is appended to the user's inbox. Updates `position`, the user's row for the chat, which records
+ * whether the chat is unanswered, answered or left. The caller saves that row. */
 void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
 /* Like store_blocks_on_entry, for a channel notice. Call it before the notice is recorded in `position`. */
 void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, const Mesh__ChannelNotice *notice,

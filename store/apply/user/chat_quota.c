@@ -119,7 +119,7 @@ void store_chat_quota_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     const Mesh__Room *ask = msg->room_ask;
     for (size_t i = 0; i < ask->n_users; i++) {
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
-            continue; /* the slot has moved in the meantime, so skip the check for this user */
+            continue; /* the user has moved to another shard since the router sent the request, so skip the check */
         }
         Mesh__Fault *fault = check_user(fsm, arena, ask->users[i], ask);
         if (fault != NULL) {

@@ -24,7 +24,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_ERASE_CHATS 50                 /* maximum chats notified at a time */
+#define STORE_ERASE_CHATS 50                 /* maximum chats asked to erase the user at a time */
 #define STORE_ERASE_CONTACTS 500             /* contacts deleted per log entry */
 #define STORE_ERASE_INBOX 2000               /* inbox rows deleted per log entry */
 #define STORE_ERASE_ROWS 1000                /* chat entries examined per log entry */
@@ -36,8 +36,8 @@
  * restored backup lacks the notice that triggers its next batch. */
 #define STORE_ERASE_RESTART_MS (3600u * 1000)
 
-/* Applies an erasure notice to a user: records that a chat is finished, if one is given, and continues with the next
- * batch. */
+/* Applies an erasure notice on the user's shard. If the notice names a chat, records that this chat has finished
+ * erasing the user. Then continues the erasure with its next batch. */
 void store_erase_user_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
 
 store_fsm_handler store_apply_erase;

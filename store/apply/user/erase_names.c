@@ -1,4 +1,5 @@
-/* Runs the jobs that remove erased users' names from copies, and the content of deleted chats. */
+/* Runs the background jobs that clean this shard's copies of chat entries. They remove erased users' names, expired
+ * text, and the content of deleted chats. */
 #include "store/apply/user/erase_names.h"
 
 #include <string.h>
@@ -45,8 +46,8 @@ static void put_job(store_fsm *fsm, char *chat, char *user, uint64_t upto)
 
 static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
 {
-    /* Only a chat on another shard needs a job. For a chat on this shard, the copies hold only reference counts and
-     * no names. */
+    /* Only a chat on another shard needs a job to remove the name. For a chat on this shard, inboxes read the chat's
+     * own rows, and the copies hold only reference counts. */
     if (!store_fsm_owns_id(fsm, entry->chat) && mesh_qid_valid(user)) {
         put_job(fsm, entry->chat, user, entry->seq);
     }
@@ -89,8 +90,8 @@ void store_erase_names_hide_expired(store_fsm *fsm, mesh_arena *arena, Mesh__Ent
     }
 }
 
-/* For a deleted chat on this shard, returns true if some of its entries are not deleted yet. The job must stay until
- * they are, because it hides them from inbox reads. */
+/* Returns true if a deleted chat on this shard still has entry rows. The chat's job must not finish before those rows
+ * are deleted, because inbox reads hide the entries only while the job exists. */
 static bool awaits_entries(store_fsm *fsm, const Store__EraseNameRow *job, mesh_slot slot)
 {
     store_key key;
@@ -118,24 +119,27 @@ void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry)
     }
 }
 
-/* Returns true if the job is finished. */
+/* Continues one job within the budget `left`. Returns true if the job is finished. */
 static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *left)
 {
     store_key key;
     mesh_slot slot = mesh_id_slot(fsm->hash_key, job->chat);
     if (fsm->level >= STORE_GROUP_LEVEL_CHANNELS && fsm->slots[slot].state == STORE_SLOT_LEAVING) {
-        /* Wait until the chat's slot has moved away. The move fills the copies from the chat's rows, which may still
-         * contain the name. */
+        /* The chat is moving to another shard, so wait until the move is done. The move creates copies from the chat's
+         * rows, and those copies may still contain the name that this job removes. */
         return false;
     }
     if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && job->user[0] == '\0' &&
         fsm->slots[slot].state == STORE_SLOT_ARRIVING) {
-        return false; /* the deleted chat may bring entries, which this job must hide */
+        /* The deleted chat is moving to this shard and may bring entries with it. Keep the job, so that they stay
+         * hidden. */
+        return false;
     }
     if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
         bool waits = awaits_entries(fsm, job, slot);
-        /* Visit the copies too. An inbox that moves to this shard after the chat's entries were deleted creates new
-         * copies of them. */
+        /* The deleted chat is on this shard, so wait until its entry rows are deleted. From
+         * STORE_GROUP_LEVEL_OPERATIONS on, then clean the copies too: an inbox that moves here after the rows were
+         * deleted creates new copies of the entries. */
         if (waits || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
             return !waits;
         }

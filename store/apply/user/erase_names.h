@@ -10,22 +10,25 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Starts or restarts a job for each user that the entry reports as erased, if any. The job covers the chat's entries
- * up to this one. Also starts a job if the entry announces an expiry. */
+/* Schedules the background jobs that a delivered chat entry calls for. Each user that the entry reports as erased gets
+ * a new or restarted job, which covers the chat's entries up to this one. An entry that announces an expiry or the
+ * chat's deletion also starts a job. */
 void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry);
 
-/* Continues the first job within the budget. Returns false if there is no job. Sets fsm->error if a row is
- * unreadable. */
+/* Continues the first pending job, within the budget `left`. Returns false if there is no job. Sets fsm->error if a row
+ * is unreadable. */
 bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left);
 
 /* Removes the names of erased users from the entry, if a pending job would remove them from its copy. Call it for
  * each inbox row that moves to another shard, because the jobs do not move with the row. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
-/* Schedules the job of a deleted chat, which removes the content of all copies before the chat's last entry. */
+/* Schedules a background job for a deleted chat. The job removes the content from this shard's copies of the chat's
+ * entries before last_seq. */
 void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_seq);
 
-/* Removes the content of an entry that was read for an inbox, if the job of its deleted chat is still pending. */
+/* Call for an entry that was read for an inbox. Removes its content if the chat was deleted and the background job that
+ * cleans the chat's copies has not finished. */
 void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 /* Removes the text from `entry` if it is an expired message whose stored copy a background job has not cleaned yet.

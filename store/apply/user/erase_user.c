@@ -75,7 +75,8 @@ static void drop_draft_and_tags(store_fsm *fsm, store_user *user, const char *ch
     }
 }
 
-/* Asks a chat to erase the user. A chat that is asked twice is counted once. */
+/* Asks a chat to erase the user, and counts the chat as unfinished. Asking the same chat again during one erasure does
+ * not change the counts. */
 static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
 {
     Store__UserChatRow row;
@@ -101,7 +102,8 @@ static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
     store_notice_enqueue(fsm, &marks);
 }
 
-/* Notifies the next batch of chats. The following batch starts when these have finished. */
+/* Asks the next batch of the user's chats to erase the user. The following batch starts once these chats have
+ * finished. */
 static void notify_chats(store_fsm *fsm, store_user *user)
 {
     store_key prefix, key;

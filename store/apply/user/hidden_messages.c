@@ -31,7 +31,7 @@ void store_hidden_messages_apply(store_fsm *fsm, store_user *user, const Mesh__M
     uint64_t *seqs = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *seqs);
     for (size_t i = 0; i < n; i++) {
         if (state->hidden[i] == marks->hidden_seq) {
-            return; /* a repeated notice */
+            return; /* the message is already listed, so this notice is a duplicate */
         }
         seqs[i] = state->hidden[i];
     }

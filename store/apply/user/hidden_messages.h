@@ -11,10 +11,10 @@
  * are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_HIDDEN_MESSAGES_MAX 100
 
-/* Sends the notice from the chat's shard. */
+/* Runs on the chat's shard. Tells the user's shard that the user has deleted message `seq` with "delete for me". */
 void store_hidden_messages_notify(store_fsm *fsm, char *chat, char *user, uint64_t seq);
 
-/* Applies the notice on the user's shard. */
+/* Runs on the user's shard. Adds the message that the notice reports to ChatState.hidden in the user's state feed. */
 void store_hidden_messages_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
 
 #endif

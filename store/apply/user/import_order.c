@@ -12,7 +12,8 @@ void store_import_order_on_entry(const store_fsm *fsm, store_user *user, const M
         position->import_ms = entry->ts_ms;
     }
     if (store_import_order_ms(position) != 0) {
-        /* Drop the cached chat list. An imported chat changes its numbering, so the next request must rebuild it. */
+        /* Drop the cached chat list, so that the next request rebuilds it. A chat with only imported messages changes
+         * the numbers by which the list is sorted. */
         store_recent_drop(&user->recent);
     }
 }

@@ -10,8 +10,8 @@
 #include "store/apply/user/inbox_row.h"
 
 /* Danger: these values affect how log entries are applied, so they must never change. */
-#define ROWS_PER_INBOX 4096   /* maximum rows read per change from one inbox */
-#define ROWS_PER_CHANGE 65536 /* maximum rows read per change from all inboxes */
+#define ROWS_PER_INBOX 4096   /* maximum rows of one inbox that one edit or deletion searches */
+#define ROWS_PER_CHANGE 65536 /* maximum rows that one edit or deletion searches in all inboxes */
 
 /* ---- writing rows ---- */
 
@@ -230,7 +230,8 @@ static mesh_err rewrite_inbox(rewrite *w, const char *id)
         Mesh__Entry *row;
         store_key_inbox(&key, user->slot, id, at);
         err = read_row(w, &key, &row);
-        /* An erased user's name may appear in any row, so an erasure also searches rows before the message. */
+        /* Stop at rows older than the changed message, unless its sender is being erased. The name of an erased user
+         * may appear in any row. */
         if (row == NULL || (row->seq < w->now.seq && !w->now.erased)) {
             break;
         }

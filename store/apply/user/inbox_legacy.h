@@ -9,7 +9,7 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Serializes the row for an entry that goes to `inboxes` inboxes. */
+/* Serializes the legacy inbox row for a chat entry. `inboxes` is the number of inboxes that receive the entry. */
 void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
 
 /* Call before deleting a chat entry whose slot has moved away. If a legacy inbox row may still reference the entry,

@@ -16,12 +16,13 @@ bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Mar
 /* Returns the notice's inbox row, which borrows from marks. */
 Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *marks, const Store__UserChatRow *position);
 
-/* Applies a new notice to the user's standing, unread count and mentions, and schedules a push notification. The
- * caller saves `position`. */
+/* Applies a channel notice for which store_inbox_notice_is_new is true. Updates the unread count, the mentions, and
+ * whether the channel is unanswered, answered or left. Also schedules a push notification. The caller saves
+ * `position`. */
 void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position);
 
-/* Applies the read position that a roster notice carries. Call it after saving `position`, even for an outdated
- * notice. */
+/* Applies the user's read position from a notice about the user's subscription (NOTICE_ROSTER). Call it after saving
+ * `position`, even for an outdated notice. */
 void store_inbox_notice_apply_read(store_fsm *fsm, const Mesh__Marks *marks);
 
 #endif

@@ -10,9 +10,9 @@
 #define DAY_MS (24 * HOUR_MS)
 #define KEEP_DAYS ((uint32_t)(STORE_INBOX_KEEP_MS / (int64_t)DAY_MS))
 
-/* Returns the time of the first inbox row with content. It skips a tombstone that was kept only because it was the
- * last row (store/apply/chat/message_retention.h). Rows written by this log entry are not readable yet, and count as
- * written now. */
+/* Returns the time of the oldest inbox row that has content. An expired row can remain without content because it was
+ * once the inbox's last row (store/apply/chat/message_retention.h); such a row is skipped. Rows written by the current
+ * log entry are not readable yet, and count as written now. */
 static uint64_t first_row_ms(store_fsm *fsm, const store_user *user)
 {
     for (uint64_t seq = user->trimmed + 1;; seq++) {
@@ -42,7 +42,7 @@ static void move_rule(store_user *user, size_t to, size_t from, size_t n)
     memmove(user->rule_from_ms + to, user->rule_from_ms + from, n * sizeof *user->rule_from_ms);
 }
 
-/* Drops the rules that no longer cover any row. */
+/* Drops the user's retention rules that no longer apply to any row in the inbox. */
 static void drop_ended(store_fsm *fsm, store_user *user)
 {
     uint64_t first = user->n_rules > 0 ? first_row_ms(fsm, user) : 0;

@@ -12,8 +12,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Records the retention rule, if any, of an entry that is being appended to the inbox. Returns true if the user must be
- * saved. */
+/* Call when an entry is appended to the inbox. If the entry's chat has a retention period, records it as a rule of the
+ * inbox. Returns true if the user must be saved. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry);
 
 /* The retention rules of an inbox. The arrays are borrowed. */
@@ -25,7 +25,8 @@ typedef struct store_inbox_retention {
 } store_inbox_retention;
 
 /* Returns the time before which inbox rows have expired, or 0 if none have. keep_days is the configured server-wide
- * retention period, or 0 for unlimited. If any rule applies, no row is kept longer than STORE_INBOX_KEEP_MS. */
+ * retention period, or 0 for unlimited. If the retention period of any chat applies to the inbox (`rules`), no row is
+ * kept longer than STORE_INBOX_KEEP_MS. */
 uint64_t store_inbox_retention_cutoff(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules);
 
 #endif

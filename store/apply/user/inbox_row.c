@@ -44,8 +44,8 @@ void store_inbox_row_link(mesh_buf *row, uint64_t before)
     mesh_put_u32le(at + 4, (uint32_t)(before >> 32));
 }
 
-/* `entry` may lack its content because that could not be found (`missing` below). In that case the reference counts
- * are still increased, but nothing is merged into the copies. */
+/* If the entry's content could not be found, `entry` is still a bare reference (`missing` below). The reference counts
+ * are then increased as usual, but nothing is merged into the copies. */
 void store_inbox_row_hold(store_fsm *fsm, const Mesh__Entry *entry, uint64_t rows)
 {
     Mesh__Quote quote;
@@ -141,7 +141,7 @@ static mesh_err resolve(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry)
     if (err == MESH_OK) {
         store_erase_names_hide_expired(fsm, arena, target);
     }
-    /* An expired target counts as missing, as it is on the chat's shard. */
+    /* If the quoted or edited message has expired, treat it as missing. The chat's own shard does the same. */
     store_entry_resolve_target(entry, err == MESH_OK && !target->expired ? target : NULL);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }

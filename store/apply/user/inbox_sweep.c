@@ -1,4 +1,5 @@
-/* Paces the background work on inboxes and copies, and converts legacy rows. */
+/* Runs the background work on inboxes and entry copies in bounded steps. Also converts legacy inbox rows, which contain
+ * message text, to references. */
 #include "store/apply/user/inbox_sweep.h"
 
 #include <string.h>
@@ -28,8 +29,8 @@ static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice
         fsm->error = MESH_CORRUPT;
         return 0;
     }
-    /* Purge the legacy row's text from disk now. If the message is deleted later, that purge covers only the chat's
-     * slot, not the slot of this inbox. */
+    /* The legacy row contains message text, so purge its old value from disk now. If the message is deleted later, the
+     * purge for that deletion covers only the chat's slot, not the slot of this inbox. */
     fsm->needs_purge = fsm->needs_purge || legacy;
     store_inbox_row_put(fsm, key, entry);
     return mesh_wire_size(entry);
@@ -57,7 +58,8 @@ static const struct {
     [STORE_SWEEP_UNUSED_COPIES] = { 'X', delete_unused_copy },
 };
 
-/* Continues the current phase, and advances to the next one at the end of its table. */
+/* Continues the current phase of the legacy row conversion. Each phase visits one table. At the end of that table,
+ * advances to the next phase. */
 static void run_phase(store_fsm *fsm, store_sweep_budget *left)
 {
     store_sweep *sweep = &fsm->sweep;
@@ -136,8 +138,8 @@ bool store_inbox_sweep_pending(const store_fsm *fsm)
            (fsm->sweep.phase < STORE_SWEEP_DONE || fsm->sweep.has_name_jobs);
 }
 
-/* Erased users' names are removed only after the conversion has finished. Otherwise converting a legacy row could
- * restore a name. */
+/* The jobs that remove erased users' names run only after all legacy inbox rows are converted. Otherwise converting a
+ * legacy row could bring back a name that was already removed. */
 void store_inbox_sweep_step(store_fsm *fsm)
 {
     store_sweep *sweep = &fsm->sweep;

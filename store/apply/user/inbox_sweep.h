@@ -23,15 +23,16 @@
 /* Loads fsm->sweep and fsm->has_copies. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_sweep_load(store_fsm *fsm);
 
-/* Returns true if work may remain. */
+/* Returns true if legacy inbox rows are still being converted, or if a job of store/apply/user/erase_names.h may be
+ * pending. */
 bool store_inbox_sweep_pending(const store_fsm *fsm);
 
-/* Runs a step if one is due. Call it before the first message of a log entry, when iterators still see every row. Sets
- * fsm->error if a row is unreadable. */
+/* Runs one step of the background work, if a step is due. Call it before the first message of a log entry, because
+ * iterators do not see the rows that the log entry writes. Sets fsm->error if a row is unreadable. */
 void store_inbox_sweep_step(store_fsm *fsm);
 
-/* Call at the end of a log entry. If the entry added the cluster's second shard, restarts the conversion in order to
- * count the existing references. */
+/* Call at the end of a log entry. If the cluster has just gained its second shard, restarts the conversion of inbox
+ * rows. This second run builds the reference counts, which a cluster with one shard does not keep. */
 void store_inbox_sweep_settle(store_fsm *fsm);
 
 #endif

@@ -1,4 +1,4 @@
-/* Maintains the in-memory tail of each cached user's inbox. */
+/* Keeps an in-memory summary of the newest inbox rows of each cached user, called the tail. */
 #include "store/apply/user/inbox_tail.h"
 
 #include <string.h>
@@ -47,8 +47,8 @@ static void restart(const store_fsm *fsm, store_user *user, const char *chat)
 void store_inbox_tail_append(const store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
-        /* Keep no tail at this feature level. Edits and erasures rewrite legacy inbox rows, which would make it
-         * outdated. */
+        /* Do not cache the newest rows at this feature level. Edits and erasures rewrite legacy inbox rows, so the
+         * cache would become outdated. */
         return;
     }
     if (!continues(fsm, user, entry)) {
@@ -78,8 +78,8 @@ const char *store_inbox_tail_received(const store_fsm *fsm, const store_user *us
     if (tail == NULL || tail->rewrites != fsm->inbox_rewrites || from < tail->from || from < user->trimmed) {
         return NULL;
     }
-    /* Give no answer if the range includes rows that the current log entry has appended. A replica without a tail
-     * reads the database, which lacks those rows, and all replicas must get the same result. */
+    /* Treat a range as not cached if it includes rows that the current log entry has appended. A replica without this
+     * cache reads the database, which does not have those rows yet, and all replicas must get the same result. */
     if (upto > (tail->applied == fsm->applied ? tail->committed : tail->upto)) {
         return NULL;
     }

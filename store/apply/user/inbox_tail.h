@@ -14,9 +14,9 @@
 /* Call after writing the entry's row at user->head. */
 void store_inbox_tail_append(const store_fsm *fsm, store_user *user, const Mesh__Entry *entry);
 
-/* Looks up the inbox rows after `from` up to `upto`. Returns their chat, or NULL if the rows must be read. Sets *seq_p
- * to the seq of the last message from another user among them, or to 0 if there is none. The result is valid until the
- * next append. */
+/* Looks up the inbox rows in the range (from, upto] in the cached tail. Returns the chat that they all belong to, or
+ * NULL if the caller must read the rows from the database. Sets *seq_p to the seq of the last message from another user
+ * among them, or to 0 if there is none. The result is valid until the next append. */
 const char *store_inbox_tail_received(const store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto,
                                       uint64_t *seq_p);
 

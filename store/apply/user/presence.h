@@ -37,8 +37,8 @@
  * log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_SEEN_STEP_MS 60000
 
-/* A change in a user's presence visibility that did not pass through the user's router as a request. The router must be
- * notified of it. */
+/* Tells a user's router that the set of users who may see this user's presence has changed. It is needed when the
+ * change did not come from a request that passed through that router. */
 typedef struct store_presence_update {
     struct store_presence_update *next;
     char *user;

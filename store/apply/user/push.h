@@ -57,20 +57,23 @@ void store_push_schedule(store_fsm *fsm, store_user *user);
 void store_push_settle(store_fsm *fsm); /* call at the end of a log entry */
 /* Call when the user has read something, so that outdated notifications can be cleared from phones. */
 void store_push_read(store_fsm *fsm, store_user *user);
-/* Records that the user was active on the device after it had received the inbox up to `upto`, so those entries need no
- * notification. The caller saves the device. */
+/* Records that the user was active on the device after the device had received the inbox up to `upto`. Those entries
+ * therefore need no push notification. The caller saves the device. */
 void store_push_seen(store_user *user, store_device *device, uint64_t upto);
-/* Returns the inbox_seq above which rows are still needed for notifications, or UINT64_MAX if none are. */
+/* Returns the inbox_seq above which inbox rows must be kept for pending push notifications, or UINT64_MAX if no rows
+ * are needed. */
 uint64_t store_push_needs(const store_user *user);
 /* Returns the highest inbox_seq that the user has viewed on any device. */
 uint64_t store_push_seen_upto(const store_user *user);
-/* Call when notification preferences change, so that deferred notifications are reconsidered. */
+/* Call when the user's notification preferences change. Ends the delay of deferred push notifications, so that the
+ * leader checks them again under the new preferences. */
 void store_push_release(store_fsm *fsm, store_user *user);
 /* Deletes all registrations and the notification log. The devices must be loaded. */
 void store_push_drop(store_fsm *fsm, store_user *user);
 /* Unregisters a device whose tokens were revoked, or all devices if `device` is empty. The caller saves the user. */
 void store_push_unregister(store_fsm *fsm, store_user *user, const char *device);
-/* Applies a notice with a push token claim. */
+/* Applies a notice about which device owns a push token: a device has registered the token, released it, or lost it to
+ * another device. */
 void store_push_apply_claim(store_fsm *fsm, const Mesh__Marks *marks);
 
 store_fsm_handler store_apply_push_set;

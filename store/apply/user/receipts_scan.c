@@ -21,7 +21,8 @@ static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *ch
     }
 }
 
-/* Fills in the scan's notice for this chat. Returns false if there is nothing to send. */
+/* Fills in the notice that the scan sends to one of the user's chats, with the receipts, setting or name that `sweep`
+ * asks for. Returns false if there is nothing to send. */
 static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep, const Store__UserChatRow *position,
                         Mesh__Marks *marks)
 {

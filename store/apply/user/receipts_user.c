@@ -128,8 +128,8 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     set_mentions(item, &position);
 }
 
-/* Removes a subscriber's mention. The row remembers its seq in `withdrawn`, because the notice that reports the mention
- * may still arrive. */
+/* Removes an unread mention of a subscriber, after the post was edited or deleted. The post's seq is recorded in
+ * `withdrawn`, because the notice that reports the mention may still arrive and must then be ignored. */
 static void withdraw_mention(store_fsm *fsm, Store__UserChatRow *position, uint64_t seq)
 {
     if (position->n_withdrawn == STORE_MENTIONS_MAX) {
@@ -156,7 +156,9 @@ static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh_
     }
     if (!store_entry_user_has_chat(&position)) {
         if (item != NULL && marks->recount_deleted > 0 && !item->row.chat->early_recount) {
-            item->row.chat->early_recount = item->changed = true; /* see store_unread_on_arrival */
+            /* The recount arrived before the user's row for the chat exists. Record that, so that
+             * store_unread_on_arrival asks for it again. */
+            item->row.chat->early_recount = item->changed = true;
         }
         return;
     }
@@ -175,8 +177,10 @@ static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh_
 }
 
 /* Converts a placeholder to a regular user if the notice must be recorded in a state feed, which a placeholder lacks.
- * A user who wrote over HTTP or through the backend must see a read receipt when their first device attaches. A recount
- * that arrives before the user has the chat must be repeated (see store_unread_on_arrival). */
+ * There are two such notices:
+ * - A read receipt. A user who wrote over HTTP or through the backend must see it when their first device attaches.
+ * - A count of deleted unread messages (a recount) that arrives before the user has the chat. The feed records that the
+ *   recount must be requested again (see store_unread_on_arrival). */
 static void wake_for_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
 {
     bool receipt = marks->others_read_seq > 0 && fsm->level >= STORE_GROUP_LEVEL_CHANNELS;
@@ -426,8 +430,8 @@ static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from,
 }
 
 /* Returns the chat's message request counter, which is odd while the user has not accepted the request. Each delivery
- * receipt includes it. Otherwise the receipt could reach the chat before the notice about the request, and the sender
- * would learn that the message was delivered. */
+ * receipt includes the counter, because a receipt can overtake the notice that marks the chat as a message request.
+ * Without the counter, the sender would then learn that the message was delivered. */
 static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *chat)
 {
     Store__UserChatRow row;

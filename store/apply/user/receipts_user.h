@@ -21,7 +21,8 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
 void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *chat,
                                   const Store__UserChatRow *position);
 
-/* Sends a notice to each of the user's chats: up to STORE_SCAN_CHATS in this log entry, and the rest in later ones. */
+/* Sends the update that `sweep` describes, such as a receipt or a new name, to each of the user's chats. The current
+ * log entry notifies up to STORE_SCAN_CHATS chats, and later log entries notify the rest. */
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
 
 /* Call for a channel notice about new posts. Unarchives the chat unless it is muted, and counts the unread mention

@@ -167,8 +167,8 @@ static mesh_err open_chat(change *c, char *chat)
     return err;
 }
 
-/* Runs the next step of the scan that builds the user's sums. Unless `chat` is NULL, also opens that chat, which takes
- * it out of the sums (see totals.h). */
+/* Runs the next step of the scan that builds the user's stored unread sums. Unless `chat` is NULL, also takes that
+ * chat's counts out of the sums, because its rows are about to change (totals.h calls this opening the chat). */
 static mesh_err update(store_fsm *fsm, const char *id, char *chat)
 {
     store_user *user;
@@ -176,8 +176,8 @@ static mesh_err update(store_fsm *fsm, const char *id, char *chat)
     if (err != MESH_OK) {
         return err;
     }
-    /* A scan step may run only before this log entry first writes to the user's chats, because an iterator does not see
-     * the rows of the current log entry. */
+    /* Run a scan step only if this log entry has not yet written any of the user's per-chat rows. The scan uses an
+     * iterator, which would not see those writes. */
     bool first = user->totals_entry != fsm->applied + 1;
     user->totals_entry = fsm->applied + 1;
     if (!store_fsm_has_totals(fsm, user)) {
@@ -186,7 +186,7 @@ static mesh_err update(store_fsm *fsm, const char *id, char *chat)
     change c = { .fsm = fsm, .user = user };
     err = store_totals_get(fsm, fsm->arena, user->slot, id, &c.sums);
     bool loads = !c.sums.loaded && first && fsm->totals_budget > 0;
-    /* The state feed also has items that are not chats. */
+    /* `chat` can be the name of a state feed item that is not a chat, such as the settings. Skip such names. */
     bool opens = chat != NULL && !is_open(&c.sums, chat) && mesh_qid_chat_valid(chat);
     err = err == MESH_OK && loads ? load_step(&c) : err;
     err = err == MESH_OK && opens ? open_chat(&c, chat) : err;

@@ -41,14 +41,15 @@ typedef mesh_err store_totals_visit(void *arg, const char *chat);
 MESH_MUST mesh_err store_totals_scan(store_fsm *fsm, const store_key *prefix, const char *after, size_t *left_p,
                                      store_totals_visit *visit, void *arg, bool *done_p);
 
-/* Call before a 'u' or 'k' row is written. Opens the row's chat, which takes it out of the sums. `arg` is the
- * store_fsm. See store_rows_watch. */
+/* Call before writing a user's row for a chat ('u') or a state feed item ('k'). Takes the chat's counts out of the
+ * user's stored sums, because the write may change them. `arg` is the store_fsm. See store_rows_watch. */
 void store_totals_before_write(void *arg, const store_key *key);
 
-/* Returns true if the user should have stored sums, but they are not complete yet. The leader then writes the user's
- * unread_ask request to the Raft log as unread_load, which continues to build them. */
+/* Returns true if the user should have stored unread sums, but they are not complete yet. The leader then writes the
+ * user's unread_ask request to the Raft log as unread_load, which continues to build the sums. */
 bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *user);
-/* Applies unread_load: runs one step of building the sums, and tells the edge to repeat its request. */
+/* Applies unread_load: runs one step of building the user's stored unread sums, and tells the edge to repeat its
+ * `unread` request. */
 store_fsm_handler store_totals_apply_load;
 
 #endif

@@ -140,7 +140,8 @@ static void ask_recount(store_fsm *fsm, const store_user *user, const char *chat
     marks.recount_seq = mesh_max(row->deleted_seq, 1);
     marks.recount_from = store_unread_position(row, state);
     row->recounting = true;
-    store_notice_enqueue(fsm, &marks); /* deferred until the caller has saved the row */
+    /* Queue the request instead of applying it now, because the caller has not saved `row` yet. */
+    store_notice_enqueue(fsm, &marks);
 }
 
 bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat, Store__UserChatRow *row,
@@ -189,7 +190,8 @@ static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__E
         store_unread_delete(fsm->arena, row, state, entry->ref_count);
         return;
     }
-    bool counted = entry->seq <= row->deleted_seq; /* a recount that arrived earlier already includes this deletion */
+    /* true if a count of deleted messages that the chat sent earlier already includes this deletion */
+    bool counted = entry->seq <= row->deleted_seq;
     bool may_be_counted = entry->ref_hidden && is_incomplete(row);
     row->deleted_seq = mesh_max(row->deleted_seq, entry->seq);
     if (!counted && !may_be_counted) {
@@ -207,7 +209,9 @@ void store_unread_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
 {
     bool deletes = store_unread_is_deletion(entry, user->id);
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE || entry->kind == MESH__ENTRY_KIND__ENTRY_RULES) {
-        store_unread_on_arrival(fsm, user, entry->chat, row); /* a subscriber's first entry has one of these kinds */
+        /* A subscriber's inbox can start with a role or rule entry, so this entry may create the user's row for the
+         * chat. */
+        store_unread_on_arrival(fsm, user, entry->chat, row);
     }
     if (!row->has_position && fsm->level >= STORE_GROUP_LEVEL_CHANNELS) {
         row->has_position = row->last_seq == 0 || store_unread_is_cleared_by(entry, user->id);

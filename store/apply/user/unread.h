@@ -38,14 +38,17 @@ bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState 
 
 /* Moves the read position forward to `count`. Returns true if the row changed. */
 bool store_unread_advance(Store__UserChatRow *row, uint64_t count);
-/* Like store_unread_advance, and asks the chat for a recount if the row does not list all deleted unread messages. */
+/* Like store_unread_advance. If the row may not list all deleted unread messages, also asks the chat's shard to count
+ * them (a recount). */
 bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat, Store__UserChatRow *row,
                        uint64_t count);
-/* Applies the recount in a notice from the chat. The caller saves the row. */
+/* Applies a recount: the number of deleted messages after the user's read position, as counted by the chat's shard. An
+ * outdated recount is ignored, and a new one is requested if needed. The caller saves the row. */
 void store_unread_on_recount(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
                              const Mesh__ChatState *state, Store__UserChatRow *row);
-/* A recount can overtake the notice or entry that creates a subscriber's row. Call this before applying such a notice
- * or entry: it asks for the recount again. The caller saves the row. */
+/* Call before applying a notice or entry that may create a subscriber's row for the chat. The chat's count of deleted
+ * unread messages (a recount) can arrive before that row exists, and is then discarded. If that has happened, this
+ * function asks for the recount again. The caller saves the row. */
 void store_unread_on_arrival(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *row);
 /* Records the deletion of the message at position `count`. Does nothing if the message was read or its deletion is
  * already recorded. The row borrows from arena. */
