@@ -32,7 +32,7 @@ struct presence_core {
      * then, a user without sessions is not marked as offline. MESH_NEVER if this router does not own the slot. */
     mesh_ms known_at[MESH_SLOTS];
     mesh_ms called_at;
-    mesh_ms tick; /* wheel position; all earlier buckets are empty */
+    mesh_ms tick; /* current position of the timer wheel; all earlier buckets are empty */
     size_t timed;
     struct bucket wheel[BUCKETS];
 };
@@ -208,7 +208,7 @@ presence_user *presence_core_next(presence_core *core, presence_user *after)
     return user_of(presence_index_next(core->users, after != NULL ? &after->item : NULL));
 }
 
-/* ---- facts ---- */
+/* ---- session activity reported by the router ---- */
 
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now)
 {
@@ -253,7 +253,7 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
     return end < presence_index_chains(core->users) ? end : 0;
 }
 
-/* ---- changes ---- */
+/* ---- timers and state changes ---- */
 
 /* Restarts the grace period of all owned slots if the router stalled, that is, if more than PRESENCE_PAUSE_MS has
  * passed since the previous call. Users may have reconnected during the stall. The router has not processed those

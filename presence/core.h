@@ -24,7 +24,8 @@
 #include "presence/index.h"
 
 #define PRESENCE_GRACE_MS 15000
-#define PRESENCE_PAUSE_MS 2000    /* a longer gap between calls counts as a stall */
+/* A longer gap between calls into this module means that the router stalled. */
+#define PRESENCE_PAUSE_MS 2000
 #define PRESENCE_AWAY_MAX 3600000 /* maximum away_ms */
 
 typedef enum presence_state { PRESENCE_UNKNOWN, PRESENCE_OFFLINE, PRESENCE_AWAY, PRESENCE_ONLINE } presence_state;
@@ -61,7 +62,7 @@ typedef struct presence_core presence_core;
 presence_core *presence_core_new(const mesh_hash_key *key, mesh_ms away_ms, mesh_ms now);
 void presence_core_destroy(presence_core **core_p); /* requires that no user has watchers */
 
-/* ---- facts ---- */
+/* ---- session activity reported by the router ---- */
 /* Records whether the user is ACTIVE, OPEN (connected but idle) or GONE (no sessions). Recording the same value again
  * changes nothing. For OPEN, `at` is the time at which a session was last active, or PRESENCE_LONG_AGO. For GONE, `at`
  * is the last time that any session was known to be alive. */
@@ -89,7 +90,7 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
 /* Iterates over all users in no particular order, returning NULL at the end. The user returned last may be released. */
 presence_user *presence_core_next(presence_core *core, presence_user *after);
 
-/* ---- changes ---- */
+/* ---- timers and state changes ---- */
 /* Processes due timers for at most `max` users. Returns the deadline for the next call. */
 mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now);
 typedef enum presence_waiting {
@@ -109,6 +110,7 @@ void presence_core_queue_urgent(presence_core *core,
 /* Dequeues a user who went offline, or returns NULL. Each transition to offline is returned at most once. A user is not
  * freed while in this queue. */
 presence_user *presence_core_take_left(presence_core *core);
-void presence_core_requeue(presence_core *core, presence_user *user); /* appends the user to the change queue */
+/* puts the user back at the end of the queue of state changes */
+void presence_core_requeue(presence_core *core, presence_user *user);
 
 #endif

@@ -16,7 +16,7 @@
 
 #define PRESENCE_DENIAL_TTL_MS 60000
 
-enum { PRESENCE_MAY_ONLINE = 1, PRESENCE_MAY_LAST_SEEN = 2, PRESENCE_MAY_ALL = 3 }; /* as in Permits.may */
+enum { PRESENCE_MAY_ONLINE = 1, PRESENCE_MAY_LAST_SEEN = 2, PRESENCE_MAY_ALL = 3 }; /* same values as Permits.may */
 
 typedef struct presence_permits presence_permits;
 

@@ -8,7 +8,7 @@
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 
-#define ROUTER_COMMANDS_MAX 256 /* maximum commands pending at edges; one more discards the oldest */
+#define ROUTER_COMMANDS_MAX 256 /* maximum commands pending at edges; beyond it, the oldest is dropped */
 
 typedef struct router_command router_command;
 

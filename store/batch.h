@@ -10,8 +10,9 @@
 #define STORE_ENTRY_SOFT_MAX (256u * 1024)  /* target size of a log entry; a larger message gets its own entry */
 #define STORE_BATCH_MAX (16u * 1024 * 1024) /* limit on unsubmitted bytes; further writes get FAULT_BUSY */
 
-/* Number of messages at which an entry is closed early, as long as the next entry can be submitted at once. The leader
- * sends the results of each entry before it applies the next one, so routers and edges work in parallel with it. */
+/* A Raft log entry takes no more than this many messages while another entry can be submitted right after it. Small
+ * entries let routers and edges work in parallel with the leader, which sends the results of each entry before it
+ * applies the next one. */
 #define STORE_ENTRY_EARLY 64
 
 typedef struct store_batch store_batch;
@@ -36,7 +37,7 @@ void store_batch_destroy(store_batch **batch_p);
 /* Adds a packed message to the newest open entry, or to a new entry if that one is full. */
 void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed);
 size_t store_batch_bytes(const store_batch *batch); /* size of the unsubmitted messages */
-bool store_batch_waits(const store_batch *batch);   /* true if there is an open entry */
+bool store_batch_waits(const store_batch *batch);   /* true if an entry waits to be submitted to Raft */
 bool store_batch_empty(const store_batch *batch);   /* true if there is no open or submitted entry */
 
 /* Removes timed-out messages from the oldest open entry. If that empties the entry, drops it and continues with the

@@ -30,8 +30,8 @@ static char *chat_of(const store_fsm *fsm, mesh_arena *arena, mesh_slice key)
     return mesh_qid_chat_valid(chat) && store_fsm_owns_id(fsm, chat) ? chat : NULL;
 }
 
-/* Returns how many subscribers of this channel to process in the current step: at least 1, and at most `left`, the
- * step's remaining budget. */
+/* Returns how many of this channel's subscribers to notify in the current step: at least 1, and at most `left`, the
+ * number of subscribers that the step may still process. */
 static uint32_t share_of(store_fsm *fsm, mesh_arena *arena, const char *chat, uint32_t left)
 {
     const Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, arena, mesh_id_slot(fsm->hash_key, chat), chat);
@@ -110,8 +110,8 @@ void store_channel_passes_applied(store_channel_passes *p)
 
 void store_channel_passes_wake(store_channel_passes *p)
 {
-    /* Start the next round without delay, because the current round may already have passed the channel that became
-     * due. */
+    /* The scheduler visits the channels in rounds, and the current round may already have passed the channel that
+     * became due. Therefore start the next round without delay. */
     p->earliest = 0;
     p->due = mesh_earlier(p->due, p->last + STORE_PASS_STEP_MS);
 }

@@ -19,7 +19,7 @@ typedef struct store_channel_passes {
     /* The key at which the current round over the due channels continues. Empty at the start of a round. */
     store_key next;
     uint64_t counted; /* due channels found in this round */
-    mesh_ms earliest; /* when the next round must start */
+    mesh_ms earliest; /* earliest time at which the next round has a channel to process */
     mesh_ms due;      /* time of the next step */
     mesh_ms last;     /* time of the last step */
     size_t logged;    /* number of ChannelPass messages that are in the log but not applied yet */
@@ -32,7 +32,8 @@ size_t store_channel_passes_turn(store_channel_passes *p, store_fsm *fsm, mesh_t
 mesh_ms store_channel_passes_deadline(const store_channel_passes *p);
 /* Call for each ChannelPass that was applied. */
 void store_channel_passes_applied(store_channel_passes *p);
-/* Call if a pass may have become due: a log entry has scheduled one, or a slot has arrived. */
+/* Call if a channel may now need to notify its subscribers: a Raft log entry has scheduled a notification pass, or a
+ * slot has moved to this shard. */
 void store_channel_passes_wake(store_channel_passes *p);
 
 #endif

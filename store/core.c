@@ -93,7 +93,7 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
     core->out = NULL;
 }
 
-/* ---- the turn ---- */
+/* ---- work done in each event loop iteration ---- */
 
 /* Compacts the Raft log. It keeps the entries whose rows are not durable yet, because a restart must apply them
  * again. It also keeps the entries that a lagging replica has asked for. */

@@ -42,7 +42,7 @@ typedef struct store_core_conf {
     uint64_t seed;            /* seeds the election jitter, and a new database's Raft ID and history ID (era) */
     const char *path;         /* directory of the kv, copied; if NULL, this replica cannot fetch snapshots */
     bool lost;                /* this replica's data was quarantined, and it has not become a voter since */
-    store_kv_options options; /* for the temporary database that receives a snapshot */
+    store_kv_options options; /* options for the temporary database that receives a snapshot */
     mesh_stats *stats; /* from store_metrics_new, borrowed so that counters survive a reopen; NULL creates new ones */
     /* The feature level that each peer has reported, or NULL if peers report none. Borrowed, so that it survives a
      * reopen. */
@@ -71,7 +71,7 @@ void store_core_destroy(store_core **core_p);
  * encoding. A malformed message is counted and rejected. msg and packed are not retained. */
 void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                         mesh_out *out);
-uint32_t store_core_cluster_level(const store_core *core); /* see mesh_ring_level */
+uint32_t store_core_cluster_level(const store_core *core); /* the cluster's feature level (mesh_ring_level) */
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
 /* Call after nodes were added to the config (mesh_conf_grow). */

@@ -23,8 +23,8 @@
 #define REANNOUNCE_MS 100
 
 /* Returns the highest feature level that all voters are known to support. It is the higher of two values: the lowest
- * level that the voters report now, and the level recorded in the log. A voter that is down therefore cannot lower a
- * recorded level. */
+ * level that the voters report now, and the level recorded in the Raft log. A voter that is down therefore cannot lower
+ * a recorded level. */
 static uint32_t known_level(const store_core *core)
 {
     uint32_t reported = store_group_level(core->group, core->cons);
@@ -110,10 +110,10 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
     }
 }
 
-/* Returns the packed message to write to the Raft log. The leader first enables the optional features that all
- * voters support, so that every replica applies the entry in the same way. For example, it converts an attach
- * request to the idempotent attach_once. It also adds the voters' common feature level to an attach request;
- * applying the request activates that level. */
+/* Returns the request in the form in which it is written to the Raft log. The leader decides here which optional
+ * features the request uses, so that every replica applies it in the same way. It enables only features that all voters
+ * support; for example, it converts an attach to the idempotent attach_once. An attach also carries the voters' common
+ * feature level, which takes effect when the attach is applied. */
 static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     Mesh__Msg form = *msg;
@@ -122,8 +122,9 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__InboxAck ack;
     Mesh__Begin begin;
     uint32_t level = store_group_level(core->group, core->cons);
-    /* Enable delivery and read receipts (`marks`) if all voters support them. `level` is 0 while any voter is
-     * unreachable, so also check the level recorded in the log. Receipts then keep working during an outage. */
+    /* Enable delivery and read receipts (`marks`) if all voters support them. The reported feature level, `level`, is 0
+     * while any voter is unreachable. Also check the feature level recorded in the Raft log, so that receipts keep
+     * working during such an outage. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
@@ -159,10 +160,10 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     return mesh_buf_slice(&core->scratch);
 }
 
-/* Returns true if the request can be acknowledged without a log entry. There are two such requests:
- * - An inbox acknowledgement that changes nothing.
- * - A daily quota charge while some voter runs a release without quotas. The charge is skipped so that the user is
- *   not blocked. */
+/* Returns true if the request can be acknowledged without a Raft log entry. There are two such requests:
+ *   - An inbox acknowledgement that changes nothing.
+ *   - A daily quota charge while some voter runs a release without quotas. The charge is skipped so that the user is
+ *     not blocked. */
 static bool needs_no_entry(const store_core *core, const Mesh__Msg *msg)
 {
     return (msg->body_case == MESH__MSG__BODY_INBOX_ACK &&
@@ -223,7 +224,8 @@ static void on_late(store_core *core, mesh_peer from)
     }
 }
 
-/* Returns true for an unread_ask that must be logged, because the user's stored totals are incomplete. */
+/* Returns true if a request for a user's unread totals (unread_ask) must go through the Raft log instead of being
+ * served as a read. That is the case while the stored totals are incomplete. */
 static bool must_load_totals(store_core *core, const Mesh__Msg *msg)
 {
     if (msg->body_case != MESH__MSG__BODY_UNREAD_ASK || !core->enough_space) {

@@ -82,7 +82,8 @@ void store_core_notify_routers(store_core *core)
     }
 }
 
-/* Sends one user's state feed updates. The router decides whether any session needs them. */
+/* Sends the changed items of one user's state feed to the user's router, which decides whether any session needs
+ * them. */
 static void send_news(store_core *core, const store_state *state, mesh_peer router)
 {
     size_t n = 0;
@@ -111,8 +112,8 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
     Mesh__Permit permit = MESH__PERMIT__INIT;
     char *user = news->user;
     permit.user = user;
-    /* If users only gained access to this user's presence, send a non-empty watcher list. That tells the router that
-     * no watcher lost access. */
+    /* If the change only lets more users see this user's presence, send a non-empty watcher list. The router takes a
+     * non-empty list to mean that no watcher lost access. */
     permit.watchers = &user;
     permit.n_watchers = news->only_widened ? 1 : 0;
     MESH_MSG(msg, PERMIT, permit, &permit);

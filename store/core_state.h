@@ -26,7 +26,7 @@
 
 typedef struct store_read_waiting { /* a read waiting for confirmation that this replica is still the leader */
     struct store_read_waiting *next;
-    uint64_t index; /* the read is served when the entry at this index commits; 0 if not submitted yet */
+    uint64_t index; /* the read is served when this Raft log entry commits; 0 if no entry is assigned yet */
     mesh_peer from;
     size_t size;
     uint8_t packed[];
@@ -37,7 +37,7 @@ struct store_core {
     mesh_peer self;
     const char *name;         /* this node's name */
     char *path;               /* database directory; NULL if this replica cannot fetch snapshots */
-    store_kv_options options; /* for the temporary database that receives a snapshot */
+    store_kv_options options; /* options for the temporary database that receives a snapshot */
     store_kv *kv;
     mesh_stats *stats;
     bool own_stats;
@@ -47,8 +47,9 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_tail_request tail;
-    /* The range of the log tail (store/replica/tail.h) that is stored in `kv`. tail_first is at most the index in its
-     * first key, or 0 if no tail is stored. tail_end is the index of its last entry. */
+    /* The log tail (store/replica/tail.h) consists of the committed entries that were fetched after a snapshot. These
+     * fields give the range of it that is stored in `kv`. tail_first is a lower bound for the index in the first row's
+     * key, or 0 if no tail is stored. tail_end is the index of the last entry. */
     uint64_t tail_first, tail_end;
     store_log_retention *retain;
     /* True if a lagging replica asked this store to keep its log, and the request was dropped because the log
@@ -72,7 +73,8 @@ struct store_core {
      * sample_applied. */
     uint64_t sample_applied, sample_ticket;
     uint64_t trimmed; /* the index passed to the last store_consensus_trim */
-    /* progress of starting a new history ID (era) after the end of the log was lost (store/lost_tail.h) */
+    /* After the end of the Raft log was lost, the leader starts a new history ID (era); see store/lost_tail.h.
+     * new_era_due: the entry for that is yet to be appended. new_era_applied: that entry was just applied. */
     bool new_era_due, new_era_applied;
     mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
@@ -81,13 +83,14 @@ struct store_core {
     /* leader state; leader.c resets all of it when leadership changes */
     uint64_t leadership; /* the last seen value of store_consensus_leadership */
     bool leads;          /* this replica is the leader */
-    bool opening_sent;   /* The leader has added its first entry of this leadership to the batch or the log. */
-    bool ready;          /* The first entry of this leadership is applied, so the leader can serve requests. */
-    bool ring_pending;   /* a ring change (RingSet) is in the log but not applied yet */
+    /* This leader has added its first entry to the batch or the Raft log. */
+    bool opening_sent;
+    bool ready;        /* The first entry of this leadership is applied, so the leader can serve requests. */
+    bool ring_pending; /* a ring change (RingSet) is in the log but not applied yet */
     /* The time since which a delivered outbox row has been waiting for deletion; MESH_NEVER if none. */
     mesh_ms done_since;
-    /* When the leader next logs a no-op entry, whose application advances background work. 0 if no such work is
-     * pending. */
+    /* Some background work advances only when a Raft log entry is applied. This is the time at which the leader appends
+     * the next no-op entry for that purpose; 0 if no such work is pending. */
     mesh_ms sweep_due;
     store_batch *batch;
     store_outbox *outbox;
@@ -100,8 +103,10 @@ struct store_core {
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;
-    uint32_t hooks_logged; /* the feature level in effect when the webhook configuration was written to the log */
-    bool level_logged;     /* the entry that records STORE_GROUP_LEVEL_CONVERSATION is in the batch or log */
+    /* the voters' feature level when this leader added the list of webhooks to the Raft log; 0 if it has not */
+    uint32_t hooks_logged;
+    /* this leader has queued the Raft log entry that records the feature level STORE_GROUP_LEVEL_CONVERSATION */
+    bool level_logged;
     /* On shards other than 0: the epoch of the newest ring that the leader has added to the batch. */
     uint64_t ring_logged;
     /* The current time and the queue of outgoing messages. Both are valid only during store_core_message and
@@ -119,11 +124,12 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* Tells routers that another user's action has changed the set of users who may see a user's presence
- * (store/apply/user/presence.h). It notifies the router `from`, which sent the request, and also the affected user's
- * router if that is a different one. Call it before responding to `from`. */
+/* One user's action can change who may see another user's presence (store/apply/user/presence.h). Reports such changes
+ * to the router `from`, which sent the request, and to the affected user's router if that is a different one. Call it
+ * before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
-/* Sends routers the state feed updates caused by the locally submitted entry that was just applied. */
+/* Call after applying a Raft log entry that this leader submitted. Sends the routers the state feed updates that the
+ * entry caused. */
 void store_core_send_state_updates(store_core *core);
 /* Serves a read immediately. The caller has confirmed that this replica is still the leader. */
 void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);
@@ -172,8 +178,10 @@ uint64_t store_snapshot_retain(store_core *core);
 void store_snapshot_count(store_core *core);
 
 /* ---- snapshot_tail.c ---- */
-void store_snapshot_tail_open(store_core *core); /* finds the stored tail; call it once */
-/* Returns the index after which this replica's rebuild needs further log entries, or 0 if it cannot use any. */
+/* Finds the log tail (store/replica/tail.h) that is stored in the database, if any. Call it once. */
+void store_snapshot_tail_open(store_core *core);
+/* For a replica that is being rebuilt from a snapshot: returns the Raft log index after which it needs to fetch more
+ * entries. Returns 0 if the replica cannot use any. */
 uint64_t store_snapshot_tail_position(const store_core *core);
 /* Returns true if this replica can still catch up from the log tail, without fetching a new snapshot. core->cons must
  * not be NULL. */

@@ -1,5 +1,5 @@
-/* Connects webhooks to the Raft log. It logs the configured webhooks and the deliveries that the backend has accepted.
- * store/webhooks/webhooks.c decides what to send and when. */
+/* Writes two kinds of webhook data to the Raft log: the list of configured webhooks, and each delivery that the backend
+ * has accepted. store/webhooks/webhooks.c decides what to send and when. */
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"

@@ -15,7 +15,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/database_priv.h"
 
-#define BESIDE_MAX 64 /* length of the longest suffix that store/kv/ appends to the database path */
+/* Bytes that the path buffer must have left after the database path, for the suffixes that store/kv/ appends to it. */
+#define BESIDE_MAX 64
 
 static const mesh_stat_info stat_infos[STATS] = {
     [STAT_FREE] = { "parley_store_free_bytes", "Free space on the database's disk.", MESH_GAUGE, NULL },

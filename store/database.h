@@ -28,8 +28,9 @@ MESH_MUST mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mes
                                       const mesh_peer_levels *peers, store_database **database_p);
 void store_database_destroy(store_database **database_p);
 
-/* Opens the database for the first time. If even the reserve is too small, it stays closed and store_database_turn
- * retries. Returns 0 if the process can run, or else an exit status as store_serve_run does. */
+/* Opens the database for the first time. If the disk is full even after the reserved space (store/reserve.h) was freed,
+ * the database stays closed and store_database_turn retries. Returns 0 if the process can run, or else an exit status
+ * as store_serve_run does. */
 MESH_MUST int store_database_open(store_database *database, mesh_time now);
 
 /* Calls store_core_turn, then handles disk errors and any request of the core to reopen, replace or quarantine the

@@ -103,7 +103,8 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     }
     mesh_stats_set(d->stats, STAT_OPEN, 1);
     d->opens++;
-    (void)store_reserve_load(d->path); /* deletes a sparse copy, so that check_space replaces it */
+    /* Delete the reserve file if it is sparse and so reserves no space. check_space then recreates it. */
+    (void)store_reserve_load(d->path);
     check_space(d, now);
     for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* tell the new core which links are already up */
         if (d->boots[i] != 0) {
@@ -180,8 +181,8 @@ static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
     return err;
 }
 
-/* Schedules the next attempt to open the database. It reads the clock again, because the failed attempt may have
- * taken longer than STORE_REOPEN_MS. With the old time, attempts would run back to back, and the store answers no
+/* Schedules the next attempt to open the database, STORE_REOPEN_MS from now. It reads the clock again, because the
+ * failed attempt may itself have taken that long. Attempts would otherwise run back to back, and the store answers no
  * requests during an attempt. */
 static void schedule_reopen(store_database *d)
 {
@@ -235,7 +236,7 @@ static mesh_err open_or_quarantine(store_database *d, mesh_time now, char *why)
     return err;
 }
 
-/* Like open_or_quarantine, but uses the reserve if the disk is full. */
+/* Like open_or_quarantine. If the disk is full, deletes the file that reserves disk space and tries once more. */
 static mesh_err open_with_reserve(store_database *d, mesh_time now, char *why)
 {
     mesh_err err = open_or_quarantine(d, now, why);
@@ -386,7 +387,9 @@ mesh_ms store_database_turn(store_database *d, mesh_time now)
 void store_database_stop(store_database *d)
 {
     close_database(d);
-    if (d->released) { /* otherwise the program that filled the disk could take this space before the next start */
+    /* Recreate the file that reserves disk space. Otherwise the program that filled the disk could take that space
+     * before the next start. */
+    if (d->released) {
         store_reserve_reclaim(d->path, free_min_bytes(d));
     }
 }

@@ -27,7 +27,7 @@ struct store_database {
     bool disk_full;   /* the database is closed because the disk is full */
     mesh_ms space_at; /* time of the next free space check */
     bool space_low;
-    bool released; /* this process has released the reserve */
+    bool released; /* this process has deleted the file that reserves disk space (store/reserve.h) */
     mesh_stats *stats;
     mesh_stats *core_stats; /* the core's metrics; kept here so that they survive a reopen */
 };

@@ -125,8 +125,9 @@ static void log_genesis(store_core *core, bool renew)
     store_leader_log(core, &msg);
 }
 
-/* Starts a new history ID (era) if the end of the log may have been lost (store/lost_tail.h). During a rolling upgrade,
- * this is postponed until the shard has reached the required feature level. */
+/* If the end of the Raft log may have been lost (store/lost_tail.h), gives the shard a new history ID (era), which
+ * makes its devices resync. During a rolling upgrade, this waits until the shard has reached the required feature
+ * level. */
 static void log_new_era(store_core *core)
 {
     if (core->new_era_due && core->fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
@@ -137,7 +138,8 @@ static void log_new_era(store_core *core)
     }
 }
 
-/* Appends the new leader's first entry: Genesis for a new database, otherwise a no-op. */
+/* Appends the new leader's first Raft log entry. For a new database that is Genesis, which sets the history ID (era).
+ * Otherwise it is a no-op. */
 static void log_opening(store_core *core)
 {
     core->opening_sent = true;
@@ -208,7 +210,8 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     }
 }
 
-/* Propagates the effects of a locally submitted entry that was just applied. */
+/* Call after applying a Raft log entry that this leader submitted. Passes the entry's effects on to the routers, the
+ * outbox and the leader's schedulers, such as those for push notifications and webhooks. */
 static void applied_own(store_core *core, uint64_t index)
 {
     if (core->new_era_applied) {
@@ -216,7 +219,7 @@ static void applied_own(store_core *core, uint64_t index)
         store_lost_tail_clear(core->kv);
     }
     if (!core->ready) {
-        /* This also loads the outbox from the database, including any outbox row that this entry wrote. */
+        /* become_ready loads the outbox from the database, including any outbox row that this entry wrote. */
         become_ready(core);
     } else {
         store_outbox_enqueue(core->outbox, index, core->now, core->out);
@@ -265,7 +268,7 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
     }
 }
 
-/* ---- the turn ---- */
+/* ---- work done in each event loop iteration ---- */
 
 void store_leader_ring(store_core *core, const Mesh__Ring *ring)
 {
@@ -278,9 +281,9 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring)
     store_leader_log(core, &msg);
 }
 
-/* Records in the log that all voters support STORE_GROUP_LEVEL_CONVERSATION. Without this record, the features of that
- * level would be disabled whenever a voter is unreachable. A single voter always knows the level and needs no
- * record. */
+/* Records in the Raft log that all voters support the feature level STORE_GROUP_LEVEL_CONVERSATION. Without this
+ * record, the leader would disable that level's features whenever a voter is unreachable and cannot report its level. A
+ * group with one voter needs no record. */
 static void log_level(store_core *core)
 {
     const uint32_t level = STORE_GROUP_LEVEL_CONVERSATION;
@@ -316,7 +319,7 @@ static void log_move(store_core *core)
     }
 }
 
-/* Runs the retention scan, provided that all voters support it. */
+/* Continues the scan for expired messages, provided that all voters support message retention. */
 static mesh_ms log_expired(store_core *core)
 {
     const uint32_t level = STORE_GROUP_LEVEL_CONVERSATION;
@@ -367,7 +370,8 @@ static mesh_ms log_sweep(store_core *core)
     return core->sweep_due;
 }
 
-/* Logs the deletion of fully delivered outbox rows, together with the next entry or, after DONE_WAIT_MS, on its own. */
+/* Deletes fully delivered outbox rows by adding an OutboxDone message to the Raft log. The message waits up to
+ * DONE_WAIT_MS for other writes with which it can share a log entry. */
 static void log_done(store_core *core)
 {
     uint64_t indexes[STORE_ENTRY_OPS];

@@ -99,7 +99,8 @@ static int compare_names(const void *a, const void *b)
     return strcmp((*(Mesh__RingNode *const *)a)->name, (*(Mesh__RingNode *const *)b)->name);
 }
 
-/* Returns the lowest feature level that has been reported. Sets *complete_p to whether every node is accounted for. */
+/* Returns the lowest feature level that any node has reported. Sets *complete_p to false if some node's level is still
+ * missing. */
 static uint32_t lowest_level(const store_leases *leases, mesh_time now, bool *complete_p)
 {
     uint32_t lowest = leases->peers != NULL ? mesh_peer_levels_lowest(leases->peers) : STORE_GROUP_LEVEL;

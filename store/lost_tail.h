@@ -11,8 +11,8 @@
 #include "store/kv/kv.h"
 
 bool store_lost_tail_noted(store_kv *kv);
-/* Deletes the marker row, if any. Call this after the rows of the new era are queued, so that the deletion does not
- * become durable before those rows. */
+/* Deletes the row that marks the end of the Raft log as possibly lost, if it exists. Call this after the rows of the
+ * new history ID (era) are queued for writing, so that the deletion does not become durable before them. */
 void store_lost_tail_clear(store_kv *kv);
 
 #endif

@@ -12,9 +12,9 @@ static bool log_has_deleted_text(const store_core *core)
     return core->fsm->purge_index >= store_consensus_first(core->cons);
 }
 
-/* Step 2 of store/purge.h: rewrites the last log entry into a new file and starts the LevelDB compaction. The leader
- * first appends a no-op, so that every replica has a later entry at which its log can start. Returns the delay until
- * the next step. */
+/* Step 2 of the purge of deleted text (store/purge.h): rewrites the last Raft log entry into a new file and starts the
+ * LevelDB compaction. The leader first appends a no-op, so that every replica has an entry after the deletion at which
+ * its log can start. Returns the delay until the next step. */
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
@@ -31,12 +31,14 @@ static mesh_ms renew(store_core *core, mesh_ms step)
         f->merging = true;
         return step;
     }
-    /* More text was deleted after the leader's no-op entry, so the next attempt must append another no-op. */
+    /* The leader's no-op entry must follow the last deletion, but more text was deleted after it. The next attempt
+     * therefore appends another no-op. */
     f->asked = false;
     return RETRY_MS;
 }
 
-/* Step 3 of store/purge.h: deletes the log entries before the rewritten one. Returns the delay until the next step. */
+/* Step 3 of the purge of deleted text (store/purge.h): deletes the Raft log entries before the entry that step 2
+ * rewrote. Returns the delay until the next step. */
 static mesh_ms cut(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;

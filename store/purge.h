@@ -31,9 +31,9 @@
 
 typedef struct store_purge_state {
     bool pending;     /* the files may contain deleted text */
-    bool asked;       /* the leader has appended the no-op entry that step 2 needs */
+    bool asked;       /* the leader has appended the no-op entry that step 2 above needs */
     bool held;        /* the log compaction was already postponed once for a lagging replica */
-    uint64_t first;   /* index at which the compacted log will start; 0 until that entry is rewritten */
+    uint64_t first;   /* index at which the Raft log will start after step 3; 0 until step 2 has rewritten that entry */
     mesh_ms due;      /* time of the next purge step; the first is due at startup */
     bool merging;     /* a LevelDB purge is running and must be polled */
     mesh_ms merge_at; /* time of the next store_kv_purge call */

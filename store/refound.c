@@ -59,7 +59,8 @@ static void no_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     (void)answer;
 }
 
-/* Applies the log, waiting for each entry to be durable so that the write queue stays small. */
+/* Applies the remaining Raft log entries. Waits until each entry's rows are durable, so that the write queue stays
+ * small. */
 static mesh_err apply(store_fsm *fsm, const store_raft_summary *summary, bool cut, store_refounded *n, char *why,
                       size_t why_size)
 {

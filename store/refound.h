@@ -9,7 +9,7 @@
 #include "store/kv/kv.h"
 
 typedef struct store_refounded {
-    /* Numbers of command entries that were not applied yet: those that were provably committed, and all others. */
+    /* How many log entries were unapplied at the start. proven: those known to be committed. unproven: the others. */
     uint64_t proven, unproven;
     uint64_t index; /* the last applied entry */
 } store_refounded;
@@ -17,9 +17,9 @@ typedef struct store_refounded {
 /* Reads the applied index from the rows and calls store_consensus_inspect with it. Errors: as
  * store_consensus_inspect. */
 MESH_MUST mesh_err store_refound_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size);
-/* Applies the provably committed entries and, unless cut is set, the rest of the log. Then deletes the log and founds
- * a new group with self as its only voter. Errors: MESH_CORRUPT if an entry is missing; as store_fsm_new and
- * store_kv_error. */
+/* Applies the Raft log entries that are known to be committed and, unless `cut` is set, all later ones. Then deletes
+ * the log and creates a new Raft group with self as its only voter. Errors: MESH_CORRUPT if an entry is missing; as
+ * store_fsm_new and store_kv_error. */
 MESH_MUST mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_summary *summary, bool cut,
                                  store_kv *kv, store_refounded *n, char *why, size_t why_size);
 /* Repairs the closed database of a store that is the only one of its shard. Two kinds of damage can be repaired:

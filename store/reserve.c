@@ -14,7 +14,7 @@
 #include "store/kv/kv_files.h"
 
 #define MIB (UINT64_C(1) << 20)
-#define SPARE_BLOCKS 4 /* left free for the file system's records of the allocation */
+#define SPARE_BLOCKS 4 /* disk blocks left free for the file system's own metadata about the reserve file */
 #define STAT_BLOCK 512 /* unit of st_blocks */
 
 static const char *file_of(const char *path, char file[MESH_FILE_PATH])
@@ -34,7 +34,9 @@ uint64_t store_reserve_load(const char *path)
     return (uint64_t)st.st_blocks * STAT_BLOCK < size ? store_reserve_resize(path, size, 0) : size;
 }
 
-/* The result is in whole MiB, so that it changes rarely. The scan stops at max, so it is short in a large store. */
+/* Returns the size that the reserve should have: the size of the database files plus STORE_RESERVE_BASE, but at most
+ * max. The result is rounded down to whole MiB, so that it rarely changes. Adding up stops at max, which keeps this
+ * fast in a large store. */
 static uint64_t needed_bytes(const char *path, uint64_t max)
 {
     uint64_t sum = STORE_RESERVE_BASE;
@@ -76,14 +78,14 @@ uint64_t store_reserve_resize(const char *path, uint64_t held, uint64_t size)
         return 0;
     }
     if (getrlimit(RLIMIT_FSIZE, &limit) == 0 && size > limit.rlim_cur) {
-        return held; /* SIGXFSZ would end the process */
+        return held; /* exceeding the file size limit would end the process with SIGXFSZ */
     }
     int fd = open(file_of(path, file), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
         return held;
     }
     if (size > held && posix_fallocate(fd, (off_t)held, (off_t)(size - held)) != 0) {
-        size = held; /* give back a partial allocation */
+        size = held; /* the ftruncate below frees a partial allocation */
     }
     size = ftruncate(fd, (off_t)size) == 0 ? size : held;
     close(fd);

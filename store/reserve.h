@@ -10,15 +10,17 @@
 
 #include <stdint.h>
 
-#define STORE_RESERVE_BASE (2u << 20)  /* bytes in addition to the size of the database, for elections and logins */
-#define STORE_RESERVE_STEP (16u << 20) /* maximum growth per call; without fallocate, libc writes to every block */
+/* The reserve exceeds the size of the database by this many bytes, for the writes of elections and logins. */
+#define STORE_RESERVE_BASE (2u << 20)
+/* Maximum growth of the reserve per call. If the file system lacks fallocate, libc has to write to every new block. */
+#define STORE_RESERVE_STEP (16u << 20)
 
-/* Returns the size of the reserve in bytes. Deletes a reserve that occupies less than its size, as a sparse copy
- * does. */
+/* Returns the size of the reserve file in bytes. Deletes the file if it is sparse, as it may be after being copied,
+ * because it then does not reserve that space. */
 uint64_t store_reserve_load(const char *path);
 
-/* Moves the reserve toward the size that the database needs, but at most free_min. It grows only if free_min of the
- * disk's free_bytes would remain free. */
+/* Grows or shrinks the reserve file toward the size that the database needs, up to free_min bytes. The file grows only
+ * if at least free_min bytes of the disk stay free. free_bytes is the current free space. */
 void store_reserve_adjust(const char *path, uint64_t free_bytes, uint64_t free_min);
 
 /* Changes the size of the reserve from `held` to `size` bytes; 0 deletes it. Returns the new size, or held on error. */

@@ -24,15 +24,15 @@ struct store_retention_scan {
     store_fsm *fsm;
     uint32_t keep_days; /* the setting store.keep_days */
     size_t table;       /* index into `tables` of the table being scanned; past the end between scans */
-    mesh_ms due;        /* start of the next scan, in wall time so that time spent suspended counts */
+    mesh_ms due;        /* when the next scan starts; wall time, so that time spent suspended counts */
     mesh_ms look;       /* time of the next scan step */
     mesh_ms ticked;     /* when the last Tick message was built, or else when this leadership began */
     mesh_ms tick_due;   /* wall time at which to log the next Tick message */
     store_key at;       /* the last key scanned */
     bool again;         /* the row at `at` had expired entries, so check it again */
-    bool logging;       /* the last message that the scan produced is not applied yet */
-    /* Sequence number of the oldest row when the last Expire was logged. If that row is still the oldest, the Expire
-     * had no effect. */
+    bool logging;       /* the scan's last message is in the Raft log but is not applied yet */
+    /* Sequence number of the oldest entry of the current chat or inbox when the last Expire message was added to the
+     * Raft log. If that entry is still the oldest, the Expire deleted nothing. */
     uint64_t first;
     unsigned tries; /* consecutive attempts without effect */
 };
@@ -75,8 +75,8 @@ typedef struct found {
     mesh_arena *arena;
     uint64_t now_ms;
     char id[MESH_QID_MAX + 1];
-    uint64_t first; /* sequence number of the oldest row of this chat or inbox */
-    bool read;      /* the oldest row was read */
+    uint64_t first; /* sequence number of the oldest entry of this chat or inbox */
+    bool read;      /* the oldest entry of this chat or inbox was read */
 } found;
 
 static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor *desc, mesh_slice value)
@@ -121,7 +121,9 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
         return false;
     }
     if (!row->redelivered && store_redelivery_is_enabled(f->e->fsm)) {
-        f->first = row->redelivery_seq; /* an Expire also runs one step of the chat's redelivery pass */
+        /* The chat still needs its one-time redelivery (store/apply/chat/redelivery.h). Each Expire message runs one
+         * step of it, so report the chat as expired. */
+        f->first = row->redelivery_seq;
         return true;
     }
     uint32_t days = store_retention_rules_period(row->keep_days, row->previous_keep_days, row->keep_from_ms, f->now_ms);
@@ -130,8 +132,8 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     if (before > 0 && is_expired(f, &key, before)) {
         return true;
     }
-    /* For a cleanup, track progress by the number of cleanup steps instead of the oldest seq. should_log compares
-     * this value between attempts. */
+    /* No message has expired, but the chat may need a cleanup step, which an Expire message also runs. should_log
+     * detects progress by comparing f->first between attempts, so store the number of cleanup steps there. */
     f->first = row->cleanup_steps;
     return store_cleanup_is_due(row, f->now_ms);
 }
@@ -188,7 +190,8 @@ static void seek(const store_retention_scan *e, store_kv_iter *it)
     }
 }
 
-/* Returns true if an Expire should be logged. Returns false if the last TRIES attempts had no effect. */
+/* Returns true if an Expire message for the data in f should be added to the Raft log. Returns false if the last TRIES
+ * such messages had no effect. */
 static bool should_log(store_retention_scan *e, const found *f)
 {
     e->tries = e->again && e->first == f->first ? e->tries + 1 : 0;

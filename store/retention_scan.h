@@ -23,7 +23,7 @@
 /* Delay between scan steps if store.keep_days is not set. Only chats with their own retention period can then
  * expire, so a slow scan of 4,000 rows per second is enough. */
 #define STORE_RETENTION_SCAN_SLOW_MS 50
-#define STORE_RETENTION_SCAN_LOOKS 20 /* chats or inboxes whose oldest entry is read per step */
+#define STORE_RETENTION_SCAN_LOOKS 20 /* maximum chats or inboxes whose oldest entry is read per scan step */
 #define STORE_RETENTION_SCAN_ROWS 200 /* rows per step, including those skipped for having no retention period */
 
 typedef struct store_retention_scan store_retention_scan;

@@ -25,7 +25,7 @@
 #include "store/database.h"
 
 #define SLOW_ITERATION_MS 5 /* after a loop iteration of this length, the core gets extra turns */
-#define EXTRA_TURNS_MS 20   /* maximum time for these turns */
+#define EXTRA_TURNS_MS 20   /* maximum time spent on the core's extra turns */
 
 typedef enum serve_state { SERVE_RUN, SERVE_GRACE, SERVE_FINISH } serve_state;
 

@@ -14,14 +14,16 @@
 #include "store/apply/slot_rows.h"
 #include "store/kv/omap.h"
 
-#define MAP_WAIT_MS 1000    /* after shard 0 accepts a MapSet, how long to wait for the new ring before resending */
+/* After shard 0 accepts a change of the slot map (MapSet), how long to wait for the new ring before resending the
+ * change. */
+#define MAP_WAIT_MS 1000
 #define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */
 
 struct store_slot_move {
     store_fsm *fsm;
     mesh_arena *arena;
     mesh_buf rows, changes;
-    /* the outgoing slot */
+    /* The next fields describe the slot that is moving to another shard. */
     mesh_slot slot; /* MESH_SLOTS if none */
     uint64_t move;  /* The slot's move number: how many times it has moved (store/apply/model/slot_move_state.h). */
     mesh_buf after; /* the target shard has all rows up to this key */
@@ -32,7 +34,7 @@ struct store_slot_move {
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
     /* The next two fields apply while a slot is copied and this shard still serves it. */
-    store_slot_journal_part sent; /* the part of the journal that the pending request covers */
+    store_slot_journal_part sent; /* the recorded row changes that the pending request contains */
     bool caught_up;               /* the target shard has caught up, so the slot can be frozen */
     /* True if a slot that arrived from another shard may still need work: its pending deliveries (table 'w') must be
      * moved into the outbox, or this shard's stale copies of its chat entries must be removed. */
@@ -41,8 +43,8 @@ struct store_slot_move {
      * the shard has received. */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
     uint64_t map_epoch; /* ring epoch at the last check */
-    mesh_slot map_at;   /* the slot at which the next check starts */
-    mesh_peer map_via;  /* the router that the last MapSet went to */
+    mesh_slot map_at;   /* the slot at which the next check of the slot map starts */
+    mesh_peer map_via;  /* the router through which the last correction (MapSet) was sent */
 };
 
 store_slot_move *store_slot_move_new(store_fsm *fsm, uint64_t seed)
@@ -93,12 +95,13 @@ void store_slot_move_applied(store_slot_move *slot_move)
         begin(slot_move, slot);
     } else if (slot_move->caught_up && !store_slot_is_copying(&fsm->slots[slot])) {
         slot_move->caught_up = false;
-        /* the slot is now frozen and its requests are paused, so send the last part without delay */
+        /* The slot is now frozen: reads and writes fail until the move completes. Send its last rows without
+         * delay. */
         slot_move->due = slot_move->corr == 0 ? 0 : slot_move->due;
     }
 }
 
-/* ---- this shard's own log ---- */
+/* ---- steps that are written to this shard's Raft log ---- */
 
 /* A slot that arrives from another shard brings its pending deliveries in table 'w', from which they are moved into
  * the outbox. Returns the first slot that still has such deliveries, or MESH_SLOTS if there is none. */
@@ -136,8 +139,8 @@ static bool is_mapped(const store_slot_move *slot_move)
     return mesh_ring_shard(slot_move->fsm->ring, slot_move->slot) != slot_move->fsm->shard;
 }
 
-/* Returns the first slot that has arrived, but for which this shard still has stale copies of chat entries. Returns
- * MESH_SLOTS if there is none. */
+/* Before a slot moves here, this shard may hold copies of entries of the slot's chats. Returns the first slot that has
+ * arrived and whose copies, now stale, are not removed yet. Returns MESH_SLOTS if there is none. */
 static mesh_slot find_stale_copies(const store_fsm *fsm)
 {
     mesh_slot slot = 0;
@@ -351,8 +354,8 @@ static void on_taken(store_slot_move *slot_move, const Mesh__SlotTaken *t, mesh_
         mesh_buf_put(&slot_move->after, t->after.data, t->after.len);
     }
     slot_move->caught_up = copying && (t->whole || (kept && slot_move->sent.last));
-    /* Keep sending parts after the target shard has caught up. A backlog in the outbox can delay freezing the slot, and
-     * the target must stay up to date until then. */
+    /* Keep sending the slot's changed rows after the target shard has caught up. The slot cannot be frozen for the
+     * final step while the outbox has a large backlog, and the target must stay up to date until then. */
     slot_move->due = now.mono + (slot_move->caught_up ? STORE_SLOT_RETRY_MS : 0);
 }
 

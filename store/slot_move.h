@@ -21,8 +21,9 @@
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_SLOT_MOVE_TRY_MS 2000 /* timeout of a request to another shard */
-#define STORE_SLOT_MOVE_MAP_MS 5000 /* interval between checks of the received slots against the map */
-#define STORE_SLOT_MOVE_MAPS 64     /* maximum MapSets sent per check */
+/* interval at which the leader checks that the slot map assigns the received slots to this shard */
+#define STORE_SLOT_MOVE_MAP_MS 5000
+#define STORE_SLOT_MOVE_MAPS 64 /* maximum corrections of the slot map (MapSet messages) sent per check */
 
 typedef struct store_slot_move store_slot_move;
 

@@ -156,16 +156,16 @@ uint64_t store_snapshot_retain(store_core *core)
     store_log_hold holds[MESH_REPLICAS_MAX];
     uint64_t first = store_consensus_min_catch_up_index(core->cons), dropped = STORE_LOG_RETENTION_NONE;
     size_t n = store_log_retention_holds(core->retain, first, core->now, holds);
-    /* A snapshot transfer retains the log until its receiver sends its own request to keep the log. Only that request
-     * shows whether the receiver can do without the entries. Therefore only a request, and never a transfer, is
-     * recorded in `dropped`. */
+    /* Until the receiver of a snapshot sends its own request to keep the Raft log, the transfer keeps the log for it.
+     * `dropped` records only such requests and never a transfer, because only a request shows whether the receiver can
+     * do without the entries. */
     uint64_t kept = store_transfer_oldest(core->transfer);
     kept = kept != STORE_TRANSFER_NONE && kept >= first && may_keep(core, kept) ? kept : STORE_LOG_RETENTION_NONE;
     for (size_t i = 0; i < n; i++) {
         uint64_t index = may_keep(core, holds[i].index) ? holds[i].index : holds[i].tail;
         if (may_keep(core, index)) {
             kept = mesh_min(kept, index);
-        } else if (store_consensus_log_is_long(core->cons, index)) { /* store.log_trail_kib keeps a shorter log */
+        } else if (store_consensus_log_is_long(core->cons, index)) { /* normal compaction keeps a shorter log anyway */
             dropped = mesh_min(dropped, index);
         }
     }
@@ -175,7 +175,7 @@ uint64_t store_snapshot_retain(store_core *core)
     return kept;
 }
 
-/* ---- metrics, turn and messages ---- */
+/* ---- metrics, timers and messages ---- */
 
 void store_snapshot_count(store_core *core)
 {

@@ -20,7 +20,7 @@ static bool is_paused(const store_core *core)
     return core->cons != NULL && store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT;
 }
 
-/* Lists the connected replicas that can serve a tail. */
+/* Lists the connected replicas whose release can send the log entries that follow a snapshot (store/replica/tail.h). */
 static size_t sources(const store_core *core, mesh_peer peers[MESH_REPLICAS_MAX])
 {
     return store_group_peers_at_level(core->group, STORE_GROUP_LEVEL_OPERATIONS, peers);
@@ -44,15 +44,16 @@ uint64_t store_snapshot_tail_position(const store_core *core)
 bool store_snapshot_tail_continues(const store_core *core)
 {
     mesh_peer peers[MESH_REPLICAS_MAX];
-    /* Right after the switch to the snapshot's database, the leader's next snapshot offer can arrive before any peer's
-     * status. It is then not known yet whether a peer can serve a tail, so assume that one can. */
+    /* Right after this store has switched to a fetched snapshot, the leader may offer a newer one before any peer has
+     * reported its status. It is then unknown whether a peer can send the missing log entries, so assume that one
+     * can. */
     bool undecided = store_group_peers_at_level(core->group, 0, peers) == 0;
     return store_consensus_is_ahead(core->cons) && (core->tail_end > core->fsm->applied || undecided ||
                                                     !store_tail_exhausted(&core->tail, sources(core, peers)));
 }
 
-/* Applies one stored row per event loop iteration, so that the event loop stays responsive. Returns the next
- * deadline. */
+/* Applies the fetched log entries that follow the snapshot. Handles one stored row of entries per call, so that the
+ * event loop stays responsive. Returns the next deadline. */
 static mesh_ms replay(store_core *core)
 {
     uint64_t applied = core->fsm->applied;

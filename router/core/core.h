@@ -43,7 +43,7 @@ void router_core_message(router_core *core, mesh_peer from, const Mesh__Msg *msg
                          mesh_out *out);
 /* Records the feature level from a peer's hello. Call it before router_core_up. */
 void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level);
-uint32_t router_core_cluster_level(const router_core *core); /* see mesh_ring_level */
+uint32_t router_core_cluster_level(const router_core *core); /* the cluster's feature level (mesh_ring_level) */
 void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void router_core_down(router_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
 /* Call after nodes were added to the config (mesh_conf_grow). */

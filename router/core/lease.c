@@ -89,7 +89,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         router_upstream_replied(core, from, turn->now);
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
-    /* the usual case: the received ring is not newer than ours */
+    /* mesh_ring_set fails in the usual case that the received ring is not newer than this router's. */
     if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) {
         if (msg->ring->epoch < mesh_ring_epoch(core->ring)) {
             router_lease_push(turn, core, from); /* the store's ring is older than ours, so send it ours */
@@ -141,9 +141,9 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.boot = core->boot;
     lease.leaving = core->leaving;
     lease.level = mesh_peer_levels_lowest(&core->levels);
-    /* Tell shard 0 if some store or edge has not reported its feature level yet, because `level` may then be too
-     * high. Before the first ring exists (epoch 0), ignore missing edges: the cluster is new, so no edge can be
-     * running an older release. */
+    /* Tell shard 0 if some store or edge has not reported its feature level yet, because the lowest level in this lease
+     * may then be too high. Before the first ring exists (epoch 0), ignore missing edges: the cluster is new, so no
+     * edge can be running an older release. */
     lease.level_incomplete =
         mesh_peer_levels_missing(&core->levels, MESH_STORE, turn->now) ||
         (mesh_ring_epoch(core->ring) > 0 && mesh_peer_levels_missing(&core->levels, MESH_EDGE, turn->now));

@@ -217,7 +217,7 @@ static bool merge_retry(router_core *core, mesh_peer from, const Mesh__Msg *msg)
     router_request *req = router_requests_find(core->requests, s->attach_corr);
     if (req) {
         req->from_corr = msg->corr;
-        s->active = msg->attach->active; /* the flag may have changed since the original attach */
+        s->active = msg->attach->active; /* `active` may have changed since the original attach */
         router_presence_attached(core, s, msg->attach);
     }
     return req != NULL;

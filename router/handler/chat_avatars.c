@@ -7,7 +7,7 @@
 #include "mesh/num.h"
 #include "router/upstream/upstream.h"
 
-/* Marks the avatars of the requested users as no longer pending. Returns true if others are still pending. */
+/* Marks the avatars of the users in `asked` as no longer pending. Returns true if other avatars are still pending. */
 static bool settle(Mesh__ChatList *list, const Mesh__Cards *asked)
 {
     bool pending = false;

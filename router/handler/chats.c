@@ -265,7 +265,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         router_session_not_synced(core, req);
         return;
     }
-    /* `list` only collects responses and is never sent. `bound` stops a ring change from rerouting it to a store. */
+    /* The request `list` only collects responses and is never sent. Setting `bound` prevents a ring change from sending
+     * it to a store. */
     list->bound = true;
     list->from = req->from;
     list->from_corr = req->from_corr;
@@ -349,7 +350,8 @@ void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer f
     (void)request_rows(turn, core, &ask, from);
 }
 
-/* Returns the summaries of the requested chats, one per chat. Other summaries are counted as malformed. */
+/* Filters a store's response: keeps one summary for each chat that was requested, and counts any others as
+ * malformed. */
 static Mesh__ChatList filter_requested(const mesh_turn *turn, router_core *core, const Mesh__Heads *asked,
                                        const Mesh__ChatList *got)
 {

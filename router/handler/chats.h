@@ -10,8 +10,8 @@ void router_chats_handle(const mesh_turn *turn, router_core *core, mesh_peer fro
 void router_chats_for_session(const mesh_turn *turn, router_core *core, router_session *s,
                               const router_request *attach);
 
-/* Handlers for, in order: the user's chats from the user's store, the chat summaries from one shard, and the timeout of
- * the whole chat list. */
+/* The next three functions handle the events of building a chat list: the response with the user's chats, the response
+ * with one shard's chat summaries, and the timeout of the whole list. */
 void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response);
 void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response);
 void router_chats_timeout(const mesh_turn *turn, router_core *core, router_request *list);

@@ -13,8 +13,8 @@
 
 /* Returns the user who creates the chat or adds members to it. */
 const char *router_daily_quota_user(const Mesh__Msg *request);
-/* Fills *spend with the next charge for the user's store, and clears that charge in request->begin. *spend borrows from
- * request. Returns false if nothing is left to charge. */
+/* Fills *spend with the next quota charge to send to the user's store, and clears that charge in request->begin so that
+ * it is sent only once. *spend borrows from request. Returns false if nothing is left to charge. */
 bool router_daily_quota_next(const router_core *core, Mesh__Msg *request, Mesh__Spend *spend);
 
 #endif

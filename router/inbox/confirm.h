@@ -14,7 +14,8 @@
 #define ROUTER_CONFIRM_BYTES (256u * 1024)
 
 struct router_confirmations *router_confirm_new(const mesh_conf *conf); /* release with free */
-/* Queues the confirmation of a successful delivery, whose packed size is `size`. */
+/* Queues the Delivered response that tells `store` that its delivery succeeded. `size` is the packed size of
+ * `deliver`. */
 void router_confirm_put(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__Deliver *deliver,
                         size_t size);
 /* Drops the confirmations for a store whose link went down. The store repeats those deliveries. */

@@ -110,9 +110,9 @@ size_t router_session_offer(router_core *core, const char *user_qid, uint64_t er
     router_user *user = router_registry_user(core->registry, user_qid);
     for (router_session *s = user ? user->sessions : NULL; s; s = s->sibling) {
         if (s->state == ROUTER_LIVE && s->era != era) {
-            /* The session's position belongs to another version of the inbox history (era), so it is no longer
-             * valid. Pretend that the session is behind, which triggers an inbox read. router_session_page then sees
-             * the new era and closes the session for a resync. */
+            /* The session's inbox position is no longer valid, because the inbox has a different history ID (era).
+             * Pretend that the session is behind, which triggers an inbox read. router_session_page then sees the new
+             * era and closes the session for a resync. */
             raise_head(s, s->next);
             continue;
         }

@@ -8,9 +8,10 @@
 /* Switches the session to live: sends `attached` as the attach response and starts delivering entries. */
 void router_session_start(const mesh_turn *turn, router_core *core, router_session *s, const router_request *req,
                           const Mesh__Msg *attached);
-/* Starts a resyncing session once its chat list is ready. req is the request that built the list. */
+/* Starts delivering to a session that had to reload its state (resync), now that its chat list is ready. req is the
+ * request that built the list. */
 void router_session_synced(const mesh_turn *turn, router_core *core, router_request *req, Mesh__ChatList *list);
-/* Removes a resyncing session whose chat list failed. */
+/* Removes a session that had to reload its state (resync), because its chat list could not be built. */
 void router_session_not_synced(router_core *core, const router_request *req);
 
 /* Tells the user's sessions that the entry at inbox_seq is now in the user's inbox.
@@ -37,8 +38,10 @@ void router_session_page(const mesh_turn *turn, router_core *core, const router_
 /* Removes the session and cancels its pending attach, if any. Without the cancellation, the attach could be retried
  * at a new leader and replace a newer session of the same client. */
 void router_session_remove(router_core *core, router_session *s);
-void router_session_release(router_core *core, router_session *s);           /* only removes the session */
-void router_session_drop_attach(router_core *core, const router_session *s); /* only cancels the attach */
+/* Removes the session without cancelling its pending attach. */
+void router_session_release(router_core *core, router_session *s);
+/* Cancels the session's pending attach without removing the session. */
+void router_session_drop_attach(router_core *core, const router_session *s);
 /* Removes the session and sends the reason to its edge. FAULT_REPLACED closes the client's connection. After any other
  * code the edge attaches the session again: with a resync after FAULT_RESYNC, and at another router after
  * FAULT_NOT_OWNER. */

@@ -15,7 +15,8 @@
 
 #define ROUTER_STATE_SETTLE_MS 1000 /* time for all stores of a shard to adopt a new ring or leader */
 
-/* Sends the update to the edges of the user's sessions that subscribe to state. */
+/* Sends an update of a user's state, such as a draft, to the edges of those sessions that subscribe to state
+ * updates. */
 void router_state_feed_forward(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news);
 /* These two functions record that state updates may have been lost up to now, for the users of one shard or of all
  * shards. */

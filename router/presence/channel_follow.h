@@ -21,16 +21,17 @@ router_follows *router_channel_follow_new(const mesh_conf *conf);
 void router_channel_follow_free(router_follows **all_p);
 
 void router_channel_follow_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg);
-/* Call this for each Sent response that the router relays from a store. It schedules an announcement if the chat has
- * followers. */
+/* Call this for each Sent response that the router relays from a store. If any edge follows the chat, schedules an
+ * announcement of the chat's new last seq. */
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent);
 /* Stores the edges that follow the channel in `edges`, which needs space for every node. Returns their number. */
 size_t router_channel_follow_edges(const router_core *core, const char *chat, mesh_peer *edges);
 
-/* Callback that adds a channel's head to the next batch of hints (router/presence/hints.h) for `edge`. `head` is valid
- * until the end of this event loop iteration. */
+/* Callback that adds a channel's last seq (`head`) to the next batch of updates for `edge` (router/presence/hints.h).
+ * `head` is valid until the end of this event loop iteration. */
 typedef void router_follow_announce(const mesh_turn *turn, router_core *core, mesh_peer edge, Mesh__ChannelHead *head);
-/* Announces the heads that are due, and drops expired subscriptions. Returns when to call it again. */
+/* Announces the last seq of each channel whose announcement is due, and drops expired subscriptions. Returns when to
+ * call it again. */
 mesh_ms router_channel_follow_turn(const mesh_turn *turn, router_core *core, router_follow_announce *announce);
 
 #endif

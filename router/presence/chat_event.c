@@ -7,7 +7,7 @@
 #include "router/presence/hints.h"
 
 struct router_events {
-    mesh_buf queue[ROUTER_EVENTS_MAX]; /* packed ChatEvents */
+    mesh_buf queue[ROUTER_EVENTS_MAX]; /* serialized ChatEvent messages */
     size_t n;
     mesh_ms next; /* earliest time of the next batch */
 };

@@ -14,7 +14,8 @@ typedef struct router_events router_events;
 
 router_events *router_chat_event_new(void);
 void router_chat_event_free(router_events **events_p);
-/* Queues a custom event, or applies a typing indicator. Returns false if the queue is full. */
+/* Queues a custom event for publishing or, if the event is a typing indicator, updates the chat's typing state. Returns
+ * false if the queue is full. */
 bool router_chat_event_take(const mesh_turn *turn, router_core *core, const Mesh__ChatEvent *event);
 /* Sends the queued events to the edges, if they are due. Returns when to call it again. */
 mesh_ms router_chat_event_turn(const mesh_turn *turn, router_core *core);

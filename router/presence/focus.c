@@ -134,7 +134,8 @@ router_focus *router_focus_sessionless(const mesh_turn *turn, router_core *core,
         open_chat = open_chat != NULL ? open_chat : add_open_chat(core, chat);
         Mesh__Focus focus = MESH__FOCUS__INIT;
         focus.user = user;
-        do { /* any unused session ID */
+        /* This focus has no session, so pick an unused session ID for its key. */
+        do {
             focus.session = UINT64_MAX - ++core->focuses->last_number;
         } while (router_focus_find(core, open_chat, focus.session) != NULL);
         f = add_focus(core, open_chat, MESH_NO_PEER, &focus);

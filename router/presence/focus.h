@@ -70,7 +70,7 @@ struct router_open_chat { /* a chat that is open in at least one session */
     char chat[];
 };
 
-typedef struct router_focuses { /* part of the core state */
+typedef struct router_focuses { /* all focuses of this router; part of router_core */
     mesh_table *open_chats, *focuses;
     uint64_t last_number;
     struct router_focus_list queue;     /* focuses that wait for a membership check */
@@ -83,7 +83,7 @@ typedef struct router_focuses { /* part of the core state */
     } checks[ROUTER_FOCUS_CHECKS_MAX];
     unsigned n_checks;
     mesh_ms pause_until;
-    size_t *of_edge; /* number of focuses per edge, indexed by peer */
+    size_t *of_edge; /* number of (session, open chat) pairs per edge, indexed by peer */
 } router_focuses;
 
 router_focuses *router_focus_new(const mesh_conf *conf);

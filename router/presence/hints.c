@@ -20,10 +20,11 @@ struct router_hints {
         uint64_t first;  /* number of the first frame that was sent after the edge's link came up */
         uint64_t epoch;  /* ring epoch of the last frame */
         mesh_ms sent_at;
-        frame *frame;                 /* the frame being built; NULL if there are no updates to send yet */
-        unsigned frames;              /* number of full frames already sent in this publishing interval */
-    } * edges;                        /* indexed by peer */
-    uint64_t owned_since[MESH_SLOTS]; /* epoch in which this router last gained the slot; 0 if it is not the owner */
+        frame *frame;    /* the frame being built; NULL if there are no updates to send yet */
+        unsigned frames; /* number of full frames already sent in this publishing interval */
+    } * edges;           /* indexed by peer */
+    /* Per slot: the ring epoch in which this router last became its owner; 0 if this router does not own it. */
+    uint64_t owned_since[MESH_SLOTS];
     mesh_ms tick_ms, next_tick;
     mesh_ms planned; /* when router_hints_turn is expected to run next */
     bool late;       /* the event loop ran late since updates were last published, a sign of overload */

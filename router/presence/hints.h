@@ -17,7 +17,7 @@
 
 #define ROUTER_HINTS_MS 250       /* normal interval between hint frames (one tick) */
 #define ROUTER_HINTS_SLOW_MS 4000 /* longest interval between hint frames, under overload */
-#define ROUTER_HINTS_LATE_MS 25   /* loop delay that indicates overload */
+#define ROUTER_HINTS_LATE_MS 25   /* if the event loop runs this late, the router counts as overloaded */
 #define ROUTER_HINTS_BEAT_MS 1000
 #define ROUTER_HINTS_IDLE_MS 5000  /* heartbeat interval for an edge that watches presence but has no open chats */
 #define ROUTER_HINTS_FRAMES 8      /* maximum frames per edge and tick; they are sent together */
@@ -40,7 +40,8 @@ void router_hints_edge_up(router_core *core, mesh_peer edge);
  * batches for the edge in this interval. */
 Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t elements);
 
-void router_hints_flush(const mesh_turn *turn, router_core *core); /* sends the batches now, not at the next tick */
+/* sends the pending batches of updates immediately */
+void router_hints_flush(const mesh_turn *turn, router_core *core);
 
 /* Skips one number in the sequence of hint frames for this edge. The edge then assumes that a frame was lost, and
  * sends its subscriptions again. */
@@ -51,10 +52,12 @@ void router_hints_skip(router_core *core, mesh_peer edge);
 void router_hints_ring(router_core *core);
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);
-void router_hints_start_typing(const mesh_turn *turn, router_core *core, router_focus *f); /* also renews it */
-/* Lists the sessions that get the chat's custom events in *list_p, sorted by edge. Returns their number. */
+/* Sets the typing indicator of the focus's user, or extends it if it is already set. */
+void router_hints_start_typing(const mesh_turn *turn, router_core *core, router_focus *f);
+/* Lists in *list_p the sessions that have the chat open and receive its custom events, sorted by edge. Returns their
+ * number. */
 size_t router_hints_viewers(const mesh_turn *turn, const router_open_chat *open_chat, router_focus ***list_p);
-/* Clears the typing indicator of the message's author. */
+/* Call when a user sends a message. Clears that user's typing indicator in the chat. */
 void router_hints_sent(router_core *core, const Mesh__Send *send);
 /* Appends the update batches that are due to turn->out. Returns when to call it again. */
 mesh_ms router_hints_turn(const mesh_turn *turn, router_core *core);

@@ -121,7 +121,8 @@ static router_subscription *find_subscription(const router_core *core, router_wa
 static router_subscription *add_subscription(router_core *core, presence_user *user, mesh_peer edge)
 {
     router_watched *watched = router_presence_watch(core, user);
-    if (watched->n_subscriptions % SUBSCRIPTIONS_STEP == SUBSCRIPTIONS_FIRST) { /* the array may be full */
+    /* The array grows in steps of SUBSCRIPTIONS_STEP, so it can be full only at these sizes. */
+    if (watched->n_subscriptions % SUBSCRIPTIONS_STEP == SUBSCRIPTIONS_FIRST) {
         watched = mesh_realloc(watched, watched_size(watched->n_subscriptions + SUBSCRIPTIONS_STEP));
         user->watched = watched;
     }
@@ -324,9 +325,9 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_subscription next = presence->templates[edge];
     next.link_generation++;
-    /* Make the edge's existing subscriptions stale by advancing its link_generation, a 2-bit count of link failures.
-     * The cleanup scan removes stale subscriptions later. If the count has wrapped around since the last completed
-     * scan, old subscriptions would look current again, so finish the scan first. */
+    /* Mark the edge's existing subscriptions as stale by incrementing its link_generation, a 2-bit count of link
+     * failures. The cleanup scan removes stale subscriptions later. If the count is about to wrap around to a value
+     * that unremoved subscriptions may still have, they would look current again, so finish the scan first. */
     if (next.link_generation == presence->swept[edge].link_generation) {
         while (router_presence_sweep(core)) {
         }

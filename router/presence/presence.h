@@ -32,7 +32,7 @@ typedef struct router_subscription { /* one edge's subscription to a user; packe
     /* The edge's link failure count when it subscribed; the subscription is stale once the count changes. */
     uint16_t link_generation : 2;
     uint16_t permissions : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
-    uint16_t due : 2;         /* pending notifications (ROUTER_DUE_*) */
+    uint16_t due : 2;         /* what the edge must be sent next (ROUTER_DUE_*) */
 } router_subscription;
 #define ROUTER_LINK_GENERATIONS 4 /* link_generation wraps around at this value */
 /* Flags for what an edge must be sent. NOW: the user's state. AGAIN: a request to subscribe again. */
@@ -56,7 +56,7 @@ typedef struct router_watched { /* a user with at least one watcher */
     struct router_permit_query *query;
     router_status *status;    /* NULL if the user has no status or has_status is false */
     uint64_t last_seen_ms;    /* last-seen time (Unix ms, rounded down); 0 if unknown */
-    uint16_t pending_changes; /* pending requests that change the user's visibility */
+    uint16_t pending_changes; /* pending requests that change who may see the user's presence */
     uint16_t n_subscriptions;
     presence_state published_state : 2; /* the state last published or queued for publishing */
     /* `status` has been loaded. The store sends the status only if some watcher may see it. */
@@ -72,7 +72,7 @@ struct router_presence {
     presence_permits *permits;
     uint64_t last_version;
     size_t *of_edge; /* by peer: number of users that the edge watches */
-    /* Per edge: the initial value of a new subscription. It holds the edge's current link_generation. */
+    /* Per edge: the template from which a new subscription is copied. It holds the edge's current link_generation. */
     router_subscription *templates;
     /* Per edge: the value that `templates` had when the last cleanup scan finished. No subscription with an older
      * link_generation remains. */
@@ -102,11 +102,11 @@ void router_presence_edge_down(router_core *core, mesh_peer edge);
 /* Call when the write of the user's last-seen time has finished. */
 void router_presence_written(router_core *core, const char *user);
 
-/* Adds the users' connection states to a PresenceQuery, and forwards it to their store. */
+/* Handles a PresenceQuery: adds whether each listed user is connected, and forwards the query to the users' store. */
 void router_presence_query(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 
 /* ---- subscriptions: called by router/presence/watch.c ---- */
-/* Returns user->watched, creating it if needed. */
+/* Returns the record of the user's watchers and status (user->watched), and creates it if needed. */
 router_watched *router_presence_watch(router_core *core, presence_user *user);
 /* Subscribes an edge to the user's presence. `may` says what the edge's watchers may see (PRESENCE_MAY_*). The
  * user's state is sent if the edge may now see more than before, or if `tell` is set. Nothing is sent if `may` is 0. */
@@ -135,8 +135,10 @@ bool router_presence_is_watched(const router_core *core, mesh_peer edge);
 /* ---- shared with router/presence/presence_publish.c ---- */
 /* Checks whether the subscription predates the edge's last link failure. */
 bool router_presence_is_stale(const router_core *core, const router_subscription *subscription);
-bool router_presence_sweep(router_core *core);        /* scans one batch; returns false when done */
-void router_presence_notify_all(presence_user *user); /* queues an update for each permitted edge */
+/* Runs one step of the scan that removes stale subscriptions. Returns false once the scan is complete. */
+bool router_presence_sweep(router_core *core);
+/* Queues the user's presence for each subscribed edge that may see it. */
+void router_presence_notify_all(presence_user *user);
 void router_presence_end_statuses(router_core *core); /* clears expired statuses */
 
 #endif

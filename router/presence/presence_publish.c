@@ -117,7 +117,8 @@ static bool publish_state(const mesh_turn *turn, router_core *core, const presen
     return frame != NULL;
 }
 
-/* Adds the pending notifications about the user to each edge's frame. Returns false if a frame was full. */
+/* Adds the user's pending presence updates to the batch (frame) for each subscribed edge. Returns false if a batch was
+ * full. */
 static bool publish_user(const mesh_turn *turn, router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;

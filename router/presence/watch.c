@@ -86,7 +86,7 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
         next = TAILQ_NEXT(viewer, due);
         Mesh__Hints *frame = router_hints_frame(turn, core, viewer->edge, 1);
         if (frame == NULL) {
-            continue; /* retry in the next tick */
+            continue; /* the edge's batch is full, so retry with its next one */
         }
         Mesh__MayKnow *item = mesh_arena_alloc_uninit(turn->arena, sizeof *item);
         mesh__may_know__init(item);

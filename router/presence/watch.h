@@ -28,9 +28,9 @@ void router_watch_on_response(const mesh_turn *turn, router_core *core, uint64_t
  * presence. The caller must then call router_watch_edited when the request completes. */
 bool router_watch_edit(router_core *core, const Mesh__Msg *msg);
 void router_watch_edited(router_core *core, const char *user);
-/* Invalidates the user's cached permissions after a visibility change. */
+/* Call after a change to who may see the user's presence. Invalidates the cached permissions of the user's watchers. */
 void router_watch_changed(router_core *core, const char *user);
-/* Handles a Permit that a store sent on its own, to report that who may see a user's presence has changed. */
+/* Handles a Permit message that a store sent unrequested, to report a change to who may see a user's presence. */
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit);
 /* Invalidates the user's cached permissions if a state update changes who may see the user's presence. This covers
  * changes whose request went through another router or timed out at this one. */

@@ -21,7 +21,7 @@ TAILQ_HEAD(router_pair_list, router_pair);
 
 struct router_viewer { /* a client's Watch request whose permissions are not all known or sent */
     TAILQ_ENTRY(router_viewer) all;
-    TAILQ_ENTRY(router_viewer) due; /* link in the list of viewers with unsent results, while `ready` */
+    TAILQ_ENTRY(router_viewer) due; /* while `ready`: link in the list of requests with unsent results */
     mesh_peer edge;                 /* MESH_NO_PEER if the edge is down */
     bool ready, again;
     uint32_t number;
@@ -51,7 +51,7 @@ struct router_watches {
     struct router_viewer_list viewers;
     struct router_viewer_list ready;
     struct router_permit_query_list queue;
-    size_t waiting; /* number of pending pairs */
+    size_t waiting; /* number of pending permission lookups (router_pair) */
     router_permit_query *queries[ROUTER_WATCH_QUERIES_MAX];
     unsigned n_queries;
     mesh_ms pause_until;

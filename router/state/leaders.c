@@ -26,7 +26,7 @@ struct router_leaders {
     bool *full; /* indexed by peer: the store's last rejection was due to a full disk */
     shard *shards;
     size_t n;
-    size_t n_nodes; /* number of config nodes that have been examined */
+    size_t n_nodes; /* how many of the config's nodes have been checked for new stores */
     uint64_t changes;
 };
 
@@ -213,7 +213,7 @@ void router_leaders_up(router_leaders *leaders, mesh_peer store)
     shard *s = shard_of(leaders, store);
     bool alone = !leaders->up[s->stores[s->at]];
     leaders->up[store] = true;
-    if (alone) { /* no store was up before */
+    if (alone) { /* no other store of the shard is up */
         set_target(s, store);
         reset_backoff(s);
     }

@@ -25,10 +25,14 @@ void router_leaders_nodes_added(router_leaders *leaders); /* call after nodes we
 
 /* Returns the store to which the shard's requests are sent, or MESH_NO_PEER if none of its stores is up. */
 mesh_peer router_leaders_target(const router_leaders *leaders, uint32_t shard);
-mesh_ms router_leaders_ready_at(const router_leaders *leaders, uint32_t shard); /* end of backoff, or 0 */
-bool router_leaders_known(const router_leaders *leaders, uint32_t shard);       /* the leader is known */
-uint64_t router_leaders_term(const router_leaders *leaders, uint32_t shard);    /* highest reported, or 0 */
-size_t router_leaders_stores(const router_leaders *leaders, uint32_t shard);    /* number of stores */
+/* Returns when the shard's backoff ends and requests may be sent again, or 0. */
+mesh_ms router_leaders_ready_at(const router_leaders *leaders, uint32_t shard);
+/* Returns true if the shard's leader is known. */
+bool router_leaders_known(const router_leaders *leaders, uint32_t shard);
+/* Returns the highest Raft term that the shard has reported, or 0. */
+uint64_t router_leaders_term(const router_leaders *leaders, uint32_t shard);
+/* Returns the number of stores in the shard. */
+size_t router_leaders_stores(const router_leaders *leaders, uint32_t shard);
 
 /* These functions enumerate the shards that have stores, in ascending order. `i` must be below
  * router_leaders_count(). */

@@ -26,7 +26,7 @@ typedef struct router_session {
     uint64_t attach_corr;  /* correlation ID of the latest attach; responses to earlier ones are ignored */
     uint64_t resume_after; /* inbox_seq after which the latest attach asked to resume */
     mesh_ms opened_at;     /* when its socket was opened, on this node's clock */
-    uint64_t attempt;      /* the device's sequence number for its hello; 0 if none */
+    uint64_t attempt;      /* the client's counter of its hello requests; 0 if it sent none */
     uint64_t generation;
     uint64_t era;
     uint64_t next;      /* next inbox_seq to send */
@@ -36,7 +36,7 @@ typedef struct router_session {
     uint64_t pull_corr; /* correlation ID of the pending inbox read; 0 if none */
     /* For the backlog metric: the value of `head` when the periodic scan found unsent entries; 0 if there are none. */
     uint64_t backlog_head;
-    mesh_ms backlog_since; /* time of that scan */
+    mesh_ms backlog_since; /* when the periodic scan set backlog_head */
     bool ack_in_flight;    /* an ack is in flight to the store */
     bool receipts;         /* the user shares delivery receipts, as of the last ack or attach */
     bool active;           /* the client reports that it is in active use */

@@ -84,7 +84,8 @@ router_request *router_requests_add(router_requests *requests, router_request_ki
 void router_requests_new_corr(router_requests *requests, router_request *req);
 router_request *router_requests_find(const router_requests *requests, uint64_t corr); /* NULL if absent */
 void router_requests_remove(router_requests *requests, router_request *req);          /* also frees req->context */
-router_request *router_requests_oldest(const router_requests *requests);              /* earliest deadline */
+/* Returns the request with the earliest deadline. */
+router_request *router_requests_oldest(const router_requests *requests);
 size_t router_requests_count(const router_requests *requests);
 
 /* Moves the request from its current list to `list`. */

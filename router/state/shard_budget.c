@@ -13,7 +13,7 @@ struct router_shard_budget {
     size_t max, total;
     size_t counters;   /* length of `used` */
     size_t shards;     /* number of shards among which the limit was divided */
-    size_t reserved;   /* reserve of each shard */
+    size_t reserved;   /* the part of the limit that is reserved for each shard */
     size_t common_max; /* size of the common pool */
     size_t common;
     size_t used[];
@@ -35,7 +35,7 @@ void router_shard_budget_destroy(router_shard_budget **quota_p)
     *quota_p = NULL;
 }
 
-/* Returns the shard's usage counter. A shard beyond the capacity of the config shares the last counter. */
+/* Returns the shard's usage counter. Shards whose number is beyond the end of the array all share the last counter. */
 static size_t *used_by(router_shard_budget *quota, uint32_t shard)
 {
     return &quota->used[mesh_min(shard, quota->counters - 1)];

@@ -70,7 +70,9 @@ struct router_core {
     router_leaders *leaders;
     router_requests *requests;
     router_registry *registry;
-    router_age *ages; /* ROUTER_AGES entries, indexed by session ID; collisions overwrite */
+    /* Cache of socket opening times: ROUTER_AGES entries, indexed by session ID. A collision overwrites the older
+     * entry. */
+    router_age *ages;
     mesh_stats *stats;
     mesh_stat_info *stat_infos;
     struct shard_label *shard_labels;
@@ -90,15 +92,15 @@ struct router_core {
     size_t state_shards;
     mesh_ms next_heads;
     size_t heads_at;     /* position at which the periodic scan of sessions continues (router/inbox/inbox_heads.c) */
-    mesh_ms backlog_age; /* the highest age of an inbox backlog so far in the current scan */
+    mesh_ms backlog_age; /* the longest wait of a session for its inbox entries, so far in the current scan */
     struct router_target {
         mesh_peer edge;
         uint64_t session;
         uint64_t inbox_seq, era;
     } * targets; /* recipients of the entry being sent; see router/inbox/session.h */
     size_t targets_cap;
-    struct router_focuses *focuses; /* open chats per session */
-    struct router_follows *follows; /* channels per edge */
+    struct router_focuses *focuses; /* the chats that each session has open */
+    struct router_follows *follows; /* the channels that each edge follows */
     struct router_events *events;
     struct router_hints *hints;
     struct router_edge *edges;        /* indexed by peer: each edge's last reported load */

@@ -10,7 +10,7 @@ void router_retry_send(const mesh_turn *turn, router_core *core, router_request 
  * complete. */
 void router_retry_refused(const mesh_turn *turn, router_core *core, mesh_peer store, router_request *req,
                           const Mesh__Fault *fault);
-void router_retry_ring(const mesh_turn *turn, router_core *core); /* the ring changed */
+void router_retry_ring(const mesh_turn *turn, router_core *core); /* call after a ring change */
 void router_retry_up(const mesh_turn *turn, router_core *core, mesh_peer store);
 void router_retry_down(const mesh_turn *turn, router_core *core, mesh_peer store);
 /* Handles a store's announcement that it is the leader. Returns the same errors as router_leaders_leading. */

@@ -178,8 +178,8 @@ static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now)
 {
     (void)now;
-    /* Leave the last two indexes unused, so that store_consensus_cut can still compact the log to purge deleted
-     * text. */
+    /* Keep the snapshot index two entries below the end of the log. libraft needs a higher index for each compaction,
+     * and store_consensus_cut may have to compact again, without new entries, to purge deleted text. */
     applied = spare(cons, 2, applied);
     if (!may_cut(cons, applied)) {
         return;

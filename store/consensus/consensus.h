@@ -139,8 +139,8 @@ typedef enum store_role { STORE_FOLLOWER, STORE_CANDIDATE, STORE_LEADER, STORE_N
 
 store_role store_consensus_role(const store_consensus *cons);
 bool store_consensus_leader(const store_consensus *cons); /* true if the role is STORE_LEADER */
-/* Returns true if this replica is the leader and has delivered all entries of earlier leaders, so the owner's rows are
- * up to date. For tests. */
+/* Returns true if this replica is the leader and has passed all entries of earlier leaders to the state machine, so
+ * that the rows are up to date. For tests. */
 bool store_consensus_ready(const store_consensus *cons);
 /* Returns a counter that increases whenever this replica gains or loses leadership. If it has changed since an entry
  * was submitted and the entry has not been delivered, the outcome is unknown: the entry may be lost or may commit
@@ -151,7 +151,8 @@ uint64_t store_consensus_leadership(const store_consensus *cons);
 const char *store_consensus_leader_address(const store_consensus *cons);
 uint64_t store_consensus_id(const store_consensus *cons); /* this replica's Raft ID */
 unsigned store_consensus_voters(const store_consensus *cons);
-bool store_consensus_is_behind(const store_consensus *cons); /* true if committed entries await delivery */
+/* Returns true if some committed entries have not been passed to the state machine yet. */
+bool store_consensus_is_behind(const store_consensus *cons);
 /* Returns the number of log entries that are not known to be committed. */
 unsigned store_consensus_uncommitted(const store_consensus *cons);
 uint64_t store_consensus_term(const store_consensus *cons);

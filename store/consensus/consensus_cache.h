@@ -10,7 +10,7 @@
 
 typedef struct consensus_cache {
     struct consensus_cached *items; /* ring buffer of STORE_CACHE_ENTRIES; allocated on first use */
-    uint64_t first, next;           /* it holds the entries from first to next - 1 */
+    uint64_t first, next;           /* the cache holds the entries from first to next - 1 */
     size_t bytes;
 } consensus_cache;
 

@@ -90,7 +90,7 @@ void store_consensus_update_confirmed(store_consensus *cons)
     }
 }
 
-/* ---- the row ---- */
+/* ---- the stored list of confirmed indexes ---- */
 
 void consensus_confirmed_put(const store_consensus *cons, store_kv_batch *batch)
 {

@@ -16,8 +16,8 @@
 #include "store/kv/kv.h"
 
 #define STORE_LOG_TRAIL (64u * 1024 * 1024) /* bytes of log retained for lagging replicas */
-/* The log's total size is recorded this many times per STORE_LOG_TRAIL bytes. Compaction can cut the log only at
- * these recorded positions (marks). */
+/* The log's total size is recorded at this many positions (marks) within each STORE_LOG_TRAIL bytes of entries.
+ * Compaction can cut the log only at a mark. */
 #define STORE_LOG_MARKS 64
 
 typedef struct consensus_hard {

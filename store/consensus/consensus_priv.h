@@ -31,7 +31,7 @@ typedef struct consensus_flight { /* a log write in flight */
     uint64_t ticket, last;
 } consensus_flight;
 
-typedef struct consensus_own { /* a locally submitted entry that has not been delivered yet */
+typedef struct consensus_own { /* an entry that this replica submitted and has not applied yet */
     struct consensus_own *next;
     uint64_t index, term;
     size_t size;
@@ -69,15 +69,14 @@ struct store_consensus {
     mesh_ms now, last_timeout, heartbeat_ms;
     mesh_ms leader_sent_at; /* when the last message from the current term's leader arrived */
     uint64_t leadership;    /* increases when this replica gains or loses leadership */
-    /* Leader only: the log index that must be delivered before all entries of earlier leaders are known to be
-     * applied. */
+    /* Leader only: once the entry at this index is applied, so are all entries of earlier leaders. */
     uint64_t ready_at;
     bool led; /* this replica was the leader after the last event */
     /* Raft ID of a member that already had the whole log when its catch-up was requested; 0 if there is none. */
     uint64_t caught_up;
     bool needs_snapshot;
     consensus_snapshot wanted; /* metadata of the snapshot to install */
-    char *wanted_from;         /* the address of the leader that offered it */
+    char *wanted_from;         /* the address of the leader that offered the snapshot */
     store_confirmed confirmed[STORE_MEMBERS_MAX];
     size_t n_confirmed;
     uint64_t confirmed_version,
@@ -118,9 +117,10 @@ void consensus_send_messages(store_consensus *cons); /* sends the messages in co
 /* ---- consensus_confirmed.c ---- */
 
 void consensus_confirmed_put(const store_consensus *cons, store_kv_batch *batch);
-MESH_MUST mesh_err consensus_confirmed_load(store_consensus *cons);  /* Errors: MESH_CORRUPT, MESH_IO */
-mesh_ms consensus_confirmed_due(const store_consensus *cons);        /* when consensus_confirmed_save must be called */
-void consensus_confirmed_save(store_consensus *cons, mesh_time now); /* writes the row if it is due */
+MESH_MUST mesh_err consensus_confirmed_load(store_consensus *cons); /* Errors: MESH_CORRUPT, MESH_IO */
+mesh_ms consensus_confirmed_due(const store_consensus *cons);       /* when consensus_confirmed_save must be called */
+/* writes the confirmed indexes to disk if that is due */
+void consensus_confirmed_save(store_consensus *cons, mesh_time now);
 
 /* ---- consensus_members.c ---- */
 

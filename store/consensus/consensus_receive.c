@@ -255,8 +255,8 @@ static mesh_err on_append(store_consensus *cons, const Mesh__Raft *msg, mesh_tim
     if (change && from > 0) {
         mesh_err err = commit_pending_configuration(cons, msg, from, now);
         if (err != MESH_OK || consensus_term_of(cons, from) != msg->index_term) {
-            /* libraft rejected the AppendEntries without entries that commit_pending_configuration passed to it, so
-             * it would also reject the same message with its entries. */
+            /* commit_pending_configuration passed libraft this AppendEntries without its entries, and libraft rejected
+             * it. libraft would reject the full message too. */
             return err;
         }
     }

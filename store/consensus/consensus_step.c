@@ -100,8 +100,8 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     /* Execute the update even if libraft rejected the event, because the event may still have raised the term. */
     mesh_err err = execute_update(cons);
     if (asks(cons, RAFT_UPDATE_ENTRIES) && cons->update.entries.batch == &cons->raft.barrier) {
-        /* Free the barrier entry, which libraft allocated itself. Any other entry is freed by the code that passed
-         * it to libraft. */
+        /* Free the no-op entry (barrier) that libraft allocated itself. Any other entry is freed by the code that
+         * passed it to libraft. */
         raft_free(cons->raft.barrier.batch);
     }
     note_role(cons);
@@ -214,7 +214,8 @@ static bool deliver_one(store_consensus *cons, uint64_t index)
     mesh_buf row = { 0 };
     consensus_entry entry;
     bool ok = consensus_entry_get(cons, index, &row, &entry) == MESH_OK;
-    if (ok && row.size == 0) { /* copy a cached entry, because the callback may change the cache */
+    /* Copy an entry that came from the cache, because the callback may change the cache. */
+    if (ok && row.size == 0) {
         mesh_buf_put(&row, entry.payload.data, entry.payload.size);
         entry.payload = mesh_buf_slice(&row);
     }

@@ -17,7 +17,7 @@
 
 /* ---- items of a newly applied entry ---- */
 
-/* Removes an item from the backlog if it has no recipients. */
+/* Subtracts an item that has no recipients from the count of pending items (the backlog). */
 static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row, size_t position)
 {
     ob->backlog -= row->routes[position] == 0 ? 1 : 0;
@@ -30,7 +30,7 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
 {
     size_t n;
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
-    /* This delivery may be old if it moved here with its slot, so its message may have been edited since. Remove any
+    /* A delivery that moved here from another shard may be old, and its message may have been edited since. Remove any
      * edited text that a recipient must not see. */
     if (store_outbox_withhold(ob, ob->fsm->arena, pending->entry) == MESH_CORRUPT) {
         ob->fsm->error = MESH_CORRUPT;
@@ -64,8 +64,9 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
         return;
     }
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_pending);
-    /* Measure the waiting time from this log entry, even if it delivers an old chat entry again. A delivery that moved
-     * here with its slot has instead waited since its chat entry was stored. */
+    /* Record when the row's items started waiting. Normally that is the time of this Raft log entry, even if an old
+     * chat entry is being delivered again. A delivery that moved here from another shard has been waiting since its
+     * chat entry was stored. */
     row->ts_ms = fsm->adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
     for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
         if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {
@@ -117,7 +118,7 @@ static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
                : 0;
 }
 
-/* Queues a stored item on each of its routes. */
+/* Queues an item that was loaded from an outbox row on each route that has recipients for it. */
 static void queue(store_outbox *ob, store_outbox_row *row, size_t position, const Store__OutboxItem *item)
 {
     size_t n = 0;
@@ -158,7 +159,7 @@ static bool load_row(store_outbox *ob, uint64_t index, const Store__OutboxRow *s
     return true;
 }
 
-/* Loads the oldest rows that are not loaded yet. Returns true if more remain. */
+/* Loads the next outbox rows from the database, oldest first. Returns true if more rows remain to be loaded. */
 static bool load(store_outbox *ob)
 {
     store_key key;
@@ -239,7 +240,7 @@ void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out)
     }
 }
 
-/* ---- the turn ---- */
+/* ---- work done in each event loop iteration ---- */
 
 static uint64_t age(uint64_t ts_ms, mesh_time now)
 {

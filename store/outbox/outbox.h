@@ -30,10 +30,12 @@
 /* Once this many items are pending, sends fail with FAULT_BUSY. This also bounds the number of IDs queued in memory. */
 #define STORE_OUTBOX_BACKLOG_MAX 1000000
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
-#define STORE_OUTBOX_OPEN_MAX 16384                /* window: unacknowledged deliveries per route */
-/* Initial window of a route after its router connects. Each acknowledgement raises the window by one. */
+#define STORE_OUTBOX_OPEN_MAX 16384                /* maximum unacknowledged deliveries per route (the window) */
+/* How many deliveries a route may have unacknowledged right after its router connects. Each acknowledgement raises this
+ * limit by one. */
 #define STORE_OUTBOX_START 256
-/* Window of a stalled route, which has had no acknowledgement for STORE_OUTBOX_STALL_MS. */
+/* Maximum unacknowledged deliveries on a stalled route. A route is stalled after STORE_OUTBOX_STALL_MS without an
+ * acknowledgement. */
 #define STORE_OUTBOX_PROBES 4
 #define STORE_OUTBOX_STALL_MS 1500
 /* Shorter stall timeout. It applies if a route's router has reached STORE_OUTBOX_FLIGHT_MAX while other routes

@@ -11,7 +11,7 @@
 #include "store/apply/read/read.h"
 #include "store/outbox/outbox_state.h"
 
-#define GAP_ENTRIES 256 /* entries backfilled per round */
+#define GAP_ENTRIES 256 /* maximum missing entries sent at a time */
 
 typedef struct lagging {
     const store_member *member;
@@ -94,7 +94,8 @@ static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, 
     return mesh_wire_size(&msg);
 }
 
-/* Sends one round of missing entries. Returns true if they close the gap completely. */
+/* Sends the entries that the users in `who` are missing, up to GAP_ENTRIES and STORE_PAGE_BYTES. Returns true if all
+ * missing entries were sent. */
 static bool fill(store_outbox *ob, const store_delivery *d, lagging *who, size_t n, mesh_out *out)
 {
     size_t bytes = 0;

@@ -114,7 +114,8 @@ static int compare_ids(const void *a, const void *b)
     return x < y ? -1 : x > y ? 1 : 0;
 }
 
-/* Returns the sorted item IDs of d and all later open deliveries. The caller frees the array. */
+/* Returns the sorted item IDs of delivery d and of the unacknowledged deliveries that follow it on its route. The
+ * caller frees the array. */
 static uint64_t *open_ids(const store_delivery *d, size_t most, size_t *n_p)
 {
     uint64_t *ids = mesh_alloc((most + 1) * sizeof *ids);
@@ -212,7 +213,7 @@ void store_outbox_detect_stalls(store_outbox *ob, mesh_time now)
     }
 }
 
-/* ---- the cursor ---- */
+/* ---- sending queued items ---- */
 
 static void send_next(store_outbox *ob, size_t which, mesh_time now, mesh_out *out)
 {
@@ -275,8 +276,8 @@ static void drop_all(store_outbox *ob, size_t which)
     r->limit = STORE_OUTBOX_OPEN_MAX;
 }
 
-/* Copies all pending items of route `from` to every route that has taken over one of its slots. Each route filters the
- * items for its own users when it reads them. */
+/* After a ring change, some users of route `from` may belong to other routes. Copies all pending items of `from` to
+ * each of those routes. A route picks out its own recipients when it sends an item. */
 static void hand_over(store_outbox *ob, size_t from, const size_t *before)
 {
     route *r = &ob->routes[from];

@@ -166,9 +166,9 @@ static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
     return store_copy_merge_is_change(entry) ? entry->ref_seq : UINT64_MAX;
 }
 
-/* Returns true if the entry announces an expiry. Such an entry must be delivered even to inboxes on this shard that
- * already have it. An inbox that has moved here may have brought a copy of an expired message, which the delivery
- * removes. */
+/* Returns true if the chat entry announces that messages have expired. Such an entry must be delivered even to inboxes
+ * on this shard that already have it. An inbox that moved here from another shard may have brought a copy of an expired
+ * message, and the delivery removes that copy. */
 static bool announces_expiry(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -182,12 +182,12 @@ static bool announces_expiry(store_outbox *ob, const char *chat, uint64_t seq)
     return err == MESH_OK && entry->expired_seq > 0;
 }
 
-/* Adds a former member as an update-only recipient: the delivery updates the copies of chat entries on the member's
- * shard, but adds no inbox row.
+/* Adds a former member of the chat as an update-only recipient. The delivery then updates the copies of chat entries on
+ * that user's shard, but adds nothing to the inbox.
  *
- * An inbox on this shard reads the chat's own rows and has no copies to update. Such a member is added only if the
- * inbox still lacks entries from the time of the membership, which ended at seq `span_end`, or if the entry announces
- * an expiry. */
+ * A former member on this shard normally needs no delivery, because an inbox here reads the chat's own rows and has no
+ * copies. There are two exceptions: the inbox still lacks entries from the membership, which ended at seq `span_end`,
+ * or the entry announces that messages have expired. */
 static void add_former(store_outbox *ob, const char *chat, const char *user, uint64_t seq, uint64_t span_end)
 {
     uint64_t last = 0, ignored;

@@ -121,9 +121,10 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     /* Set `era` (this shard's history ID) only if this store's ring is up to date. With `era` set, the router may
      * forward the entry to sessions without sending an append request to the store.
      *
-     * The ring is outdated if a router with a newer ring has attached users on this shard. This delivery may then go
-     * to the wrong router, and the right one would miss the entry. Without `era`, the router must send an append
-     * request, which the store rejects if that router no longer owns the user's slot. */
+     * This store knows that its ring is outdated if a router with a newer ring has attached users on this shard. The
+     * delivery may then go to a router that no longer owns the user, and the user's new router would miss the entry.
+     * Without `era`, the router must send an append request, which the store rejects if that router no longer owns the
+     * user's slot. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -241,8 +242,8 @@ static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *o
     }
 }
 
-/* Returns true if d's route has an open delivery of an earlier entry of the same chat. That delivery will fill the gap
- * that was reported for d. */
+/* Returns true if an earlier entry of the same chat is still being delivered on d's route. That delivery will supply
+ * the entry that an inbox reported as missing. */
 static bool has_older_open_delivery(const store_delivery *d)
 {
     const store_delivery *older = d->before;
@@ -252,8 +253,8 @@ static bool has_older_open_delivery(const store_delivery *d)
     return older != NULL;
 }
 
-/* Returns true if the recipients' inboxes have received more entries of the chat since the previous gap report for
- * d. */
+/* Call when a response to d reports that inboxes are missing earlier entries of the chat. Returns true if those inboxes
+ * have received more entries since the previous such response. */
 static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 {
     uint64_t least = UINT64_MAX;
@@ -293,8 +294,8 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
         store_outbox_progress(ob, d->route, now);
     }
     retry_later(ob, d, further, now);
-    /* Record whether an inbox is missing earlier entries. Notices (seq 0) are unordered, so this never applies to
-     * them. */
+    /* Record whether an inbox is missing earlier entries of the chat. This never applies to updates such as read
+     * receipts (seq 0), because they are unordered. */
     set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0);
     if (d->gap && !has_older_open_delivery(d)) {
         bool again = !delivered->retry && (further || !d->filled);

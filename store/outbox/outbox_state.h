@@ -32,11 +32,11 @@ struct store_delivery {
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
     mesh_ms retry;       /* current backoff after a negative response; 0 if none */
-    /* The progress of the recipients' inboxes when they last reported missing entries: the highest seq that all of
-     * them had, plus 1. It is 0 if they never reported any. */
+    /* For detecting progress while inboxes are missing earlier entries. When they last reported that, all of them had
+     * the chat's entries up to seq `reached` - 1. 0 if they never reported it. */
     uint64_t reached;
     bool gap;    /* the last response reported that an inbox is missing earlier entries */
-    bool filled; /* the entries that the inboxes were missing were sent before the last attempt */
+    bool filled; /* the entries that the inboxes were missing have already been sent */
     /* The next two fields page through a long recipient list, in user ID order. Paging is needed because a delivery
      * that includes former members can have more recipients than one append request allows. */
     mesh_qid page_after; /* the last recipient of the last confirmed page; empty at first */
@@ -64,7 +64,7 @@ typedef struct store_outbox_router {
 struct store_outbox {
     store_fsm *fsm;
     bool started;
-    mesh_table *rows;             /* store_outbox_row by index */
+    mesh_table *rows;             /* the loaded outbox rows (store_outbox_row), by index */
     mesh_table *deliveries;       /* open deliveries, by item ID and delivery number */
     store_outbox_router *routers; /* indexed by peer */
     size_t n_routes;
@@ -75,17 +75,17 @@ struct store_outbox {
     size_t n_open;
     uint64_t backlog;       /* pending items, including those in rows that are not loaded */
     uint64_t unread;        /* number of stored rows that are not loaded yet */
-    uint64_t next_row;      /* log index at which loading of rows continues */
+    uint64_t next_row;      /* key (a Raft log index) of the next outbox row to load */
     store_outbox_row *part; /* the partly loaded row; loading continues at position next_item */
     size_t next_item;
     uint32_t last_number;
     mesh_ms next_due, next_stall_check;
-    uint64_t *done; /* indexes of rows to be deleted */
+    uint64_t *done; /* indexes of the fully delivered outbox rows, which are to be deleted */
     size_t n_done, cap_done;
     store_split *split;
     mesh_buf value;
     mesh_arena *arena;     /* memory for chat entries read from the database */
-    mesh_arena *row_arena; /* for read_row */
+    mesh_arena *row_arena; /* memory for read_row */
     uint64_t read_index;
     const Store__OutboxRow *read_row; /* the most recently read row, or NULL */
 };
@@ -94,9 +94,9 @@ struct store_outbox {
 
 store_outbox_row *store_outbox_row_new(store_outbox *ob, uint64_t index, size_t n);
 store_outbox_row *store_outbox_row_of(store_outbox *ob, uint64_t id);
-/* call once all items of the row are queued or sent */
+/* Call once all items of a newly loaded or written outbox row are queued or sent. */
 void store_outbox_row_read(store_outbox *ob, store_outbox_row *row);
-/* counts one more route on which the item is pending */
+/* Takes a reference to item `id` of the row, for one more route on which the item is pending. */
 void store_outbox_hold(store_outbox_row *row, uint64_t id);
 void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
@@ -126,15 +126,16 @@ store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64
 
 /* ---- outbox_notices.c: items with notices for users and chats of other shards (store/apply/common/notice.h) ---- */
 
-/* Decodes the item's notices into the arena. On corruption, returns NULL and sets fsm->error. */
+/* Decodes the notices (updates for other shards, such as read receipts) of an outbox item into the arena. On
+ * corruption, returns NULL and sets fsm->error. */
 Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *item);
 /* Returns the recipients grouped by route, with one recipient per notice. */
 store_share *store_outbox_share_notices(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p);
 /* Returns the entry with only the notices for this route's recipients. An entry without notices is returned
  * unchanged. */
 Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
-/* Returns the route's remaining recipients for a delayed or repeated item, and sets *entry_p. Returns NULL if there are
- * none, or on corruption. */
+/* For an item that is sent late or again: returns the recipients on this route who still need it, and sets *entry_p to
+ * the entry to send. Returns NULL if there are none, or on corruption. */
 const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,
                                       Mesh__Entry **entry_p);
 
@@ -151,14 +152,14 @@ void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id);
 /* Moves all but the oldest `kept` open deliveries back to the route's queue. */
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
-void store_outbox_detect_stalls(store_outbox *ob, mesh_time now); /* detects stalled routes */
+void store_outbox_detect_stalls(store_outbox *ob, mesh_time now);
 /* Sends queued items as far as the routes' windows allow. Returns true if it stopped at the limit for one event loop
  * iteration, so more items may be ready. */
 bool store_outbox_advance(store_outbox *ob, mesh_time now, mesh_out *out);
 void store_outbox_routes_start(store_outbox *ob); /* builds the routes from the current ring */
 void store_outbox_routes_ring(store_outbox *ob);  /* updates the routes after a ring change */
-/* Returns the timestamp of the oldest queued item if `waiting` is set, and otherwise of the oldest open delivery.
- * Returns 0 if there is none. */
+/* For the metrics: returns the timestamp of the oldest item that waits to be sent if `waiting` is set, and otherwise of
+ * the oldest unacknowledged delivery. Returns 0 if there is none. */
 uint64_t store_outbox_oldest(store_outbox *ob, bool waiting);
 
 /* ---- outbox_send.c: deliveries ---- */
@@ -175,7 +176,7 @@ void store_outbox_retry_now(store_outbox *ob, mesh_time now);
 void store_outbox_close_delivery(store_outbox *ob, store_delivery *d);
 /* removes delivery d and marks its item as done on this route */
 void store_outbox_confirm(store_outbox *ob, store_delivery *d);
-/* Sends d to the recipients in share. */
+/* Sends delivery d, which carries `entry`, to the recipients in `share`. */
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,
                       mesh_out *out);
 

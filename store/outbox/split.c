@@ -15,7 +15,8 @@ typedef struct address {
 typedef struct route_ends {
     mesh_peer router;
     uint32_t shard;
-    uint32_t older; /* index of the previous route to the same shard, plus 1; 0 if none */
+    /* Links the routes to one shard: the index of the previously created one, plus 1; 0 if there is none. */
+    uint32_t older;
 } route_ends;
 
 struct store_split {

@@ -302,8 +302,8 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
         result->reason = (char *)(uintptr_t) "push_nodes_died";
         result->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
     }
-    /* Set the crash count so that, after the suspension, the job gets one more attempt on an otherwise idle push
-     * node. */
+    /* A job runs alone on a push node once it has crashed two nodes. Keep the count at 2, so that the job gets one more
+     * such attempt after the suspension. */
     user->crashes = 2;
     user->blamed = MESH_NO_PEER;
     store_push_wait(p, user, now.mono + STORE_PUSH_SUSPEND_MS, now);
@@ -322,7 +322,7 @@ bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__
     return false;
 }
 
-/* ---- the turn ---- */
+/* ---- work done in each event loop iteration ---- */
 
 /* Asks each router which of its users have an active session. All users who need this query are sent in batches. */
 static void ask_routers(store_pusher *p, const uint64_t *up, mesh_arena *arena, mesh_out *out)

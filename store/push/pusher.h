@@ -34,13 +34,15 @@
 #define STORE_PUSH_SCAN_ROWS 100 /* registrations scanned per event loop iteration */
 /* jobs built per event loop iteration; kept low so that messages are not delayed */
 #define STORE_PUSH_TURN 4
-#define STORE_PUSH_ASK 1000 /* users per PushAwake query */
+#define STORE_PUSH_ASK 1000 /* maximum users in one query to a router for active sessions (PushAwake) */
 /* A notification that is deferred for longer than this is recorded in the Raft log, so that a new leader knows of
  * it. */
 #define STORE_PUSH_HOLD_MS 60000
 /* Delay before a retry for devices that a push node returned without a final result. */
 #define STORE_PUSH_RETRY_MS 1000
-#define STORE_PUSH_ALONE_MS 5000 /* how long a job that must run alone waits for an idle node before reserving one */
+/* How long a job that is suspected of crashing push nodes waits for an idle node. After that, a node is reserved for
+ * it. */
+#define STORE_PUSH_ALONE_MS 5000
 #define STORE_PUSH_SUSPEND_MS (24LL * 3600 * 1000)
 
 typedef struct store_pusher store_pusher;
@@ -58,25 +60,26 @@ void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake);
  * log, which points into arena and fates. */
 bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const Mesh__PushFates *fates, mesh_time now,
                            mesh_arena *arena, Mesh__PushFates *log);
-/* Call after the log entry with these results was applied. */
+/* Call after applying the Raft log entry that contains these push results. */
 void store_pusher_applied(store_pusher *p, const Mesh__PushFates *fates, mesh_time now);
-/* Sends a test notification to all of the user's devices now, whether or not one is pending. Returns a status
- * keyword. */
+/* Sends a test notification to all of the user's devices now, whether or not a notification is pending. Returns "test"
+ * on success, or else the reason: "no_push_node", "under_way" or "busy". */
 const char *store_pusher_test(store_pusher *p, const char *user, const uint64_t *up, mesh_time now);
-/* These two report the link state of a push node. If a node reconnects with the same boot ID, it did not crash. */
+/* These two functions report that a push node's link came up or went down. A node that reconnects with the same boot ID
+ * did not crash. */
 void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot);
 void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time now);
 /* Suspends the next user whose job has repeatedly crashed push nodes. Returns true if log contains results to append to
  * the Raft log. */
 bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
-/* Processes the next user whose check found that no notification is needed. Each device has a push cursor, which
- * marks how far the inbox was checked for it. If these cursors lag far behind the inbox, fills `log` with results
- * that advance them and returns true. Call it after each store_pusher_turn until it returns false. */
+/* Processes the next user who turned out to need no notification. Each device has a push cursor: the inbox position up
+ * to which notifications were considered. If the user's cursors lag far behind the inbox, fills `log` with results that
+ * advance them, and returns true. Call it after each store_pusher_turn until it returns false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 
 /* Continues the scan, queries routers and assigns the jobs that are due. up holds the boot ID of each peer, or 0 if its
  * link is down. Returns the next deadline. Sets fsm->error if a row cannot be read. */
 mesh_ms store_pusher_turn(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
-void store_pusher_count(const store_pusher *p, mesh_time now); /* updates the gauges */
+void store_pusher_count(const store_pusher *p, mesh_time now); /* updates the push scheduler's metrics */
 
 #endif

@@ -77,7 +77,7 @@ mesh_ms store_pusher_scan_turn(store_pusher *p, mesh_time now)
     if (p->scanning && room) {
         scan_step(p, now);
         store_fsm_evict(p->fsm);
-        return p->scanning ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
+        return p->scanning ? now.mono + 1 : MESH_NEVER; /* let the event loop handle messages first */
     }
     return room ? p->scan_at : MESH_NEVER;
 }

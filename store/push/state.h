@@ -58,20 +58,23 @@ struct store_pusher {
     /* The push node that is kept free for a job that is suspected of crashing push nodes; MESH_NO_PEER if none. */
     mesh_peer reserved_node;
     mesh_ms reserve_at;
-    /* scan.c */
+    /* the scan of device registrations (scan.c) */
     bool scanning; /* a scan is in progress */
     bool rescan;   /* users may have been missed, so another scan is needed */
-    /* When to scan again for users who were removed from memory because their notification was deferred for long. */
+    /* A user whose notification is deferred for a long time is removed from memory. This is the time of the scan that
+     * finds such users again. */
     mesh_ms scan_at;
     mesh_buf after; /* the last key scanned */
 };
 
 /* heap.c */
-void store_push_heap_put(push_heap *heap, push_user *user, mesh_ms due); /* inserts or repositions */
+/* Inserts the user, or changes the deadline of a user who is already in the heap. */
+void store_push_heap_put(push_heap *heap, push_user *user, mesh_ms due);
 void store_push_heap_remove(push_heap *heap, push_user *user);
 
 /* pusher.c */
-void store_pusher_add(store_pusher *p, const char *user, mesh_time now); /* schedules a check after a new message */
+/* Schedules a check of whether the user needs a push notification for a new message. */
+void store_pusher_add(store_pusher *p, const char *user, mesh_time now);
 /* Schedules a check of the user at `until`. The user must not be in any list. If `until` is far away, `user` may be
  * freed to save memory; a later scan of the registrations then finds the user again. */
 void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time now);

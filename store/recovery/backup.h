@@ -25,7 +25,7 @@
 
 typedef struct store_backup_shard {
     bool present;    /* the shard is in the backup */
-    const char *dir; /* the backup that has the shard; set by store_backup_load, and borrowed from its caller */
+    const char *dir; /* directory of the backup that has this shard; borrowed from the caller of store_backup_load */
     uint64_t index;  /* the applied index of its rows */
     uint64_t era;    /* the shard's history ID (era) at the time of the backup */
     uint64_t rows, bytes;
@@ -34,7 +34,7 @@ typedef struct store_backup_shard {
 
 typedef struct store_backup {
     char *version, *time, *cluster, *hash_key, *tenants;
-    char *contents; /* NULL if the backup has only databases */
+    char *contents; /* digest of the list of the backup's other files; NULL if the backup has only databases */
     unsigned data_format;
     size_t n_shards;
     store_backup_shard *shards;

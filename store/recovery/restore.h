@@ -26,7 +26,7 @@
 
 typedef struct store_restore_counts {
     uint64_t rows;          /* total over all shards */
-    uint64_t rewound;       /* inbox positions rewound */
+    uint64_t rewound;       /* inbox positions that were ahead of the restored chat and were moved back */
     uint64_t chats_removed; /* chats removed from a member's list because no readable entry was restored */
     uint64_t redelivered;   /* entries added to the outbox again */
     /* webhooks that have pending events but are not in the config; an empty name ends the list */

@@ -46,7 +46,8 @@ static mesh_err rescan(store_kv_batch *extra, mesh_arena *arena, mesh_slice at, 
         return MESH_CORRUPT;
     }
     Store__NoticeQueueRow *queue = (Store__NoticeQueueRow *)message;
-    /* Raise the version of the subscriber list, so that no inbox rejects the new notice as outdated. */
+    /* Raise the version of the subscriber list. The channel will send each subscriber's shard the subscription state
+     * again, and a shard would reject that update as outdated if it already had a higher version. */
     queue->roster_version++;
     queue->scan = queue->scan_roster = true;
     queue->scan_after = (char *)(uintptr_t) "";

@@ -7,7 +7,7 @@
 typedef struct repairer {
     const mesh_ring *ring;
     restore_shard *shards, *shard;
-    mesh_arena *arena; /* for one copy */
+    mesh_arena *arena; /* scratch memory for checking one copy of a chat entry */
     mesh_buf value;
 } repairer;
 

@@ -1,7 +1,9 @@
-/* Corrects the restored shards' copies of chat entries (store/apply/common/copy.h). Private to restore.
+/* Corrects the copies that restored shards hold of other shards' chat entries (store/apply/common/copy.h). Private to
+ * restore.
  *
- * A copy may contain an entry or an edit that the chat's shard does not have, because that shard was backed up earlier.
- * The chat then reuses those seqs, and the copy's higher version would win over new edits. */
+ * If the chat's shard was backed up earlier, a copy may contain an entry or an edit that the restored chat does not
+ * have. The chat will reuse those seqs. Without the correction, the copy would look newer than the chat's new edits and
+ * would not be updated. */
 #ifndef STORE_RESTORE_COPIES_H
 #define STORE_RESTORE_COPIES_H
 

@@ -29,13 +29,14 @@ typedef struct repairer {
     restore_shard *shards;
     size_t n, at; /* n: number of shards. at: index of the shard being scanned. */
     store_restore_counts *counts;
-    mesh_arena *arena; /* for one row */
+    mesh_arena *arena; /* scratch memory for checking one row */
     mesh_buf value, key;
     /* The ID of the user whose rows the first pass is scanning. */
     mesh_buf user;
     uint64_t left; /* chats removed from this user's list */
-    /* How many of the removed chats were in the states STORE_STANDING_ANSWERED and STORE_STANDING_ASKED. The user's
-     * row has a counter for each state (store/apply/user/blocks.h), and end_user subtracts these numbers from them. */
+    /* How many of the chats removed from this user's list were in the states STORE_STANDING_ANSWERED and
+     * STORE_STANDING_ASKED. The user's row has a counter for each state (store/apply/user/blocks.h), and end_user
+     * subtracts these numbers from the counters. */
     uint32_t answered, asked;
     /* The ID of the chat whose members the second pass is scanning. */
     mesh_buf chat;
@@ -150,7 +151,8 @@ static void set_current(mesh_buf *current, const char *id)
 
 /* ---- first pass: inbox positions that are ahead of their chats ---- */
 
-/* Finishes the current user by subtracting the removed chats from the counts in the user's row. */
+/* Call after the last chat of a user has been checked. If the repair removed chats from the user's chat list, subtracts
+ * them from the chat counts in the user's row. */
 static mesh_err end_user(repairer *m)
 {
     restore_shard *shard = &m->shards[m->at];
@@ -201,7 +203,8 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
     return (uint32_t)n;
 }
 
-/* Rebuilds the row's list of deleted unread messages from the restored chat, which may have lost some deletions. */
+/* The user's row for a chat lists the unread messages that were deleted. Rebuilds that list from the restored chat,
+ * because the chat's backup may predate some of the deletions. */
 static mesh_err recount_deleted(repairer *m, const char *user, const char *chat, Store__UserChatRow *row)
 {
     store_key prefix, key;
@@ -232,9 +235,9 @@ static mesh_err recount_deleted(repairer *m, const char *user, const char *chat,
     return err;
 }
 
-/* Lowers the seq and the message counts in the user's row for a chat, so that they do not exceed the restored chat.
- * On entry, *count_p is the restored chat's message count. On return, it is the highest read_count that the user's
- * state feed may keep. */
+/* Lowers the seq and the message counts in the user's row for a chat, so that they do not exceed the restored chat. The
+ * caller sets *count_p to the restored chat's message count. This function changes it to the highest read_count that
+ * the user's state feed may keep. */
 static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t *count_p,
                            Store__UserChatRow *row)
 {
@@ -283,10 +286,9 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Lowers the fields that channel notices have written to the user's row for the chat, so that they do not exceed the
- * restored channel. Sets *ahead_p if a field was too high. If the user is a subscriber, also sets *end_p and
- * *count_p to the seq and message count of the channel's last entry, because a subscriber may read the whole
- * channel. */
+/* A channel sends updates (notices) that set fields in the user's row for that channel. Lowers any such field that is
+ * ahead of the restored channel, and then sets *ahead_p. If the user is a subscriber, also sets *end_p and *count_p to
+ * the seq and message count of the channel's last entry, because a subscriber may read the whole channel. */
 static mesh_err rewind_notices(repairer *m, const char *user, const char *chat, uint64_t *end_p, uint64_t *count_p,
                                Store__UserChatRow *row, bool *ahead_p)
 {
@@ -357,7 +359,7 @@ static void flush_redeliveries(repairer *m)
     mesh_arena_reset(m->redelivery_arena);
 }
 
-/* Adds an empty item to the next outbox row. Its fields must be allocated in redelivery_arena. */
+/* Adds an empty item to the outbox row that is being built. Allocate the item's fields in redelivery_arena. */
 static Store__OutboxItem *add_item(repairer *m)
 {
     if (m->n_owed == REDELIVERIES_PER_ROW) {
@@ -368,8 +370,8 @@ static Store__OutboxItem *add_item(repairer *m)
     return m->owed[m->n_owed++] = item;
 }
 
-/* Finishes the current chat by queuing the entries that its members are missing, in the ascending order that the outbox
- * requires. */
+/* Call after the last member of a chat has been checked. Adds the entries that the members' inboxes lack to the outbox,
+ * in the ascending order that the outbox requires. */
 static void end_chat(repairer *m)
 {
     for (size_t i = 0; i < m->n_ends; i++) {
@@ -396,7 +398,8 @@ static void add_end(repairer *m, uint64_t end)
     m->n_ends++;
 }
 
-/* Queues an outbox update that reports the member's read position to the user's shard, as a `read` request does. */
+/* Queues an outbox item that reports the member's read position from the chat's shard to the user's shard, as a `read`
+ * request does. */
 static void queue_read_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -435,8 +438,8 @@ static mesh_err raise_member(repairer *m, const char *chat, const char *user, St
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Gives the member's row and the user's state feed the later of their two read positions. `end` is the last seq that
- * the member may read. */
+/* A user's read position is stored both in the chat's member row and in the user's state feed, and the two backups may
+ * disagree. Sets both to the later position. `end` is the last seq that the member may read. */
 static mesh_err match_read_position(repairer *m, const char *chat, const char *user, const Store__MemberRow *member,
                                     const Store__UserChatRow *position, uint64_t end)
 {

@@ -70,8 +70,7 @@ static mesh_err load_shard(restore *r, size_t i)
     return err;
 }
 
-/* Raises *epoch to the highest ring epoch stored in the shard's fence rows, which hold each slot's lowest accepted
- * epoch. */
+/* Raises *epoch to the highest fence of shard i. A fence is the lowest ring epoch that the shard accepts for a slot. */
 static mesh_err fences_epoch(restore *r, size_t i, uint64_t *epoch)
 {
     store_key prefix;

@@ -92,7 +92,8 @@ static mesh_err repair_file(const char *file, bool newest, FILE *report)
     return MESH_OK;
 }
 
-/* Truncates a damaged last frame of the Raft log. Rows that its entries have already produced are kept. */
+/* Truncates the last frame of the Raft log file if it is damaged. If the frame's entries were already applied, their
+ * rows are kept. */
 static mesh_err repair_raft_log(const char *path, bool *lost_tail_p, FILE *report)
 {
     char cut[PATH_MAX_HERE + 128];
@@ -149,8 +150,9 @@ static mesh_err open_copy(const char *path, store_kv_log_damage *damage, store_k
     return err;
 }
 
-/* Opens the copy once before the replay, so that a LevelDB error is not reported as a replay failure. If a replay
- * follows (`replays`), damaged log files are not an error yet, because the replay deletes the log. */
+/* Opens the copied database once before its Raft log is replayed, so that a LevelDB error is not reported as a replay
+ * failure. If a replay follows (`replays`), damaged Raft log files are not an error yet, because the replay deletes
+ * them. */
 static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, FILE *report)
 {
     store_kv_log_damage damage = { 0 };

@@ -12,7 +12,7 @@
 #include "mesh/err.h"
 #include "store/kv/kv.h"
 
-/* A callback that applies the rest of the log to the rows of the copy in path. */
+/* A callback that applies the remaining Raft log entries to the copied database in `path`. */
 typedef mesh_err store_salvage_replay(void *arg, const char *path, char *why, size_t why_size);
 /* Describes the replica from which the copy was made. */
 typedef struct store_salvage_replica {

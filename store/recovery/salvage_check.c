@@ -128,7 +128,7 @@ static uint64_t trimmed_up_to(checker *c, mesh_slot slot, const char *user)
 
 /* ---- one table at a time ---- */
 
-typedef struct row_key { /* id and second point into a copy of the key */
+typedef struct row_key { /* a parsed row key; id and second point into a copy of the key */
     mesh_slot slot;
     const char *id, *second;
     uint64_t number;

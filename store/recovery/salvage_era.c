@@ -72,7 +72,7 @@ static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch
 }
 
 /* Adds deletions of the stored unread totals (store/apply/user/totals.h) to batch. A restore or a salvage can change
- * the rows that they sum, so the store must build them again. */
+ * the rows from which the totals were computed, so the store must compute them again. */
 static mesh_err forget_totals(store_kv *kv, store_kv_batch *batch)
 {
     store_key prefix;

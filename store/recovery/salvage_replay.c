@@ -106,7 +106,7 @@ static void drop_frames(mesh_out *out)
     }
 }
 
-/* Runs the core until it is the leader and idle, at which point its log is committed. */
+/* Runs the store's core until it is the leader and idle. Its Raft log is then committed. */
 static mesh_err settle(store_core *core, store_kv *kv, mesh_out *out)
 {
     mesh_ms until = mesh_clock_now().mono + REPLAY_MS;

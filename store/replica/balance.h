@@ -8,7 +8,7 @@
 
 #include "store/replica/group.h"
 
-#define STORE_BALANCE_LAG 1024 /* a replica that lags by more entries is not healthy */
+#define STORE_BALANCE_LAG 1024 /* a replica that lags by more log entries is not given the leadership */
 
 typedef struct store_balance { /* all zeros before the first use */
     uint64_t leadership;       /* value of store_consensus_leadership when `preferred` was chosen */

@@ -50,7 +50,7 @@ struct store_fetch {
     uint64_t session;                   /* 0 until the sender assigns one */
     uint64_t chunk;                     /* number of the chunk being requested */
     uint64_t index;                     /* the snapshot's applied index */
-    uint64_t tail_end;                  /* the last log entry that this process has stored; 0 if none */
+    uint64_t tail_end;                  /* the last Raft log entry stored along with the snapshot; 0 if none */
     uint8_t digest[STORE_TRANSFER_SUM]; /* running digest of the chunks received */
     store_kv_incoming *in;
     store_fetch_counts counts;
@@ -103,8 +103,8 @@ static void put_note(const store_fetch *fetch, mesh_buf *note)
     mesh_buf_puts(note, name);
 }
 
-/* Resumes from the progress note. Returns false if the note has another version, the snapshot is too old, or its source
- * is not in the peer list. */
+/* Resumes an interrupted fetch from the progress record (`note`) that was saved with the last chunk. Returns false if
+ * the record has another format version, the snapshot is too old, or its source is not in the peer list. */
 static bool resume_from_note(store_fetch *fetch, mesh_slice note)
 {
     if (note.size <= NOTE_HEAD || note.data[0] != STORE_FETCH_VERSION ||

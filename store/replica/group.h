@@ -99,13 +99,13 @@ void store_group_down(store_group *group, mesh_peer peer);
  * shard, or peer is not another store of this shard. */
 MESH_MUST mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Replica *msg);
 
-/* Decides whether a replica without data waits, founds a group or joins one. */
+/* Decides whether a replica without data waits, creates a new Raft group or joins an existing one. */
 store_group_choice store_group_decide(const store_group *group);
 /* Sends this replica's status to its peers if it is due. cons is NULL if the replica has no data. Returns the next
  * deadline. */
 mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
-/* Leader only: submits the next membership change. The goal is that every store that has reported its status is a
- * voter, and that no older replica of its node remains a member. */
+/* Leader only: submits the next membership change. The changes make a voter of every store that has reported its
+ * status, and remove any earlier replica on the same node from the group. */
 void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
 /* Call after store_group_receive, on leaders and followers. Records the peer's list of how far each replica has
  * stored the log (store_confirmed). If the peer's own log is missing entries that it once stored, notifies the peer. */
@@ -134,8 +134,8 @@ bool store_group_all_lost(const store_group *group, const store_consensus *cons)
 /* Among the other voters that are up and have enough disk space, returns the Raft ID of the one with the longest log,
  * or 0 if there is none. Older versions never report low disk space. */
 uint64_t store_group_with_space(const store_group *group, const store_consensus *cons);
-/* Returns the Raft ID of another store if it could lead: it is up, is a voter and has enough disk space. Otherwise
- * returns 0. */
+/* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter and has enough disk
+ * space. Otherwise returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
 /* Lists the other stores that are up and support the feature level `level`. Returns their number. */
 size_t store_group_peers_at_level(const store_group *group, uint32_t level, mesh_peer peers[MESH_REPLICAS_MAX]);

@@ -32,13 +32,13 @@ struct store_group {
     Mesh__ReplicaState sent_state;
     uint64_t sent_confirmed_version; /* leader only: store_consensus_confirmed_version at the last send */
     mesh_ms next_send_at;
-    /* votes */
+    /* The next fields decide when this replica may vote. */
     mesh_ms ran_ms;  /* running time of this process, excluding time while suspended */
     mesh_ms ran_at;  /* when ran_ms was last updated */
     bool vote_waits; /* this replica started with data and must not vote yet */
     /* A leader has told this replica that it may not vote. Cleared when a leader sends it entries again. */
     bool no_vote;
-    /* waiting for data */
+    /* The next two fields are for the warning that this replica receives no data. */
     mesh_ms silent_since; /* when this replica began waiting for data from its group; 0 if it is not waiting */
     bool silence_logged;
 };
@@ -88,7 +88,8 @@ static inline Mesh__ReplicaState state_of(const store_consensus *cons, bool lost
 }
 
 bool group_confirmed_valid(const Mesh__Replica *msg); /* true if the confirmed indexes in msg are within bounds */
-/* Sends this replica's status to group->peers[at]. stale is the Raft ID that must quarantine its data, or 0. */
+/* Sends this replica's status to group->peers[at]. `stale` is the Raft ID of a replica that must quarantine its data
+ * because the data is stale, or 0. */
 void group_send_status(const store_group *group, const store_consensus *cons, size_t at, uint64_t stale, mesh_out *out);
 
 #endif

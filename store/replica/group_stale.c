@@ -72,7 +72,8 @@ void group_send_status(const store_group *group, const store_consensus *cons, si
     mesh_out_put(out, group->peers[at], &msg);
 }
 
-/* Returns true if this replica is the leader and a confirmed index has grown since the last status was sent. */
+/* Returns true if this replica is the leader and has news for its peers: since it last sent its status, some replica is
+ * known to have stored more committed entries (see store_confirmed). */
 static bool has_new_confirmations(const store_group *group, store_consensus *cons)
 {
     if (cons == NULL || !store_consensus_leader(cons)) {
@@ -151,7 +152,9 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
     log_silence(group, cons, now);
     mesh_ms next = settled && !awaits && !learnt ? MESH_NEVER : group->next_send_at;
     if (store_group_waits(group, cons)) {
-        next = mesh_earlier(next, now.mono + STORE_GROUP_SEND_MS); /* keep ran_ms advancing */
+        /* Wake up regularly, because ran_ms, which times the wait before voting, advances by a limited amount per
+         * call. */
+        next = mesh_earlier(next, now.mono + STORE_GROUP_SEND_MS);
     }
     return next;
 }

@@ -11,7 +11,7 @@
 
 typedef struct hold { /* another store's request to retain the log */
     uint64_t index;   /* the store needs the entries after this index; 0 if it needs none */
-    uint64_t tail;    /* the store can do without the entries up to this index */
+    uint64_t tail;    /* if necessary, the store can do without the entries up to this index */
     mesh_ms until;
 } hold;
 
@@ -22,7 +22,7 @@ struct store_log_retention {
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one */
     hold holds[MESH_REPLICAS_MAX];      /* parallel to peers */
     /* The next three fields describe this replica's last request to the other stores to keep their logs. */
-    uint64_t sent_index; /* the requested index; 0 if no request was sent or it was withdrawn */
+    uint64_t sent_index; /* the Raft log index in the request; 0 if none was sent or it was withdrawn */
     bool sent_copies;
     mesh_ms next_send_at;
 };

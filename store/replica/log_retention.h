@@ -55,11 +55,11 @@ bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
 
 typedef struct store_log_hold {
     uint64_t index; /* the peer asks for the entries after this index */
-    uint64_t tail;  /* the peer can do without the entries up to this index; at least `index` */
+    uint64_t tail;  /* if necessary, the peer can do without the entries up to this index; at least `index` */
 } store_log_hold;
-/* Lists the requests of the lagging peers, in config order. If a request's `index` is below `first`, the result has the
- * request's `tail` in its place. Skips a request if it has expired, or if its `tail` is below `first` too. Returns the
- * number of requests listed. */
+/* Lists the lagging peers' requests to keep the Raft log, in config order, and returns their number. `first` is the
+ * lowest index from which a replica can still catch up using this store's log. A request whose `index` is below `first`
+ * is listed with its `tail` as the index. It is skipped if its `tail` is below `first` too, or if it has expired. */
 size_t store_log_retention_holds(const store_log_retention *retain, uint64_t first, mesh_time now,
                                  store_log_hold holds[MESH_REPLICAS_MAX]);
 

@@ -22,7 +22,7 @@
 #define STORE_TAIL_BYTES (256u * 1024) /* entry bytes per response; a larger entry is sent alone */
 #define STORE_TAIL_POLL_MS 100         /* delay of the next request after one that reached the end of the log */
 #define STORE_TAIL_TIMEOUT_MS 2000
-#define STORE_TAIL_TRIES 5 /* unanswered requests that count as one refusal */
+#define STORE_TAIL_TRIES 5 /* a peer counts as failed after this many unanswered requests */
 
 /* ---- serving ---- */
 
@@ -51,14 +51,15 @@ mesh_ms store_tail_ask(store_tail_request *request, const mesh_peer *peers, size
  * Errors: MESH_AGAIN if it is late, empty or a refusal; MESH_MALFORMED. */
 MESH_MUST mesh_err store_tail_receive(store_tail_request *request, mesh_peer from, const Mesh__Msg *msg, uint64_t after,
                                       mesh_time now);
-/* Returns true if n peers have failed since entries last arrived. */
+/* Returns true if n peers have refused or timed out since log entries last arrived, so none is left to ask. */
 bool store_tail_exhausted(const store_tail_request *request, size_t n);
 
 /* ---- the stored rows ---- */
 
 /* Encodes the row for a response that store_tail_receive accepted. Returns the index of its last entry. */
 uint64_t store_tail_row(const Mesh__TailEntries *entries, store_key *key, mesh_buf *value);
-/* Returns the index of the last stored entry, or 0 if no row is stored. A read error fails kv. */
+/* Returns the index of the last log entry in the stored tail, or 0 if no tail is stored. A read error puts kv into the
+ * failed state. */
 uint64_t store_tail_end(store_kv *kv);
 /* Finds the stored row that holds the first log entries after index `applied`, and passes these entries to the
  * callback. Errors: MESH_NOT_FOUND if there is no such row; MESH_CORRUPT; MESH_IO. */

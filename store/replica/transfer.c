@@ -25,8 +25,8 @@ typedef struct session {
     store_kv_view *view;
     uint64_t index; /* the snapshot's applied index */
     /* The next fields describe the most recently sent chunk, which is kept for retransmission. */
-    uint64_t chunk; /* its number; 0 if none was sent */
-    bool last;      /* it is the final chunk */
+    uint64_t chunk; /* the chunk's number; 0 if none was sent */
+    bool last;      /* this is the snapshot's final chunk */
     mesh_buf rows;
     mesh_buf key; /* the last key in that chunk; the next chunk starts after it */
     uint8_t sum[STORE_TRANSFER_SUM], digest[STORE_TRANSFER_SUM];
@@ -45,7 +45,7 @@ struct store_transfer {
     uint64_t opened, orders; /* number of sessions opened, and number of chunk requests queued so far */
     mesh_ms free_at;         /* rate limit: earliest time of the next chunk */
     /* The next two fields track completed transfers whose receivers still need the log entries after their snapshot. */
-    uint64_t given; /* the lowest applied index of those snapshots; STORE_TRANSFER_NONE if there are none */
+    uint64_t given; /* the lowest applied index among those snapshots; STORE_TRANSFER_NONE if there are none */
     mesh_ms given_until;
     store_transfer_counts counts;
 };

@@ -31,8 +31,8 @@
 #define STORE_TRANSFER_ROWS_MAX (1010u * 1024)
 #define STORE_TRANSFER_SESSIONS 2   /* concurrent sessions, one per receiver */
 #define STORE_TRANSFER_IDLE_MS 5000 /* idle timeout of a session */
-/* How long the log is retained after a completed transfer, because the receiver still needs the entries after the
- * snapshot. */
+/* How long the Raft log is kept after a snapshot transfer completes, because the receiver still needs the entries that
+ * follow the snapshot. */
 #define STORE_TRANSFER_GRACE_MS 30000
 #define STORE_TRANSFER_RATE_MIN (256u * 1024) /* minimum bytes per second; at lower rates, receivers would time out */
 #define STORE_TRANSFER_NONE UINT64_MAX        /* no receiver needs the log */

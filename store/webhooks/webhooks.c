@@ -120,7 +120,7 @@ static hook_queue *find(store_webhooks *h, const char *name)
     return NULL;
 }
 
-/* Opens and closes queues so that there is exactly one for each webhook recorded in the log. */
+/* Opens and closes queues so that each webhook recorded in the Raft log has exactly one. */
 static void sync_queues(store_webhooks *h)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
@@ -224,9 +224,11 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
 
 /* Returns true if this failed delivery counts toward pausing the whole webhook.
  *
- * Before a pause, a failure counts unless the backend has rejected a chat that was already failing, which says
- * nothing about the other chats. During a pause, only the failure of the probe job counts. Failures of jobs that
- * were sent before the pause are ignored. */
+ * While the webhook is not paused, every failure counts, with one exception: the backend has again rejected a chat that
+ * was already failing. That says nothing about the other chats.
+ *
+ * While the webhook is paused, only the failure of the job that probes the backend counts. Failures of jobs that were
+ * sent before the pause are ignored. */
 static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
     if (q->failures >= STORE_WEBHOOKS_FAILURES) {
@@ -297,7 +299,7 @@ void store_webhooks_down(store_webhooks *h, mesh_peer node)
     }
 }
 
-/* ---- the log ---- */
+/* ---- messages for the Raft log ---- */
 
 bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p)
 {
@@ -332,7 +334,7 @@ void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done)
     }
 }
 
-/* ---- the turn ---- */
+/* ---- work done in each event loop iteration ---- */
 
 /* Chooses a push node, round-robin. Returns MESH_NO_PEER if none is connected. */
 static mesh_peer choose_node(store_webhooks *h, const uint64_t *up)

@@ -34,7 +34,8 @@
 #define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per webhook in one event loop iteration */
 /* jobs built per webhook in one event loop iteration; kept low so that messages are not delayed */
 #define STORE_WEBHOOKS_TURN 4
-/* How many times the leader scans for undelivered messages during the webhook's configured `undelivered` delay. */
+/* The `undelivered` event fires after a configured delay. The leader scans for undelivered messages this many times per
+ * delay. */
 #define STORE_WEBHOOKS_UNDELIVERED_SCANS 20
 #define STORE_WEBHOOKS_TIMEOUT_MS 60000 /* job timeout; the push node's own request times out after 20 s */
 #define STORE_WEBHOOKS_FAILURES 3
@@ -48,14 +49,15 @@ typedef struct store_webhooks store_webhooks;
 store_webhooks *store_webhooks_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed is for correlation IDs */
 void store_webhooks_destroy(store_webhooks **h_p);
 
-void store_webhooks_scan(store_webhooks *h); /* starts a scan of all rows */
+void store_webhooks_scan(store_webhooks *h); /* starts a scan of all stored webhook events */
 /* Queues the chats in fsm->webhook_chats, which have new events. Call it after applying a log entry that this leader
  * submitted. */
 void store_webhooks_noted(store_webhooks *h);
 /* Handles a push node's result for job `corr`. */
 void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, const Mesh__HookAnswer *answer,
                              mesh_time now);
-void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done); /* call when a HookDone was applied */
+/* Call after applying a HookDone, the Raft log message that records a successful delivery. */
+void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done);
 /* reassigns the jobs of a disconnected push node */
 void store_webhooks_down(store_webhooks *h, mesh_peer node);
 /* Returns true if the configured webhooks differ from those recorded in the Raft log, and stores the configured ones in
@@ -73,6 +75,6 @@ mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now
 void store_webhooks_retry(store_webhooks *h, const char *name);
 /* Builds the response to an operator's hooks_read request: the delivery status of each webhook. */
 void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time now, Mesh__Msg *answer);
-void store_webhooks_count(const store_webhooks *h, mesh_time now); /* updates the gauges */
+void store_webhooks_count(const store_webhooks *h, mesh_time now); /* updates the webhook scheduler's metrics */
 
 #endif

@@ -86,10 +86,10 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
         store_webhooks_save_position(&q->after, store_kv_iter_key(it));
     }
     q->scanning = !store_webhooks_close_rows(h, &it);
-    return q->scanning || q->rescan ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
+    return q->scanning || q->rescan ? now.mono + 1 : MESH_NEVER; /* let the event loop handle messages first */
 }
 
-/* Prepares the log message that deletes a removed webhook's pending events for this chat. */
+/* Prepares the Raft log message that deletes a removed webhook's pending events for this chat. */
 static void log_gone(store_webhooks *h, const char *chat, const char *hook)
 {
     Mesh__HookDone done = MESH__HOOK_DONE__INIT;

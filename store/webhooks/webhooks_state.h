@@ -32,13 +32,14 @@ typedef struct hook_queue {                     /* the state of one webhook */
     mesh_table *chats;                          /* owns the chats, keyed by ID */
     struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
     size_t n_out;
-    unsigned failures;       /* consecutive failures: rejections of different chats, or missing responses */
+    /* Consecutive failures that count toward a pause: the backend did not respond, or it rejected different chats. */
+    unsigned failures;
     mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
     mesh_ms ok_at, error_at; /* last success and last failure (wall clock); 0 if none under this leader */
     mesh_ms answer_ms;       /* moving average of the backend's response time */
     char error[STORE_WEBHOOKS_ERROR_MAX + 1];
-    /* webhooks_scan.c */
+    /* the scan for pending events (webhooks_scan.c) */
     bool scanning, rescan;
     mesh_buf after; /* the last key scanned */
 } hook_queue;
@@ -57,7 +58,7 @@ struct store_webhooks {
     size_t n_dropped;
     mesh_buf clean_after;
     mesh_buf cleanup_msg; /* a packed Msg for the Raft log that deletes a removed webhook's events */
-    /* webhooks_undelivered.c */
+    /* the scan for undelivered messages (webhooks_undelivered.c) */
     mesh_ms missed_at;     /* time of the next scan */
     mesh_buf missed_after; /* scan position */
     /* serialized Msgs for the Raft log, one per chat whose messages must be checked for delivery */

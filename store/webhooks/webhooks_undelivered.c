@@ -6,8 +6,8 @@
 #include "mesh/num.h"
 #include "store/webhooks/webhooks_state.h"
 
-/* Returns the chat ID if the iterator is on a STORE_WEBHOOK_QUEUE_DUE row of this webhook that is due, or NULL
- * otherwise. The result points into the key. */
+/* Returns the chat ID if the iterator's row schedules a check for undelivered messages (STORE_WEBHOOK_QUEUE_DUE) for
+ * this webhook, and that check is due. Otherwise returns NULL. The result points into the key. */
 static const char *due_chat(const store_webhooks *h, const store_webhook *hook, store_kv_iter *it, mesh_time now)
 {
     const char *name;
@@ -54,7 +54,7 @@ mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
         store_kv_iter_next(it);
     }
     if (!store_webhooks_close_rows(h, &it)) {
-        return now.mono + 1; /* yield to message traffic */
+        return now.mono + 1; /* let the event loop handle messages first */
     }
     mesh_buf_clear(&h->missed_after);
     h->missed_at = now.mono + mesh_later(1000 * (mesh_ms)hook->undelivered_s / STORE_WEBHOOKS_UNDELIVERED_SCANS, 1000);
