@@ -12,6 +12,7 @@
 
 #include "store/kv/kv.h"
 #include "store/kv/kv_rows.h"
+#include "tests/fixtures/files.h"
 #include "tests/fixtures/fixture.h"
 
 static char root[64];
@@ -56,13 +57,6 @@ int remove(const char *name)
 }
 
 /* ---- databases ---- */
-
-static const char *dir_named(const char *name)
-{
-    static char path[128];
-    snprintf(path, sizeof path, "%s/%s", root, name);
-    return path;
-}
 
 static int shell(const char *format, const char *path)
 {
@@ -160,7 +154,7 @@ static void assert_safe_for_previous_version(const char *path)
 
 TEST(switch_survives_a_kill_at_any_step)
 {
-    const char *path = dir_named("switch");
+    const char *path = files_new_path(root, "switch");
     int news = 0, n = 1;
     for (bool died = true; died; n++) {
         build(path);
@@ -178,7 +172,7 @@ TEST(switch_survives_a_kill_at_any_step)
 
 TEST(quarantine_survives_a_kill_at_any_step)
 {
-    const char *path = dir_named("quarantine");
+    const char *path = files_new_path(root, "quarantine");
     int n = 1, back = 0;
     for (bool died = true; died; n++) {
         build(path);
@@ -218,7 +212,7 @@ static void exchanges(const char *path)
 TEST(exchange_preserves_a_symbolic_link)
 {
     struct stat st;
-    const char *path = dir_named("link");
+    const char *path = files_new_path(root, "link");
     assert_int_equal(shell("mkdir %s.disk && ln -s %s.disk %1$s", path), 0);
     exchanges(path);
     assert_true(lstat(path, &st) == 0 && S_ISLNK(st.st_mode));
@@ -234,7 +228,7 @@ static bool mount_at(const char *path)
 
 TEST(exchange_preserves_a_mount_point)
 {
-    const char *path = dir_named("mount");
+    const char *path = files_new_path(root, "mount");
     assert_int_equal(mkdir(path, 0700), 0);
     if (!mount_at(path)) {
         print_message("skipped: mounting is not permitted: %s\n", strerror(errno));
@@ -253,7 +247,7 @@ TEST(exchange_preserves_a_mount_point)
 /* The store's user owns only the store's directory, as is common with mount points. */
 TEST(exchange_works_if_another_user_owns_the_parent_directory)
 {
-    const char *path = dir_named("above");
+    const char *path = files_new_path(root, "above");
     if (getuid() != 0) {
         print_message("skipped: switching users requires root\n");
         skip();

@@ -173,11 +173,13 @@ TEST(rate_limit_takes_precedence_over_the_deadline)
     store_kv_close(&kv);
 }
 
+/* In an empty database, LevelDB places the first table at level 2, which is large enough for it. No automatic
+ * compaction starts, so the resulting files do not depend on timing. */
 TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
 {
     char why[256];
     store_kv *kv = NULL;
-    const char *path = kv_steps_dir_named("tables");
+    const char *path = kv_steps_dir_named("table_size");
     store_kv_options options = kv_steps_options;
     options.write_buffer = 64u << 20;
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
@@ -186,7 +188,7 @@ TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
     fill(kv, 'X', 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
     store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
     store_kv_close(&kv);
-    /* The number of small tables depends on the timing of LevelDB's automatic compactions. */
+    shell("test $(find %s -name '*.ldb' | wc -l) = 2", path);
     shell("test $(find %s -name '*.ldb' -size +32M -size -35M | wc -l) = 1", path);
 }
 

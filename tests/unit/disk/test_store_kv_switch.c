@@ -110,10 +110,11 @@ TEST(switch_replaces_the_database)
     expect_row(kv, "b", NULL);
     assert_false(exists(path, "/outgoing"));
     store_kv_close(&kv);
-    in = view_fixture_incoming_ok(view_fixture_dir_named("fresh")); /* without an existing database */
+    path = view_fixture_dir_named("fresh"); /* without an existing database */
+    in = view_fixture_incoming_ok(path);
     finish_ok(&in, "which", "first");
-    assert_int_equal(switch_now(view_fixture_dir_named("fresh")), MESH_OK);
-    kv = view_fixture_open_ok(view_fixture_dir_named("fresh"));
+    assert_int_equal(switch_now(path), MESH_OK);
+    kv = view_fixture_open_ok(path);
     expect_row(kv, "which", "first");
     store_kv_close(&kv);
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "store/kv/kv.h"
+#include "tests/fixtures/files.h"
 #include "tests/fixtures/fixture.h"
 
 #define ROWS 3000
@@ -58,8 +59,7 @@ static mesh_err write_rows(store_kv *kv, unsigned seed)
 /* Creates and closes a database with several table files. */
 static const char *build(const char *name)
 {
-    static char path[128];
-    snprintf(path, sizeof path, "%s/%s", root, name);
+    const char *path = files_new_path(root, name);
     store_kv *kv = open_ok(path);
     assert_int_equal(write_rows(kv, 1), MESH_OK);
     store_kv_close(&kv);
