@@ -92,9 +92,27 @@ static const char *ask(const mesh_admin *admin, const char *path)
     return answer;
 }
 
+/* Like ask(), but tries up to three times if the response lacks `wanted` and took ADMIN_ANSWER_MS. A node whose thread
+ * is paused for that long is correctly reported as not responding. */
+static const char *ask_for(const mesh_admin *admin, const char *path, const char *wanted)
+{
+    for (int tries = 1;; tries++) {
+        mesh_ms began = mesh_clock_now().wall;
+        const char *answer = ask(admin, path);
+        if (strstr(answer, wanted) != NULL || mesh_clock_now().wall - began < ADMIN_ANSWER_MS || tries == 3) {
+            return answer;
+        }
+    }
+}
+
+static void expect_metric(const mesh_admin *admin, const char *lines)
+{
+    assert_non_null(strstr(ask_for(admin, "/metrics", lines), lines));
+}
+
 static void expect(const mesh_admin *admin, const char *path, const char *status, const char *body)
 {
-    const char *answer = ask(admin, path);
+    const char *answer = ask_for(admin, path, body);
     assert_memory_equal(answer, status, strlen(status));
     assert_string_equal(strstr(answer, "\r\n\r\n") + 4, body);
 }
@@ -118,13 +136,13 @@ TEST(health_and_metrics_are_collected_in_each_node_loop)
     start(&b);
     expect(admin, "/health/live", "HTTP/1.1 200 ", "a: live\nb: live\n");
     expect(admin, "/health/ready", "HTTP/1.1 200 ", "a: ready\nb: ready\n");
-    assert_non_null(strstr(ask(admin, "/metrics"), "# TYPE x gauge\nx{node=\"a\"} 1\nx{node=\"b\"} 1\n"));
+    expect_metric(admin, "# TYPE x gauge\nx{node=\"a\"} 1\nx{node=\"b\"} 1\n");
     atomic_store(&lack, "lacks a friend");
     expect(admin, "/health/ready", "HTTP/1.1 503 ", "a: lacks a friend\nb: lacks a friend\n");
     atomic_store(&lack, NULL);
     mesh_loop_stop_all();
     expect(admin, "/health/ready", "HTTP/1.1 503 ", "a: draining\nb: draining\n");
-    assert_non_null(strstr(ask(admin, "/metrics"), "parley_draining{node=\"a\"} 1\n"));
+    expect_metric(admin, "parley_draining{node=\"a\"} 1\n");
 
     atomic_store(&ending, true);
     mesh_loop_wake(b.loop);

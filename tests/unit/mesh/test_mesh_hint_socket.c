@@ -68,24 +68,6 @@ static void turn(mesh_hint_socket *hints)
     mesh_hint_socket_tick(hints, now);
 }
 
-/* Publishes until the edge receives a frame. Frames sent before the edge has subscribed are lost. */
-static void reach(listener *l, mesh_peer self)
-{
-    mesh_ms give_up = mesh_clock_now().mono + WAIT_MS;
-    for (uint64_t n = 1; l->got == 0; n++) {
-        assert_true(mesh_clock_now().mono < give_up);
-        publish(self, n, 10);
-        turn(router);
-        turn(l->hints);
-        poll(NULL, 0, 1);
-    }
-    for (int i = 0; i < 100; i++) { /* drain the frames in flight */
-        turn(l->hints);
-        poll(NULL, 0, 1);
-    }
-    l->got = 0;
-}
-
 static uint64_t hints_stat(const mesh_hint_socket *hints, const char *row)
 {
     mesh_buf text = { 0 };
@@ -96,6 +78,27 @@ static uint64_t hints_stat(const mesh_hint_socket *hints, const char *row)
     uint64_t value = strtoull(strchr(at, '}') + 1, NULL, 10);
     mesh_buf_fini(&text);
     return value;
+}
+
+/* Publishes until the edge receives a frame, and returns when no frame is in flight. Frames sent before the edge has
+ * subscribed are lost. */
+static void reach(listener *l, mesh_peer self)
+{
+    mesh_ms give_up = mesh_clock_now().mono + WAIT_MS;
+    uint64_t n = 0;
+    for (bool last_is_sent = false; !last_is_sent; poll(NULL, 0, 1)) {
+        assert_true(mesh_clock_now().mono < give_up);
+        uint64_t dropped = hints_stat(router, "parley_hints_dropped_total{");
+        publish(self, ++n, 10);
+        last_is_sent = l->got > 0 && hints_stat(router, "parley_hints_dropped_total{") == dropped;
+        turn(router);
+        turn(l->hints);
+    }
+    for (; l->last != n; poll(NULL, 0, 1)) {
+        assert_true(mesh_clock_now().mono < give_up);
+        turn(l->hints);
+    }
+    l->got = 0;
 }
 
 static void start_router(mesh_conf *c)
@@ -233,12 +236,14 @@ TEST(stalled_edge_does_not_affect_the_others)
     reach(&good, EDGE10);
     const char dropped[] = "parley_hints_dropped_total{";
     uint64_t n = 0;
-    for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; hints_stat(router, dropped) < 10; n++) {
-        assert_true(mesh_clock_now().mono < give_up);
+    for (; hints_stat(router, dropped) < 10; n++) {
+        assert_true(n < 1000);
+        mesh_ms give_up = mesh_clock_now().mono + WAIT_MS;
         publish(EDGE1, n, 500 * 1000); /* never read, so frames are dropped once the TCP and libzmq buffers are full */
         publish(EDGE10, n, 10);
         for (unsigned before = good.got; good.got == before;) { /* the other edge still receives every frame */
             assert_true(mesh_clock_now().mono < give_up);
+            poll(NULL, 0, 1);
             turn(good.hints);
         }
         assert_int_equal(good.last, n);

@@ -41,7 +41,9 @@ static void tick_and_deliver(node *from, node *to, uint64_t *sent_p, mesh_time n
     mesh_link_tick(from->link, now);
     uint64_t sent = mesh_stats_get(from->link->stats, LINK_STAT_FRAMES_OUT);
     uint64_t wanted = mesh_stats_get(to->link->stats, LINK_STAT_FRAMES_IN) + sent - *sent_p;
-    for (int i = 0; i < 200 && mesh_stats_get(to->link->stats, LINK_STAT_FRAMES_IN) < wanted; i++) {
+    mesh_ms give_up = mesh_clock_now().mono + WAIT_MS;
+    while (mesh_stats_get(to->link->stats, LINK_STAT_FRAMES_IN) < wanted) {
+        assert_true(mesh_clock_now().mono < give_up);
         poll(NULL, 0, 1);
         (void)mesh_link_receive(to->link, now);
     }
@@ -100,7 +102,7 @@ TEST(restarted_peer_is_reported_down_then_up)
     pair(&edge, &router);
     stop(&edge);
     start(&edge, conf, EDGE1, 101);
-    mesh_link_dial(edge.link, ROUTER1);
+    link_dial(&edge, ROUTER1);
     TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 2);
     assert_int_equal(router.downs, 1);
     assert_int_equal(router.last_boot, 101);
@@ -126,10 +128,10 @@ TEST(a_silent_peer_goes_down_and_comes_back)
     TURN_UNTIL(&edge, &router, router.downs == 1);
     put_deliver(router.out, EDGE1, 0); /* dropped, because the edge is down */
     edge.frozen = false;
-    edge.skew += LINK_DEAD_MS / 2;
     link_turn(&edge); /* the edge has not noticed the timeout yet */
     TURN_UNTIL(&edge, &router, stat_of(router.link, DROPPED_IN) > 0);
     assert_int_equal(edge.downs, 0);
+    edge.skew += LINK_DEAD_MS;
     TURN_UNTIL(&edge, &router, edge.downs == 1 && edge.ups == 2 && router.ups == 2);
     assert_int_equal(router.got, 0);
     assert_int_equal(edge.got, 0);
@@ -144,10 +146,12 @@ TEST(lost_connection_is_detected_immediately)
 {
     static node edge, router;
     pair(&edge, &router);
-    mesh_ms before = mesh_clock_now().mono;
     stop(&router);
-    TURN_UNTIL(&edge, &router, edge.downs == 1);
-    assert_true(mesh_clock_now().mono - before < LINK_DEAD_MS);
+    /* The edge's clock stands still, so the idle timeout cannot fire. */
+    for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; edge.downs == 0; poll(NULL, 0, 1)) {
+        assert_true(mesh_clock_now().mono < give_up);
+        link_turn(&edge);
+    }
     stop(&edge);
 }
 
@@ -156,7 +160,7 @@ TEST(stores_of_a_shard_have_one_link)
     static node first, second;
     start(&first, conf, STORE1, 100);
     start(&second, conf, STORE2, 200);
-    mesh_link_dial(first.link, STORE2);
+    link_dial(&first, STORE2);
     TURN_UNTIL(&first, &second, first.ups == 1 && second.ups == 1);
     assert_int_equal(first.last_up, STORE2);
     assert_int_equal(second.last_up, STORE1);
@@ -179,7 +183,7 @@ TEST(inproc_needs_no_keys)
     mesh_conf *c = mesh_conf_new();
     add_nodes(c, "inproc://test-router1", false);
     start(&edge, c, EDGE1, 100);
-    mesh_link_dial(edge.link, ROUTER1); /* before the router listens */
+    link_dial(&edge, ROUTER1); /* before the router listens */
     link_turn(&edge);
     start(&router, c, ROUTER1, 900);
     TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 1);
@@ -210,7 +214,7 @@ TEST(operator_commands_run_concurrently)
     start(&router, conf, ROUTER1, 900);
     for (unsigned i = 0; i < MESH_OPERATOR_LINKS; i++) {
         start(&ops[i], conf, OPS, 300 + i);
-        mesh_link_dial(ops[i].link, ROUTER1);
+        link_dial(&ops[i], ROUTER1);
         TURN_UNTIL(&ops[i], &router, ops[i].ups == 1 && router.ups == i + 1);
         assert_int_equal(router.last_boot, 300 + i);
     }
@@ -222,7 +226,7 @@ TEST(operator_commands_run_concurrently)
 
     node *late = &ops[MESH_OPERATOR_LINKS]; /* a link over the limit waits until another one closes */
     start(late, conf, OPS, 299);
-    mesh_link_dial(late->link, ROUTER1);
+    link_dial(late, ROUTER1);
     TURN_UNTIL(late, &router, stat_of(router.link, REFUSED_FULL) > 0);
     assert_int_equal(late->ups + router.downs, 0);
     stop(&ops[7]);
@@ -259,7 +263,7 @@ TEST(endpoints_accept_host_names_and_ipv6)
         add_nodes(c, endpoint, true);
         start(&router, c, ROUTER1, 900);
         start(&edge, c, EDGE1, 100);
-        mesh_link_dial(edge.link, ROUTER1);
+        link_dial(&edge, ROUTER1);
         TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 1);
         stop(&edge);
         stop(&router);

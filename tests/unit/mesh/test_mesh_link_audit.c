@@ -14,7 +14,7 @@ static void open_both(void)
 {
     start(&router, conf, ROUTER1, 900);
     start(&ops, conf, OPS, 300);
-    mesh_link_dial(ops.link, ROUTER1);
+    link_dial(&ops, ROUTER1);
     TURN_UNTIL(&ops, &router, ops.ups == 1 && router.ups == 1);
 }
 

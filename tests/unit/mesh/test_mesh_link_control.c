@@ -88,52 +88,40 @@ TEST(busy_receiver_handles_control_messages_first)
     stop(&router);
 }
 
-/* When zmq accepts no more frames for the router, control messages move ahead of the frames in the edge's queue. */
+/* When zmq accepts no more frames for the router, control messages move ahead of the frames in the edge's queue. The
+ * link is inproc, because there no I/O thread frees space in zmq's pipe at an arbitrary time. */
 TEST(control_messages_overtake_queued_frames)
 {
+    enum { QUEUED = 20, LEASES = 2 };
     static node edge, router;
-    pair(&edge, &router);
-    router.frozen = true;
-    char *body = mesh_alloc(50000);
-    Mesh__Entry entry = MESH__ENTRY__INIT;
-    Mesh__Deliver deliver = MESH__DELIVER__INIT;
-    entry.body = (ProtobufCBinaryData){ 50000, (uint8_t *)body };
-    deliver.entry = &entry;
-    MESH_MSG(msg, DELIVER, deliver, &deliver);
+    mesh_conf *c = mesh_conf_new();
+    add_nodes(c, "inproc://test-overtake", false);
+    start(&router, c, ROUTER1, 900);
+    start(&edge, c, EDGE1, 100);
+    link_dial(&edge, ROUTER1);
+    TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 1);
     const mesh_link_list *waiting = &edge.link->peers[ROUTER1].out;
-    /* Tick with a fixed time. Otherwise a slow run would queue a ping, which is also a control message. */
-    const mesh_time now = now_of(&edge);
-    for (int still = 0; still < 10;) { /* Send until the zmq and TCP buffers are full. */
-        const void *first = waiting->first;
-        if (waiting->bytes < 1000000) {
-            mesh_out_put(edge.out, ROUTER1, &msg);
-            mesh_link_send(edge.link, edge.out, now_of(&edge));
-            deliver.item++;
-        } else {
-            poll(NULL, 0, 10);
-            mesh_link_tick(edge.link, now);
-        }
-        still = first != NULL && waiting->first == first && waiting->bytes >= 1000000 ? still + 1 : 0;
+    uint64_t items = 0;
+    for (int queued = 0; queued < QUEUED; queued += waiting->first != NULL ? 1 : 0) {
+        assert_true(items < 10 * MESH_LINK_HWM);
+        put_deliver(edge.out, ROUTER1, items++);
+        mesh_link_send(edge.link, edge.out, now_of(&edge));
     }
-    free(body);
     assert_int_equal(waiting->first->control, MESH_CONTROL_NONE);
-    uint64_t leases = 0;
-    do { /* zmq may accept a few more */
-        assert_true(++leases < 1000);
+    for (int i = 0; i < LEASES; i++) {
         put_lease(edge.out, ROUTER1);
         mesh_link_send(edge.link, edge.out, now_of(&edge));
-    } while (waiting->first->next->control != MESH_CONTROL_ONLY);
+    }
     assert_int_equal(waiting->first->control, MESH_CONTROL_ONLY);
+    assert_int_equal(waiting->first->next->control, MESH_CONTROL_ONLY);
     assert_int_equal(waiting->last->control, MESH_CONTROL_NONE);
-    router.frozen = false;
-    /* Run the router first. On a slow machine, the edge may have received nothing for LINK_DEAD_MS. */
-    TURN_UNTIL(&router, &router, router.got > 100);
-    TURN_UNTIL(&edge, &router, router.got == deliver.item + leases);
-    assert_in_range(router.lease_at, 0, deliver.item + leases - 2);
+    TURN_UNTIL(&edge, &router, router.got == items + LEASES);
+    assert_in_range(router.lease_at, 0, items - QUEUED + LEASES - 1);
     assert_false(router.out_of_order);
     assert_int_equal(edge.downs + router.downs, 0);
     stop(&edge);
     stop(&router);
+    mesh_conf_destroy(&c);
 }
 
 static void send_frame(void *socket, const char *kinds)

@@ -13,7 +13,9 @@ typedef struct looped {
     mesh_conf *conf;
     mesh_peer self, to;
     uint64_t rounds;
-    bool done;
+    bool up;
+    mesh_time now; /* the link's clock; stops once the link is up, so that a pause cannot time out the peer */
+    atomic_bool done;
 } looped;
 
 static void echo(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now)
@@ -26,7 +28,9 @@ static void echo(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice pac
     if (l->self == ROUTER1 || item + 1 < ROUNDS) {
         put_deliver(l->n.out, from, l->self == ROUTER1 ? item : item + 1);
     }
-    l->done = item + 1 == ROUNDS;
+    if (l->self != ROUTER1 && item + 1 == ROUNDS) {
+        l->done = true;
+    }
 }
 
 static void kick(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
@@ -34,6 +38,7 @@ static void kick(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     (void)boot;
     (void)now;
     looped *l = arg;
+    l->up = true;
     if (l->self != ROUTER1) {
         put_deliver(l->n.out, peer, 0);
     }
@@ -42,13 +47,17 @@ static void kick(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
 static mesh_ms looped_turn(void *arg, mesh_time now)
 {
     looped *l = arg;
-    bool more = mesh_link_receive(l->n.link, now);
-    mesh_ms next = mesh_link_tick(l->n.link, now);
-    mesh_link_send(l->n.link, l->n.out, now);
+    l->now = l->up ? l->now : now;
+    bool more = mesh_link_receive(l->n.link, l->now);
+    mesh_ms next = mesh_link_tick(l->n.link, l->now);
+    mesh_link_send(l->n.link, l->n.out, l->now);
     if (l->done) {
         mesh_loop_stop(l->loop);
     }
-    return more ? now.mono : next;
+    if (more || next <= l->now.mono) {
+        return now.mono;
+    }
+    return l->up ? now.mono + LINK_PING_MS : next;
 }
 
 static void *looped_run(void *arg)
@@ -80,6 +89,8 @@ static void ping_pong(mesh_conf *c)
     mesh_ms before = mesh_clock_now().mono;
     looped_run(&edge);
     mesh_ms took = mesh_clock_now().mono - before;
+    router.done = true; /* only now, because closing its socket could discard the last echo */
+    mesh_loop_wake(router.loop);
     pthread_join(thread, NULL);
     mesh_loop_destroy(&edge.loop);
     mesh_loop_destroy(&router.loop);

@@ -81,7 +81,7 @@ TEST(connection_without_a_handshake_is_closed)
     }
     freeaddrinfo(address);
     start(&edge, conf, EDGE1, 100);
-    mesh_link_dial(edge.link, ROUTER1);
+    link_dial(&edge, ROUTER1);
     TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 1);
     for (size_t i = 0; i < SILENT; i++) {
         char greeting[256];
@@ -164,7 +164,7 @@ TEST(node_below_the_cluster_level_is_disconnected_and_rejected)
     TURN_UNTIL(&router, &nobody, stat_of(router.link, REFUSED_VERSION) == 1);
     raw_close(s);
     start(&edge, conf, EDGE1, 101);
-    mesh_link_dial(edge.link, ROUTER1);
+    link_dial(&edge, ROUTER1);
     TURN_UNTIL(&router, &edge, router.ups == 2);
     assert_int_equal(mesh_link_level(router.link, EDGE1), STORE_GROUP_LEVEL);
     stop(&edge);
@@ -223,7 +223,7 @@ static void refused_store(mesh_peer from, mesh_peer to)
     static node dialer, listener;
     start(&listener, conf, to, 900);
     start(&dialer, conf, from, 100);
-    mesh_link_dial(dialer.link, to);
+    link_dial(&dialer, to);
     TURN_UNTIL(&dialer, &listener, stat_of(listener.link, REFUSED_NAME) > 0);
     assert_int_equal(listener.ups + dialer.ups, 0);
     stop(&dialer);
@@ -253,7 +253,7 @@ TEST(operator_may_send_only_operator_requests)
     static node ops, router;
     start(&router, conf, ROUTER1, 900);
     start(&ops, conf, OPS, 300);
-    mesh_link_dial(ops.link, ROUTER1);
+    link_dial(&ops, ROUTER1);
     TURN_UNTIL(&ops, &router, ops.ups == 1 && router.ups == 1);
     Mesh__Stats stats = MESH__STATS__INIT;
     MESH_MSG(msg, STATS, stats, &stats);
@@ -276,7 +276,7 @@ TEST(command_from_an_edge_is_denied)
     static node edge, router;
     start(&router, conf, ROUTER1, 900);
     start(&edge, conf, EDGE1, 300);
-    mesh_link_dial(edge.link, ROUTER1);
+    link_dial(&edge, ROUTER1);
     TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 1);
     put_order(edge.out, ROUTER1);
     put_deliver(edge.out, ROUTER1, 0);
