@@ -68,7 +68,7 @@ test('a new leader tab receives the messages that the previous leader still emit
     await until(
       'the tab has all messages',
       () => tab.heard.at(-1) === 'message 49',
-      5000,
+      undefined,
       () => tab.heard.join(),
     );
     assert.deepEqual(

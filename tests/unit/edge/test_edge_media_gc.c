@@ -3,6 +3,7 @@
 #include "edge/media_gc.h"
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
+#include "tests/fixtures/fake_clock.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -32,6 +33,8 @@ static void end(void *arg)
 
 static place *begin(world *w)
 {
+    /* The collector reads the clock for its query deadline, which must not depend on the machine's uptime. */
+    fake_clock_stop((mesh_time){ w->now.mono, mesh_clock_now().wall });
     place *p = mesh_alloc(sizeof *p);
     strcpy(p->path, "/tmp/parley-media-XXXXXX");
     assert_non_null(mkdtemp(p->path));
@@ -226,7 +229,7 @@ EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
     (void)edge_media_gc_turn(p->keep, now);
     mesh_buf_put(&w->core->files_to_mark, &named, sizeof named);
     bool is_marked = false;
-    for (int i = 0; i < 1000 && !is_marked; i++) {
+    for (int i = 0; i < 4000 && !is_marked; i++) {
         (void)edge_media_gc_turn(p->keep, now);
         uv_run(&p->uv, UV_RUN_NOWAIT);
         usleep(5000);

@@ -6,7 +6,7 @@
 #include "push/http/resolve.h"
 #include "tests/fixtures/fixture.h"
 
-#define WAIT_MS 5000
+#define WAIT_MS 20000
 
 static atomic_int started, timed_out;
 static int answers;

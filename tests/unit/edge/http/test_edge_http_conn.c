@@ -14,6 +14,7 @@
 
 #include "edge/http/http_conn.h"
 #include "mesh/alloc.h"
+#include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/test.h"
 
 static const mesh_allow NO_PROXIES = { .n = 0 };
@@ -77,6 +78,7 @@ static int setup(void **state)
     };
     fixture *f = mesh_alloc(sizeof *f);
     char path[96];
+    fake_clock_stop(mesh_clock_now());
     strcpy(f->dir, "/tmp/parley-caller-XXXXXX");
     assert_non_null(mkdtemp(f->dir));
     snprintf(path, sizeof path, "%s/index.html", f->dir);
@@ -112,7 +114,7 @@ static int teardown(void **state)
     edge_conn_limit_destroy(&f->addresses);
     edge_http_static_destroy(&f->http);
     free(f);
-    return 0;
+    return fixture_teardown(state);
 }
 
 static int call_refused(fixture *f, const char *request, size_t size, unsigned refuse)
@@ -169,7 +171,7 @@ TEST_WITH(timeout_scan_is_paced, setup, teardown)
     assert_true(edge_http_conns_tick(f->callers, now) == MESH_NEVER);
     int fd = call(f, "GET / HT", 8);
     mesh_ms next = edge_http_conns_tick(f->callers, now);
-    assert_in_range(next - now, EDGE_HTTP_CONN_SCAN_MS, EDGE_HTTP_CONN_SCAN_MS + 5000);
+    assert_int_equal(next - now, EDGE_HTTP_CONN_SCAN_MS);
     assert_true(edge_http_conns_tick(f->callers, next) == next + EDGE_HTTP_CONN_SCAN_MS);
     close(fd);
     turn(f);
@@ -199,8 +201,7 @@ TEST_WITH(slowly_read_response_does_not_time_out, setup, teardown)
     int fd = call(f, request, sizeof request - 1);
     turn(f);
     mesh_ms start = mesh_clock_now().mono;
-    while (mesh_clock_now().mono < start + 20) { /* let some time pass before the client reads */
-    }
+    fake_clock_advance(20); /* some time passes before the client reads */
     size_t got = 0;
     for (int i = 0; i < 4; i++) {
         got += (size_t)recv(fd, piece, sizeof piece, 0);

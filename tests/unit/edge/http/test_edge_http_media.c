@@ -1,5 +1,6 @@
 /* Tests file uploads and downloads over socket pairs, and the cleanup of incomplete uploads. */
 #include "edge/http/http_media.h"
+#include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 
 #include <netinet/in.h>
@@ -166,9 +167,8 @@ static int begin_half(fixture *f)
     }
     assert_string_equal(go_on, "HTTP/1.1 100 Continue\r\n\r\n");
     assert_int_equal(send(fd, "half", 4, 0), 4);
-    for (int i = 0; i < 20; i++) {
-        uv_run(&f->uv, UV_RUN_NOWAIT);
-        usleep(1000);
+    for (int idle = 0; idle<3; idle = f->uv.active_reqs.count> 0 ? 0 : idle + 1) { /* until the disk work is done */
+        uv_run(&f->uv, f->uv.active_reqs.count > 0 ? UV_RUN_ONCE : UV_RUN_NOWAIT);
     }
     assert_int_equal(files(f), 1);
     mesh_buf_fini(&up);
@@ -178,6 +178,7 @@ static int begin_half(fixture *f)
 TEST(incomplete_upload_is_deleted)
 {
     fixture *f = begin();
+    fake_clock_stop(mesh_clock_now());
     close(begin_half(f)); /* the client disconnects */
     while (f->open > 0) {
         uv_run(&f->uv, UV_RUN_ONCE);

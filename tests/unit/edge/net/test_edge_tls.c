@@ -8,13 +8,13 @@
 #include <poll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include "edge/net/tls.h"
 #include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
 #include "mesh/alloc.h"
+#include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 
 #define WAIT_S 20 /* maximum time that a test waits for an event */
@@ -25,6 +25,7 @@ typedef struct tls_fixture {
     SSL_CTX *context;
     SSL *client;
     int outside, inside; /* the client's socket and the edge's socket */
+    int accepted;        /* the relay's end of the client's connection; borrowed */
 } tls_fixture;
 
 static char cert_path[] = "/tmp/parley-tls-XXXXXX";
@@ -79,7 +80,6 @@ static void end(void *object)
 /* Creates a client whose socket the edge has accepted. */
 static tls_fixture *open_pair(unsigned how)
 {
-    struct timeval timeout = { .tv_sec = WAIT_S };
     int ends[2];
     tls_fixture *f = mesh_alloc(sizeof *f);
     f->outside = f->inside = -1;
@@ -87,9 +87,8 @@ static tls_fixture *open_pair(unsigned how)
     assert_int_equal(edge_tls_new(cert_path, "", &f->tls), MESH_OK);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends), 0);
     f->outside = ends[0];
+    f->accepted = ends[1];
     assert_int_equal(fcntl(ends[0], F_SETFL, 0), 0); /* the client uses blocking I/O */
-    assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout), 0);
-    assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout), 0);
     assert_int_equal(edge_tls_accept(f->tls, ends[1], how, &f->inside), MESH_OK);
     f->context = SSL_CTX_new(TLS_client_method());
     SSL_CTX_set_mode(f->context, SSL_MODE_AUTO_RETRY);
@@ -231,10 +230,9 @@ TEST(shutdown_times_out_for_stalled_clients)
     tls_fixture *f = open_pair(0);
     uint8_t *much = make_large_buffer();
     assert_int_equal(SSL_connect(f->client), 1);
-    struct pollfd room = { .fd = f->inside, .events = POLLOUT };
-    while (poll(&room, 1, 200) == 1) {
-        assert_true(send(f->inside, much, 10000, MSG_NOSIGNAL) > 0);
-    }
+    /* The client's connection holds far less than the edge's socket, so some data always remains. */
+    assert_int_equal(setsockopt(f->accepted, SOL_SOCKET, SO_SNDBUF, &(int){ 1 }, sizeof(int)), 0);
+    assert_true(send(f->inside, much, LARGE_SIZE, MSG_NOSIGNAL) > 32768);
     close(f->inside);
     f->inside = -1;
     mesh_ms start = mesh_clock_now().mono;
@@ -294,18 +292,21 @@ static int leave_rest(const slow_fixture *f, size_t *size)
 
 TEST(slow_client_can_read_the_remaining_data)
 {
-    enum { FLUSH_MS = 2000, PAUSES = 12 };
+    enum { FLUSH_MS = 2000 };
     const slow_fixture *f = open_slow(FLUSH_MS);
-    uint8_t piece[1024];
+    uint8_t piece[4096]; /* two reads empty the socket, so the clock cannot run away from the relay */
     size_t size, got = 0;
+    fake_clock_stop(mesh_clock_now());
     int fd = leave_rest(f, &size);
-    for (int i = 0; got < size; i++) {
+    assert_true(size > 8 * sizeof piece); /* reading takes more than twice FLUSH_MS */
+    while (got < size) {
         struct pollfd ready = { .fd = fd, .events = POLLIN };
         assert_int_equal(poll(&ready, 1, WAIT_S * 1000), 1);
         ssize_t n = recv(fd, piece, sizeof piece, 0);
         assert_true(n > 0);
         got += (size_t)n;
-        (void)poll(NULL, 0, i < PAUSES ? 2 * FLUSH_MS / PAUSES : 0);
+        (void)poll(NULL, 0, 10); /* lets the relay fill the socket and check its deadline */
+        fake_clock_advance(FLUSH_MS / 4);
     }
     close(fd);
 }
