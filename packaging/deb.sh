@@ -61,6 +61,8 @@ documents() { # DIRECTORY: writes the copyright file and the changelogs
     cp LICENSE "$1/copyright"
     # Where llhttp is available as source, the command and both libraries contain it (see LLHTTP in the Makefile).
     [ ! -e /usr/share/llhttp/llhttp.c ] || cat packaging/llhttp.copyright >>"$1/copyright"
+    # The command also contains LevelDB (see LEVELDB_A in the Makefile).
+    [ "${1##*/}" != parley ] || cat packaging/leveldb.copyright >>"$1/copyright"
 }
 
 package() { # NAME SECTION DEPENDS SYNOPSIS DESCRIPTION

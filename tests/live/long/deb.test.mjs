@@ -26,6 +26,7 @@ test("the Debian packages have shlibs, a changelog and llhttp's license", (t) =>
     assert.equal(output('dpkg-parsechangelog', ['-l', '-', '-S', 'Version'], changelog), version);
     const hasLicense = readFileSync(join(docs, 'copyright'), 'utf8').includes('Fedor Indutny');
     assert.equal(hasLicense, existsSync('/usr/share/llhttp/llhttp.c')); // otherwise llhttp is a shared library
+    assert.equal(readFileSync(join(docs, 'copyright'), 'utf8').includes('The LevelDB Authors'), name === 'parley');
     if (name === 'libparley0')
       assert.equal(readFileSync(join(root, 'DEBIAN/shlibs'), 'utf8'), `libparley 0 libparley0 (>= ${version})\n`);
   }

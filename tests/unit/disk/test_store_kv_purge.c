@@ -9,7 +9,6 @@
 #include "store/kv/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/files.h"
-#include "tests/fixtures/shell.h"
 
 #define CANARY "kzqvxwjpfbymgcuhdnr" /* no repeated letters, so compression leaves it intact */
 #define WAIT_MS 60000                /* generous, for busy machines */
@@ -175,23 +174,6 @@ TEST(rate_limit_takes_precedence_over_the_deadline)
 
 /* In an empty database, LevelDB places the first table at level 2, which is large enough for it. No automatic
  * compaction starts, so the resulting files do not depend on timing. */
-TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
-{
-    char why[256];
-    store_kv *kv = NULL;
-    const char *path = kv_steps_dir_named("table_size");
-    store_kv_options options = kv_steps_options;
-    options.write_buffer = 64u << 20;
-    assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
-    fill(kv, 'X', 1, 36, 1u << 20);
-    store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
-    fill(kv, 'X', 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
-    store_kv_compact_range(kv, (uint32_t)'X' << 16, (uint32_t)'Y' << 16);
-    store_kv_close(&kv);
-    shell("test $(find %s -name '*.ldb' | wc -l) = 2", path);
-    shell("test $(find %s -name '*.ldb' -size +32M -size -35M | wc -l) = 1", path);
-}
-
 /* Data that is deleted during a compaction is left for the next purge. */
 TEST(deletion_during_a_purge_is_left_for_the_next_one)
 {

@@ -1,0 +1,61 @@
+/* Tests when LevelDB compacts its SSTables, and how large the resulting tables are. */
+#include "mesh/rand.h"
+#include "store/kv/kv_leveldb.h"
+#include "tests/fixtures/disk/kv_steps.h"
+#include "tests/fixtures/shell.h"
+
+#define PREFIX(table) ((uint32_t)(table) << 16)
+
+/* Writes `bytes` of text that cannot be compressed to each of the keys "X<first>" to "X<last>". */
+static void fill(store_kv *kv, unsigned first, unsigned last, size_t bytes)
+{
+    char key[16], *value = calloc(1, bytes + 1);
+    mesh_rand random = { first };
+    for (unsigned n = first; n <= last; n++) {
+        for (size_t i = 0; i < bytes; i++) {
+            value[i] = (char)(mesh_rand_next(&random) >> 56 | 1);
+        }
+        snprintf(key, sizeof key, "X%02u", n);
+        assert_int_equal(store_kv_wait(kv, kv_steps_put(kv, key, value, true)), MESH_OK);
+    }
+    free(value);
+}
+
+TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
+{
+    char why[256];
+    store_kv *kv = NULL;
+    const char *path = kv_steps_dir_named("table_size");
+    store_kv_options options = kv_steps_options;
+    options.write_buffer = 64u << 20;
+    assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
+    fill(kv, 1, 36, 1u << 20);
+    store_kv_compact_range(kv, PREFIX('X'), PREFIX('Y'));
+    fill(kv, 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
+    store_kv_compact_range(kv, PREFIX('X'), PREFIX('Y'));
+    store_kv_close(&kv);
+    shell("test $(find %s -name '*.ldb' | wc -l) = 2", path);
+    shell("test $(find %s -name '*.ldb' -size +32M -size -35M | wc -l) = 1", path);
+}
+
+/* An unmodified LevelDB merges two small overlapping tables after 100 reads that consult both. */
+TEST(reads_of_missing_keys_start_no_compaction)
+{
+    const char *path = kv_steps_dir_named("missing_keys");
+    store_kv *kv = kv_steps_open_ok(path);
+    for (unsigned table = 0; table < 2; table++) {
+        fill(kv, 1, 9, 10);
+        store_kv_compact_range(kv, PREFIX('Z'), PREFIX('Z')); /* the range is empty, so this only writes a new table */
+    }
+    for (unsigned i = 0; i < 1000; i++) {
+        kv_steps_expect(kv, "X05-missing", NULL);
+    }
+    poll(NULL, 0, 200); /* gives a compaction time to run */
+    store_kv_close(&kv);
+    shell("test $(find %s -name '*.ldb' | wc -l) = 2", path);
+}
+
+int main(void)
+{
+    return test_run(kv_steps_make_root, kv_steps_remove_root);
+}
