@@ -1,4 +1,4 @@
-/* Compares the 1:1 throughput of a store that holds many messages with that of an empty store. */
+/* Compares the 1:1 throughput and CPU use of a store that holds many messages with those of an empty store. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -11,6 +11,7 @@
 #define PAIRS 100
 #define WINDOW 4
 #define ROUNDS 2
+#define PACED_PER_S 1000
 #define FILL_STEP 1000000 /* an interrupted fill resumes at a multiple of this */
 #define IDLE_CORES 0.1    /* a store that uses less CPU has finished its compactions */
 #define IDLE_WAIT_S 600
@@ -62,25 +63,52 @@ static uint64_t fill(const bench_options *options)
     return stored;
 }
 
-static double measure(const bench_options *options, const char *kept_dir)
+/* Starts the kept cluster, or an empty one if kept_dir is NULL, and connects the pairs of the load. */
+static void start(const bench_options *options, const char *kept_dir, unsigned window, cluster *c, load *l)
 {
     const cluster_plan plan = plan_at(kept_dir);
-    cluster c;
-    load l;
     /* The load verifies the messages from the first one on, so it needs users that no earlier run has used. */
     char prefix[16];
     (void)snprintf(prefix, sizeof prefix, "%06x-", (unsigned)(mesh_rand_seed() & 0xffffff));
-    cluster_start_as(&c, options, &plan);
-    driver *d = load_driver(&c, prefix, PAIRS);
-    load_init(&l, d, PAIRS, WINDOW);
+    cluster_start_as(c, options, &plan);
+    load_init(l, load_driver(c, prefix, PAIRS), PAIRS, window);
+}
+
+static void stop(cluster *c, load *l)
+{
+    load_settle(l);
+    load_fini(l);
+    driver_destroy(&l->d);
+    cluster_stop(c);
+}
+
+/* Returns the highest throughput, in messages per second. */
+static double measure(const bench_options *options, const char *kept_dir)
+{
+    cluster c;
+    load l;
+    start(options, kept_dir, WINDOW, &c, &l);
     load_warm_up(&l, 1);
     double rate = load_rate(&l, options->main_seconds);
     printf("    %s store: %.0f messages/s\n", kept_dir != NULL ? "full" : "empty", rate);
-    load_settle(&l);
-    load_fini(&l);
-    driver_destroy(&d);
-    cluster_stop(&c);
+    stop(&c, &l);
     return rate;
+}
+
+/* Returns the cores that the store uses at PACED_PER_S. */
+static double measure_paced(const bench_options *options, const char *kept_dir)
+{
+    cluster c;
+    load l;
+    start(options, kept_dir, 0, &c, &l);
+    wait_for_compactions(&c); /* those that an earlier run left behind */
+    l.per_s = PACED_PER_S;
+    double cpu = cluster_cpu_exact(&c, "store");
+    load_run(&l, options->main_seconds);
+    double cores = (cluster_cpu_exact(&c, "store") - cpu) / options->main_seconds;
+    printf("    %s store: %.2f cores\n", kept_dir != NULL ? "full" : "empty", cores);
+    stop(&c, &l);
+    return cores;
 }
 
 void figure_fill_store(const bench_options *options)
@@ -104,4 +132,6 @@ void figure_full_store(const bench_options *options)
     result_put("full_store_messages", (double)stored, "messages");
     result_put("full_store_throughput", full, "messages/s");
     result_put("full_store_of_empty", full / empty, "ratio");
+    double empty_cores = measure_paced(options, NULL);
+    result_put("full_store_cpu_of_empty", measure_paced(options, options->stored_dir) / empty_cores, "ratio");
 }
