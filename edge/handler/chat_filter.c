@@ -1,5 +1,6 @@
-/* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidates. This module then removes
- * those whose summary does not match, because only the chat's shard knows the exact unread count and kind. */
+/* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidate chats, but may include
+ * chats that do not match, because only a chat's own shard knows its exact unread count and kind. Each candidate's
+ * summary comes from the chat's shard, so this module checks the summaries and removes the chats that do not match. */
 #include "edge/handler/chat_filter.h"
 
 #include "edge/handler/handle_channel.h"

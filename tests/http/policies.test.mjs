@@ -208,7 +208,7 @@ test('with group_presence, the members of a small group see each other while the
   await buyer.sees('seller', 'offline');
   const { chat } = await ok(keys.shop, 'chat.create', { members: ['buyer', 'seller'] });
   await buyer.sees('seller', 'online');
-  // Eight more users cover both shards, and bring the group to its maximum size.
+  // Eight more users, spread over both shards, bring the group to 10 members, which is the limit for group presence.
   await Promise.all(others.map((user) => connect(token(user))));
   await ok(keys.shop, 'chat.add', { chat, members: others });
   for (const user of others) await buyer.sees(user, 'online');

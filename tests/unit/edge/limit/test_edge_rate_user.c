@@ -266,8 +266,9 @@ EDGE_TEST(login_cost_grows_with_the_backlog)
     assert_in_range(connect_all(*state, 5000), BURST / 120, BURST / 120 + 1);
 }
 
-/* The I/O layer reads the clock once per turn, and again for input that arrives during the turn. The limiter can
- * therefore see a time that is earlier than the previous one. */
+/* The I/O layer reads the clock at the start of each event loop turn, and again for input that arrives during the turn.
+ * After that input, the rest of the turn still uses the time from its start. The limiter can therefore be called with
+ * a time that is earlier than the time of the previous call. */
 TEST(a_limit_accepts_an_earlier_time)
 {
     edge_token_bucket limit;
