@@ -118,23 +118,6 @@ static mesh_err check_permissions(const char *path, char *why, size_t why_size)
     return err;
 }
 
-/* Replaces leveldb::Version::UpdateStats at link time (see the Makefile), so that point reads never start a compaction.
- *
- * The original counts the reads that consult more than one SSTable, and compacts a table after about one such read per
- * 16 KiB of its size. It counts a read even if the Bloom filter rules the table out. Every new message looks up a
- * deduplication key that does not exist, so a large store would compact continuously. LevelDB has no option for this.
- * Compactions that are triggered by a level's size or by long scans still run. */
-__attribute__((used)) bool
-store_kv_read_starts_compaction(void *version,
-                                const void *stats) __asm__("__wrap__ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE");
-
-bool store_kv_read_starts_compaction(void *version, const void *stats)
-{
-    (void)version;
-    (void)stats;
-    return false;
-}
-
 static void set_options(kv_database *base, const store_kv_options *options)
 {
     base->options = leveldb_options_create();

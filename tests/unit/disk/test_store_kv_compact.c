@@ -21,6 +21,8 @@ static void fill(store_kv *kv, unsigned first, unsigned last, size_t bytes)
     free(value);
 }
 
+/* In an empty database, LevelDB places the first table at level 2, which is large enough for it. No automatic
+ * compaction starts, so the resulting files do not depend on timing. */
 TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
 {
     char why[256];

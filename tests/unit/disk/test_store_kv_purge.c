@@ -172,8 +172,6 @@ TEST(rate_limit_takes_precedence_over_the_deadline)
     store_kv_close(&kv);
 }
 
-/* In an empty database, LevelDB places the first table at level 2, which is large enough for it. No automatic
- * compaction starts, so the resulting files do not depend on timing. */
 /* Data that is deleted during a compaction is left for the next purge. */
 TEST(deletion_during_a_purge_is_left_for_the_next_one)
 {
