@@ -43,11 +43,11 @@ typedef struct talk_replay_group {
     char chat[MESH_ID_MAX + 1];
     uint64_t create_id;          /* ID of the pending create request; 0 if none */
     talk_replay_member *members; /* delivery state of each member, in the order of log.users */
-    size_t next;                 /* index of the next log entry to send */
+    size_t next;                 /* index of the next IRC log line (message or rename) to send */
     size_t sent;                 /* number of lines acknowledged */
     uint64_t send_id;            /* ID of the pending send request; 0 if none */
     uint64_t last_seq;           /* seq of the last acknowledged line */
-    size_t next_line;            /* index of the next message to send, not counting renames */
+    size_t next_line;            /* like `next`, but counts only messages */
     talk_replay_line *expect;
     size_t n_expect;
 } talk_replay_group;

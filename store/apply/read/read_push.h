@@ -25,8 +25,8 @@ MESH_MUST mesh_err store_read_push_may_be_pending(store_fsm *fsm, const char *us
  * focus. */
 bool store_read_push_ack_is_redundant(store_fsm *fsm, const Mesh__InboxAck *ack);
 
-/* Sets *gone_p if the message of this inbox row was deleted or no longer exists. If the row only references its entry,
- * the entry is read to find out. Errors: MESH_CORRUPT. */
+/* Sets *gone_p if the message of this inbox row was deleted or no longer exists. If the row holds only a reference to
+ * the message, this reads the message itself to find out. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p);
 
 /* Serves a push_ask from an operator or the user: reports the user's registrations and notification results. */

@@ -1,7 +1,7 @@
 /* Lists a tenant's bans or reports, for its backend (TenantScan in proto/mesh.proto).
  *
- * Rows are ordered by slot and then by ID, so a tenant's rows are one range in each slot. The position in a response
- * never contains the ID of another tenant. */
+ * Rows are ordered by hash slot and then by ID, so a tenant's rows form one key range in each slot. The pagination
+ * cursor in a response never reveals an ID that belongs to another tenant. */
 #ifndef STORE_READ_TENANT_H
 #define STORE_READ_TENANT_H
 

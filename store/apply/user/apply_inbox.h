@@ -19,7 +19,8 @@ void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t
  * its content is removed. */
 bool store_inbox_drop(store_fsm *fsm, store_user *user, uint64_t rows);
 
-/* Deletes at most `rows` inbox rows that are older than before_ms. An expired head row becomes a tombstone. */
+/* Deletes at most `rows` inbox rows that are older than before_ms. The newest row is never deleted, because its key
+ * records the inbox's position. If that row has expired, only its content is removed. */
 void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before_ms, uint64_t rows);
 
 #endif

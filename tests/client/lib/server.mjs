@@ -69,7 +69,8 @@ export class Server {
     if (type === 'ping') return this.say(wire, { type: 'pong', id, inbox_head: this.inbox(wire.user).entries.length });
     if (!id) return;
     const { world } = this;
-    const isLost = world.random() < this.trouble / 2; // execute the request but respond with `unavailable`
+    // A request can fail in two ways: it is rejected below, or it is executed but its response is lost (`isLost`).
+    const isLost = world.random() < this.trouble / 2;
     if (!isLost && world.random() < this.trouble)
       return this.say(wire, {
         type: 'error',
