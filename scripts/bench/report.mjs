@@ -60,7 +60,8 @@ function load(files) {
 function format(results, name, cell) {
   const value = withRange(results[name]);
   if (FIGURES[name]) return `${value} ${FIGURES[name][1]}`;
-  if (name === 'full_store_of_empty') return `${value} with ${withRange(results.full_store_messages)} messages`;
+  if (name === 'full_store_of_empty') return `${value} with ${formatNumber(results.full_store_messages[0])} messages`;
+  if (name === 'full_store_cpu_of_empty') return value;
   if (cell.match(new RegExp(NUMBER, 'g'))?.length === 1) return cell.replace(NUMBER, value);
   console.error(`${name} is now ${value}: update its row by hand, because the row does not have exactly one number`);
   return cell;
