@@ -1,4 +1,4 @@
-// Runs the axe accessibility checks on a page. Its browser context must have `bypassCSP`.
+// Runs the axe accessibility checks on a page. The page's browser context must have the `bypassCSP` option.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

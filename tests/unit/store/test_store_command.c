@@ -177,7 +177,7 @@ TEST(feature_level_is_the_lowest_of_the_voters)
     assert_int_equal(store_group_level(stores, lead->cons), 0); /* no peer has reported its feature level */
     for (size_t i = 0; i < 3; i++) {
         msg.raft_id = g->r[i].id;
-        /* Peers of a later version do not raise the group's feature level. */
+        /* The peers report higher feature levels, but the group's level cannot exceed the leader's own. */
         msg.level = STORE_GROUP_LEVEL + (uint32_t)i;
         if (i != lead->self) {
             store_group_up(stores, (mesh_peer)i);

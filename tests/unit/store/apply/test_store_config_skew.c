@@ -185,7 +185,8 @@ TEST(ring_and_map_changes_do_not_depend_on_the_config)
     apply(&ts);
     expect_same_rows(&ts);
     expect_ring(&ts, 2, 3, 5, 1);
-    put_ring_set(&ts, 3, false); /* within one log entry, each change sees the previous change */
+    /* A log entry can hold several changes. Each one applies to the result of the one before. */
+    put_ring_set(&ts, 3, false);
     put_map_set(&ts, 6, 1, 1);
     put_map_set(&ts, 7, 1, 1);
     put_ring_set(&ts, 2, false);

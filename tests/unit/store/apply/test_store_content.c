@@ -66,7 +66,8 @@ TEST(group_name_is_validated_before_commit)
     fixture_destroy(r);
 }
 
-/* A replica below feature level 6 would skip such an entry, and its rows would diverge. */
+/* A wide value is one that older versions reject, such as a 65-byte content type or a user ID with '|'. A replica below
+ * feature level 6 would skip a log entry with a wide value, and its rows would diverge. */
 TEST(wide_values_are_not_logged_below_cluster_level_6)
 {
     harness *r = fixture_ready();
@@ -90,7 +91,8 @@ TEST(implausible_epoch_is_rejected)
     ASSERT_FAULT(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_MALFORMED);
     r->epoch = 1;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
-    r->epoch = 1 + MESH_RING_EPOCH_JUMP_MAX; /* possible after salvages of shard 0 */
+    /* `parley store salvage` on shard 0 raises the epoch, so a large jump can be genuine. */
+    r->epoch = 1 + MESH_RING_EPOCH_JUMP_MAX;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_destroy(r);
 }
@@ -155,7 +157,8 @@ static void assert_body(const Mesh__Entry *entry, const char *text)
     assert_memory_equal(entry->body.data, text, entry->body.len);
 }
 
-/* Returns a full group of the longest possible IDs, which makes a delivery as large as it can be. */
+/* Returns the member list of a full group, with the longest possible user IDs. Such a list makes a delivery as large as
+ * it can be. */
 static char *longest_names(harness *r)
 {
     char *names = mesh_arena_alloc(r->arena, (size_t)MESH_GROUP_MAX * (MESH_ID_MAX + 1) + 1);

@@ -231,7 +231,8 @@ TEST(own_message_clears_the_unread_count)
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(head(r, "bob", chat)->unread, 2);
-    fixture_send_direct(r, "bob", "ann", "three"); /* not in bob's inbox yet, so his own_count is still 0 */
+    /* Bob's reply clears his unread count, even though the reply has not reached his inbox yet. */
+    fixture_send_direct(r, "bob", "ann", "three");
     assert_int_equal(head(r, "bob", chat)->unread, 0);
     /* Ann's own messages count as unread here. Only her inbox records which messages are her own, and it is empty. */
     assert_int_equal(head(r, "ann", chat)->unread, 3);
@@ -333,7 +334,7 @@ TEST(old_inbox_entries_are_trimmed_without_acks)
     fixture_destroy(r);
 }
 
-/* Appends entries to bob's inbox until it has `head`. His phone acks them in groups. */
+/* Appends entries to bob's inbox until its latest entry is number `head`. His phone acks every 64th entry. */
 static void receive_on_phone(harness *r, uint64_t head)
 {
     for (uint64_t seq = fixture_inbox(r, "bob", 0, 1)->head + 1; seq <= head; seq++) {
@@ -359,7 +360,8 @@ TEST(inbox_keeps_no_rows_for_an_absent_device)
     harness *r = with_closed_tab(&era);
     r->now.wall += STORE_INBOX_ABSENT_MS + 1000;
     receive_on_phone(r, STORE_INBOX_ABSENT_ROWS);
-    assert_int_equal(fixture_rows(r, "i"), STORE_INBOX_ABSENT_ROWS); /* the tab is not far enough behind */
+    /* No row is deleted yet, because the tab is not more than STORE_INBOX_ABSENT_ROWS behind. */
+    assert_int_equal(fixture_rows(r, "i"), STORE_INBOX_ABSENT_ROWS);
     receive_on_phone(r, 640);
     assert_int_equal(fixture_rows(r, "i"), 1);
     const Mesh__Attached *back = fixture_hello(r, "bob", "tab", era, 0)->attached;
@@ -389,7 +391,8 @@ TEST(chats_per_user_are_limited)
     harness *r = fixture_ready();
     fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* The chats "bobs" and g1 bring bob to the limit. */
+    /* Stops two short of bob's chat limit. The chat "bobs" above and g1 below are the last two. */
+    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "x%u", i);
         append(r, chat, 1, "bob");

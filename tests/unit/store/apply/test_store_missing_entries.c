@@ -149,8 +149,8 @@ static const fixture_seen *last_deliver(const harness *r)
     return last;
 }
 
-/* Checks delivery to an inbox that has entry 1. Entry 3 is first sent with prev=2. Because entry 2 is missing from the
- * chat, entry 3 is then resent with prev=1. */
+/* Checks the delivery of entry 3 to an inbox that has only entry 1. The store first names entry 2 as the predecessor
+ * (prev=2), and the inbox reports a gap. Entry 2 is missing from the chat, so the store resends entry 3 with prev=1. */
 static void three_follows_one(harness *r)
 {
     const fixture_seen *first = last_deliver(r);

@@ -42,8 +42,8 @@ static size_t bytes_of(Mesh__Entry *const *entries, size_t n)
     return bytes;
 }
 
-/* Asserts that the page is within the byte limit, unless it has a single entry, and that the next entry would not
- * fit. */
+/* Asserts that the page is within the byte limit, and that the next entry would not fit. A page with a single entry may
+ * exceed the limit. */
 static void assert_fits(const Mesh__Page *page, const size_t *sizes, uint64_t next)
 {
     size_t bytes = bytes_of(page->entries, page->n_entries);

@@ -97,7 +97,8 @@ static void confirm_one(harness *r)
 
 TEST(sends_are_rejected_while_the_outbox_is_full)
 {
-    harness *r = fixture_ready_remote();        /* local inboxes would need no confirmation */
+    /* The inboxes are on another shard, so deliveries stay in the outbox until they are confirmed. */
+    harness *r = fixture_ready_remote();
     fixture_send_direct(r, "ann", "bob", "hi"); /* the first pending item */
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     assert_int_equal(outbox_items(r), 2);
@@ -127,8 +128,8 @@ TEST(sends_are_rejected_while_the_outbox_is_full)
     fixture_destroy(r);
 }
 
-/* When an inbox reports a gap, the store resends at most one page of bytes of the missing entries per round. The next
- * round continues where the previous one stopped. */
+/* When an inbox reports a gap, the store resends the missing entries, but at most one page (STORE_PAGE_BYTES) per
+ * report. The next report gets the next page. */
 TEST(gap_is_filled_one_page_at_a_time)
 {
     enum { SIZE = 60000, N = 12 };
@@ -169,7 +170,8 @@ TEST(gap_is_filled_one_page_at_a_time)
             assert_in_range(bytes, 0, STORE_PAGE_BYTES - 1); /* the page was not full before this entry */
             bytes += r->seen[i].msg->deliver->entry->body.len;
         }
-        assert_true(next > N || bytes >= STORE_PAGE_BYTES - SIZE); /* the last page ends with the delivery itself */
+        /* Every page is full except the last, which ends with entry N, the original delivery. */
+        assert_true(next > N || bytes >= STORE_PAGE_BYTES - SIZE);
         assert_true(r->n_seen > 0);
     }
     fixture_destroy(r);
@@ -378,8 +380,8 @@ TEST(writes_are_rejected_while_the_write_queue_is_full)
 
 /* ---- salvage report ---- */
 
-/* Writes a device row whose cursor is n although the inbox is empty, so that n inbox rows appear to be missing. Returns
- * the number of lines in the salvage report. */
+/* Runs the salvage check and returns the number of lines in its report. First it writes a device row with cursor n for
+ * an empty inbox, so that n inbox rows appear to be missing. */
 static unsigned report_of(harness *r, uint64_t n, uint64_t *missing)
 {
     Store__DeviceRow device = STORE__DEVICE_ROW__INIT;

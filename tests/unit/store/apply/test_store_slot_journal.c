@@ -42,8 +42,9 @@ static void post_fillers(const cast *c, unsigned n)
     }
 }
 
-/* Returns the number of parts (batches of rows) that the old shard sends while the slot is frozen. During the first
- * `bursts` parts, the slot is written faster than it is copied. */
+/* Moves a slot and returns the number of parts (batches of rows) that the old shard sends while the slot is paused. The
+ * slot starts with `fillers` large messages. During the first `bursts` parts, the slot is written faster than it is
+ * copied. */
 static unsigned parts_in_pause(unsigned fillers, unsigned bursts)
 {
     cast c = cast_new(1, 0);
@@ -161,8 +162,8 @@ TEST(inbox_rows_that_are_deleted_during_the_copy_release_their_copies)
     pair_destroy(c.p);
 }
 
-/* A deletion or an erasure adds no row to a former member's inbox. These changes therefore write nothing to the slot
- * that is being copied. */
+/* Deleting a message or erasing a user adds no row to a former member's inbox, and so writes nothing to the slot that
+ * is being copied. The copy of that inbox must still lose the deleted text or the erased name. */
 TEST(copied_inbox_of_a_former_member_loses_deleted_text_and_erased_names)
 {
     for (int erases = 0; erases < 2; erases++) {
@@ -188,8 +189,8 @@ TEST(copied_inbox_of_a_former_member_loses_deleted_text_and_erased_names)
     }
 }
 
-/* While the slot is being copied, the retention scan has expired the chat's messages but has not yet reached the
- * inboxes. */
+/* A chat's messages expire while a member's inbox is being copied to another shard. The retention scan has not reached
+ * the inboxes yet. The expired text must still disappear from the copy. */
 static void check_expiry_reaches_copied_inbox(cast c, bool is_last)
 {
     const char *user = fixture_qualify(c.home, c.members[0]);
@@ -236,8 +237,8 @@ TEST(expiry_reaches_the_first_slot_that_leaves_a_single_shard)
     check_expiry_reaches_copied_inbox(cast_new_grown(1), false);
 }
 
-/* The first batch of the inbox's rows is delayed until the chat's shard has deleted all entries. When the batch
- * arrives, it creates a copy of the deleted message on that shard. */
+/* A member's inbox moves to the chat's shard while the chat is being deleted. The first batch of inbox rows arrives
+ * after that shard has deleted all of the chat's entries, and so brings a deleted message back. */
 TEST(inbox_that_moves_to_the_shard_of_a_deleted_chat_loses_its_text)
 {
     cast c = cast_new(1, 1);
@@ -274,8 +275,8 @@ TEST(copied_inbox_loses_text_that_is_deleted_on_a_third_shard)
     pair_destroy(c.p);
 }
 
-/* The test inserts a row before the key that the deletion has reached. The deletion would find that row only if its
- * scan started again from the beginning. */
+/* After a move, the old shard deletes the slot's rows in several steps. The test inserts a row in the key range that is
+ * already deleted. Only a scan that started again from the beginning would find that row. */
 TEST(deletion_of_a_moved_slot_continues_at_its_last_key)
 {
     cast c = cast_new(1, 0);

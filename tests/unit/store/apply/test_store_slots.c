@@ -116,7 +116,8 @@ TEST(leaving_slot_rejects_requests)
     ASSERT_KIND(ask_move(r, slot, 1), DONE);
     ASSERT_KIND(ask_move(r, slot, 1), DONE); /* retry */
     ASSERT_FAULT(ask_move(r, slot + 1u, 1), FAULT_BUSY);
-    ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED); /* the copy has not caught up yet */
+    /* The store still serves the slot, because the copy has not caught up yet. */
+    ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED);
     answer_taken(r, last_sent(r, MESH__MSG__BODY_SLOT_ROWS), false, (mesh_slice){ NULL, 0 });
     ASSERT_KIND(ask_move(r, slot, 1), DONE);
     ASSERT_FAULT(ask_move(r, slot + 1u, 1), FAULT_BUSY);
@@ -130,8 +131,8 @@ TEST(leaving_slot_rejects_requests)
     fixture_destroy(r);
 }
 
-/* The destination shard may have voters of an older version that does not support placeholder users
- * (store/apply/model/placeholder_user.h). */
+/* A placeholder user has no inbox rows (store/apply/model/placeholder_user.h). The destination shard may have voters of
+ * an older version that do not support placeholders. */
 TEST(placeholder_user_gets_full_rows_before_a_move)
 {
     harness *r = sharded();
@@ -280,7 +281,8 @@ TEST(incoming_slot_keeps_its_order_and_era)
     ASSERT_FAULT(fixture_hello(r, bob, "phone", 0, UINT64_MAX), FAULT_UNAVAILABLE);
     t = give_part(r, bob, 1, after, mesh_buf_slice(&second), true)->slot_taken;
     assert_true(t->whole);
-    Mesh__Attached *attached = fixture_hello(r, bob, "phone", ERA, 2)->attached; /* before the map is updated */
+    /* The new shard serves the slot before the slot map is updated. */
+    Mesh__Attached *attached = fixture_hello(r, bob, "phone", ERA, 2)->attached;
     assert_non_null(attached);
     assert_true(attached->era == ERA && attached->head == 3 && !attached->resync);
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "zoe", "hi");
@@ -301,8 +303,8 @@ TEST(incoming_slot_keeps_its_order_and_era)
     fixture_destroy(r);
 }
 
-/* The rows that a log entry writes are not readable until that entry ends. An append is therefore rejected if it shares
- * a log entry with the last batch of rows of an incoming slot. */
+/* The rows that a log entry writes become readable only after the whole entry is applied. If one entry holds both the
+ * last batch of an incoming slot's rows and an append to that slot, the append is rejected. */
 TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 {
     harness *r = sharded();

@@ -102,7 +102,8 @@ TEST(random_operations_match_a_sorted_array)
     }
 }
 
-/* Long keys use the Bloom filter, the cache of insertion points and the lookup of consecutive keys. */
+/* The keys are long enough for the map to use its optimizations: the Bloom filter, the cache of insertion points and
+ * the lookup of consecutive keys. */
 TEST(numbered_keys_are_found_in_any_order)
 {
     static uint8_t keys[KEYS][40];

@@ -347,7 +347,8 @@ TEST(ring_change_does_not_resend_unmoved_deliveries)
     }
     assert_true(moved > 0);
     assert_int_equal(again, 0); /* deliveries already in flight to router1 are not resent */
-    assert_int_equal(group, 0); /* the group's delivery is not resent, although some of its users moved */
+    /* The group's delivery is not resent to router1, although some of its users moved to router2. */
+    assert_int_equal(group, 0);
     y.deaf[FIXTURE_R1] = false;
     y.at = 0;
     /* Router1 now confirms the original deliveries, which cover the users that did not move. */

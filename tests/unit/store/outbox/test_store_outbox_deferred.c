@@ -50,14 +50,15 @@ TEST(rejecting_shard_does_not_delay_others)
     assert_failure_is_isolated(REFUSES);
 }
 
-/* A burst of deliveries to a silent shard fills the router's in-flight limit before the usual timeout would mark that
- * shard as unhealthy. */
+/* A burst of deliveries to a silent shard fills the router's in-flight limit, which blocks deliveries to healthy shards
+ * too. The store must then mark the silent shard as unhealthy sooner than usual. */
 TEST(full_router_shortens_the_health_timeout)
 {
     static char text[8001];
     memset(text, 'x', sizeof text - 1);
     post *p = post_new(false);
-    post_message(p, true, 0); /* a route that has confirmed everything may have more deliveries in flight */
+    /* One confirmed delivery comes first, so that the route may have more deliveries in flight. */
+    post_message(p, true, 0);
     post_work(p);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < STORE_OUTBOX_FLIGHT_MAX / 8000 + 100; i++) {
@@ -207,7 +208,7 @@ TEST(reconnected_router_gets_its_backlog_immediately)
     post_pass(p, 500);
     assert_int_equal(p->sent[1], 1500);
     /* sent[0] counts deliveries to users on this shard. Their inboxes already hold every entry, so one delivery per
-     * user is enough to make the router read them. */
+     * user is enough to make the router read the inbox. */
     assert_int_equal(p->sent[0], USERS);
     post_assert_all_there(p);
     post_destroy(p);

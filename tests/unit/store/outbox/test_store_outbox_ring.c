@@ -124,7 +124,8 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
     post_remote_messages(p, 400);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 2300);
     move(p, who);
-    /* After move(), two batches of the backlog remain to be scanned for the moved user's deliveries. */
+    /* The store scans the backlog for the moved user's deliveries, one batch per turn. Two batches remain after
+     * move(). */
     assert_int_equal(post_run_due_turns(p), 2);
     post_work(p);
     assert_int_equal(p->confirmed[0], p->said[USERS + who]);
@@ -153,8 +154,8 @@ static void send_to(post *p, const unsigned *users, size_t n_users, unsigned n)
     }
 }
 
-/* When users change router, their backlog is merged in order into the backlog of their new route (router and shard). No
- * delivery therefore finds a gap in an inbox. The backlog is not scanned while the route is failing. */
+/* When users change router, their backlog is merged in order into the backlog of their new route, so no delivery finds
+ * a gap in an inbox. While the new route is failing, the store does not scan the backlog. */
 TEST(backlog_keeps_its_order_when_users_change_router)
 {
     unsigned users[USERS];
@@ -183,8 +184,8 @@ TEST(backlog_keeps_its_order_when_users_change_router)
     post_destroy(p);
 }
 
-/* A group's entry is deferred once for the users of each router. It is later sent to all those users in a single
- * delivery. */
+/* A group's entry is deferred twice, once for the users of each router. After router2 leaves the ring, all the users
+ * have the same router, and a single delivery must cover them. */
 TEST(entry_deferred_for_two_routers_is_delivered_once)
 {
     const unsigned n = 300;
@@ -219,7 +220,8 @@ TEST(entry_deferred_for_two_routers_is_delivered_once)
     post_destroy(p);
 }
 
-/* The router briefly leaves the ring, so its users have no owner, and then returns healthy. */
+/* The only router stops confirming and then leaves the ring, so its users briefly have no router. It returns
+ * healthy. */
 TEST(emptied_route_becomes_healthy)
 {
     post *p = post_new(false);
@@ -235,8 +237,8 @@ TEST(emptied_route_becomes_healthy)
     post_destroy(p);
 }
 
-/* An unhealthy route (a router and destination shard) has two probe deliveries in flight. The recipient of one probe
- * moves to another shard. */
+/* An unhealthy route sends only a few deliveries, as probes. Here two probes are in flight, and the recipient of one
+ * moves to another shard. The other probe is still unconfirmed. */
 TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
 {
     post *p = post_new(false);
@@ -259,8 +261,8 @@ TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
     post_destroy(p);
 }
 
-/* If an entry has fields that a store of feature level 5 does not know, that store overwrites the end of the entry. It
- * then cannot read the inbox row. */
+/* A store of feature level 5 mishandles an entry with fields that it does not know. It overwrites the end of the entry,
+ * and later cannot read the inbox row. */
 TEST(deliveries_have_no_new_fields_below_cluster_level_6)
 {
     pair *p = pair_new();

@@ -169,7 +169,8 @@ TEST(deferred_notification_is_sent_when_due)
     fixture_destroy(r);
 }
 
-/* Changing the quiet hours ends the current deferral, and push nodes receive the new preferences. */
+/* A push node has deferred bob's job by an hour, as it does during quiet hours. Changing the time zone of the quiet
+ * hours ends the deferral, and the next job carries the new preferences. */
 TEST(changed_preferences_end_a_deferral)
 {
     harness *r = fixture_with_phone();
@@ -322,7 +323,8 @@ TEST(revocation_removes_push_registrations)
     assert_int_equal(job->push_job->n_devices, 1);
     assert_string_equal(job->push_job->devices[0]->target->token, "bob-2");
     fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
-    ASSERT_KIND(revoke(r, "bob", "", "one token"), DONE); /* the store cannot map a token to a device */
+    /* Revoking a single login token removes no registration, because the store cannot map the token to a device. */
+    ASSERT_KIND(revoke(r, "bob", "", "one token"), DONE);
     assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 1);
     fixture_send_direct(r, "ann", "bob", "two");
     ASSERT_KIND(revoke(r, "bob", "", ""), DONE);

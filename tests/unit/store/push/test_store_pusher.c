@@ -79,8 +79,8 @@ TEST(briefly_deferred_job_is_rebuilt)
     fixture_destroy(r);
 }
 
-/* Three push nodes in a row crash while they run the same job. The store first marks the job as suspect, then runs it
- * alone on a push node, and finally suspends it. */
+/* The same job crashes a push node three times in a row. After the first crash the store marks the job as suspect.
+ * After the second it runs the job alone on a node, and after the third it suspends the job. */
 TEST(job_that_crashes_push_nodes_is_suspended)
 {
     harness *r = fixture_with_phone();
@@ -109,7 +109,7 @@ TEST(job_that_crashes_push_nodes_is_suspended)
     fixture_push_result(r, to, cats, SENT, 0);
     fixture_send_direct(r, "ann", "cat", "are you there?");
     fixture_wait_job(r, SOON, &to);
-    assert_int_not_equal(to, killed); /* the restarted node is reserved for the isolated job */
+    assert_int_not_equal(to, killed); /* The restarted node is reserved for bob's suspect job, which runs alone. */
     fixture_push_result(r, to, fixture_job(r, NULL), SENT, 0);
 
     fixture_push_down(r, killed);

@@ -4,8 +4,8 @@
 #include "tests/fixtures/fixture.h"
 #include "tests/simulator/kv_mem.h"
 
-/* The state machine. For each committed entry, it writes a row with the payload and the applied index in one unsynced
- * batch. */
+/* A minimal state machine. For each committed entry, it writes two rows in one unsynced batch: the payload and the
+ * applied index. */
 typedef struct owner {
     store_kv *kv;
     store_consensus *cons;

@@ -118,7 +118,7 @@ TEST(entry_committed_by_the_next_leader_is_not_acked)
 TEST(lagging_replica_catches_up_from_the_log)
 {
     group *g = group_new(3, 9);
-    g->trail = 0; /* the default, which retains all these entries */
+    g->trail = 0; /* 0 selects the default log retention (64 MiB), which keeps all entries of this test. */
     (void)elect(g, 2000);
     replica *late = not_leading(g);
     replica_crash(late);
@@ -133,7 +133,8 @@ TEST(lagging_replica_catches_up_from_the_log)
     group_destroy(g);
 }
 
-static size_t largest, longest; /* largest size of a multi-entry message, and most entries in a message */
+/* `largest` is the size of the largest message with several entries. `longest` is the most entries in one message. */
+static size_t largest, longest;
 
 static bool measure(group *g, size_t to, Mesh__Raft *msg)
 {
@@ -249,9 +250,9 @@ TEST(failed_snapshot_is_requested_again)
     group_destroy(g);
 }
 
-/* A replica can have a higher term but a shorter log than the others. This happens if it started an election for a
- * leadership transfer and its messages were lost. When it responds to a pre-vote of an earlier term, the Raft library
- * omits the higher term. Unless we add that term, the only replica that can win the election never learns the term. */
+/* A replica can have a higher term but a shorter log than the others, if it started an election for a leadership
+ * transfer and its messages were lost. Only a replica with a longer log can win, and it must first learn the higher
+ * term. The Raft library omits that term when it responds to a pre-vote of an earlier term, so parley adds it. */
 TEST(election_succeeds_if_the_shorter_log_has_a_higher_term)
 {
     group *g = group_new(3, 21);

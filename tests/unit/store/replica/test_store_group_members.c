@@ -51,7 +51,8 @@ static void add_voter(group *g, replica *r)
     list[n] = (store_replica_role){ r->id, r->name, STORE_STANDBY };
     change(g, list, n + 1);
     run(g, 1000);
-    assert_int_equal(r->applied, leader(g)->applied); /* a standby also learns the commit index from a sole voter */
+    /* A standby learns the commit index even if the leader is the only voter. */
+    assert_int_equal(r->applied, leader(g)->applied);
     catch_up(g, r->id);
     n = members(leader(g), list);
     list[n - 1].role = STORE_VOTER;
@@ -91,7 +92,7 @@ TEST(group_grows_from_one_to_three_and_shrinks_again)
             assert_int_equal(store_consensus_role(r->cons), STORE_FOLLOWER);
             assert_int_equal(store_consensus_last_index(r->cons), 0);
             if (seed % 2 == 0) {
-                replica_crash(r); /* a joiner has no state, before or after a restart */
+                replica_crash(r); /* A joining replica has no state yet, so a restart changes nothing. */
                 replica_open(r);
             }
             add_voter(g, r);
@@ -211,7 +212,8 @@ TEST(invalid_membership_changes_are_rejected)
     assert_false(store_consensus_changing(leader(g)->cons));
     assert_int_equal(store_consensus_catch_up(leader(g)->cons, a[other].raft_id, g->now), MESH_NOT_FOUND);
     assert_int_equal(store_consensus_catch_up(leader(g)->cons, 99, g->now), MESH_NOT_FOUND);
-    assert_int_equal(store_consensus_catch_up(leader(g)->cons, 5, g->now), MESH_OK); /* this replica does not exist */
+    /* Member 5 does not run, so its catch-up starts but later fails. */
+    assert_int_equal(store_consensus_catch_up(leader(g)->cons, 5, g->now), MESH_OK);
     assert_int_equal(store_consensus_catch_up(leader(g)->cons, 5, g->now), MESH_AGAIN);
     assert_int_equal(try_change(g, a, 3), MESH_AGAIN);
     assert_int_equal(store_consensus_catch_up_state(leader(g)->cons, 5), STORE_CATCH_UP_RUNNING);

@@ -1,5 +1,5 @@
-/* Tests the state that replicas exchange: how confirmed indexes are stored and validated, and its effects on spares and
- * empty stores. */
+/* Tests the state that replicas exchange, and how it affects spares and empty stores. The state includes the confirmed
+ * indexes: the highest log index that each replica has reported as stored. */
 #include "tests/fixtures/replica/stale.h"
 
 #include "store.pb-c.h"
@@ -40,7 +40,8 @@ TEST(confirmed_indexes_are_persisted)
     stale_destroy(s.f);
 }
 
-/* Two faster followers commit entries that never reach the leader's own disk. */
+/* The leader's disk is slow, so the two followers commit entries that the leader never stores. The leader must not
+ * confirm those entries, or it would look stale after a restart. */
 TEST(leader_confirms_only_its_own_durable_index)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -142,7 +143,8 @@ TEST(invalid_confirmed_list_is_rejected)
     stale_destroy(f);
 }
 
-/* Fills the Raft configuration repeatedly. New members must reuse the confirmed-index entries of removed members. */
+/* Fills the Raft configuration repeatedly. The table of confirmed indexes has limited space, so new members must reuse
+ * the places of removed members. */
 TEST(removed_members_free_their_confirmed_entries)
 {
     stale_group *f = stale_new(2);
@@ -208,7 +210,7 @@ TEST(spare_requests_no_votes)
         vote.kind = MESH__RAFT_KIND__RAFT_VOTE;
         size_t lead = leader(f->g)->self;
         assert_true(store_group_may_send(f->fit[out], f->g->r[out].cons, (mesh_peer)lead, &vote));
-        stale_stop(f, lead); /* without the leader, the spare's vote is needed */
+        stale_stop(f, lead); /* The former spare is a voter again. Without the leader, its vote is needed. */
         stale_assert_nothing_lost(f);
         stale_destroy(f);
     }

@@ -62,8 +62,8 @@ TEST(stale_replica_is_detected_after_a_full_restart)
     }
 }
 
-/* The leader is down, but the other follower has learned the confirmed indexes. Having no leader is better than
- * electing one that lacks acknowledged entries. */
+/* The leader is down, but the other follower knows which log index the stale replica once confirmed. Having no leader
+ * is better than electing one that lacks acknowledged entries. */
 TEST(stale_replica_is_detected_while_the_leader_is_down)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -105,8 +105,9 @@ TEST(stale_former_leader_is_detected)
     }
 }
 
-/* A partitioned replica and the stale replica both lack acknowledged entries, and together they form a majority. They
- * connect to each other shortly before the stale replica connects to the leader, which has those entries. */
+/* A partitioned replica and the stale replica both lack acknowledged entries, and together they form a majority. Only
+ * the former leader has those entries. The stale replica connects to the partitioned replica first, and to the former
+ * leader shortly afterwards. */
 TEST(two_outdated_replicas_do_not_elect_each_other)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
@@ -159,10 +160,12 @@ TEST(votes_wait_for_the_state_exchange)
     word.raft_id = f->g->r[1].id;
     assert_int_equal(store_group_receive(told, 1, &word), MESH_OK);
     assert_true(store_group_may_receive(told, cons, 1, &vote));
-    store_group_up(told, 1); /* a peer that sends no state, such as an older version */
+    /* The peer reconnects and sends no state, like an older version. Votes pass after a timeout. */
+    store_group_up(told, 1);
     mesh_time later = { f->g->now.mono, 0 };
     (void)store_group_send(told, f->g->r[0].cons, later, f->out[0]);
-    later.mono += 100 * STORE_GROUP_VOTE_WAIT_MS; /* time during which this process was suspended does not count */
+    /* A jump of the clock, as after the process was suspended, does not count toward the timeout. */
+    later.mono += 100 * STORE_GROUP_VOTE_WAIT_MS;
     (void)store_group_send(told, f->g->r[0].cons, later, f->out[0]);
     assert_false(store_group_may_receive(told, cons, 1, &vote));
     for (mesh_ms ms = STORE_GROUP_SEND_MS; ms < STORE_GROUP_VOTE_WAIT_MS; ms++) {

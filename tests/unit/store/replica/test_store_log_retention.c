@@ -61,8 +61,8 @@ static void world_destroy(world *w)
 
 /* ---- sending ---- */
 
-/* Asserts that each outgoing message asks its recipient to retain the log at `index` (a hold). Returns a bitmask of the
- * recipients. */
+/* Asserts that each outgoing message is a hold at `index`: a request that the recipient retain its log from that index.
+ * Returns a bitmask of the recipients. */
 static unsigned hold_recipients(world *w, uint64_t index)
 {
     unsigned peers = 0;
@@ -95,7 +95,8 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
     assert_int_equal(hold_recipients(w, 7), all);
     w->now.mono += STORE_LOG_RETENTION_SEND_MS - 1;
     assert_int_equal(store_log_retention_send(w->hold, 8, 0, false, w->up, w->now, w->out), w->now.mono + 1);
-    assert_int_equal(hold_recipients(w, 8), 0); /* normal progress waits for the next interval */
+    /* An index that advances normally is not sent until the next interval. */
+    assert_int_equal(hold_recipients(w, 8), 0);
     (void)store_log_retention_send(w->hold, 100, 0, true, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 100), all); /* the index of a new snapshot is announced immediately */
     w->now.mono += STORE_LOG_RETENTION_SEND_MS;
@@ -171,10 +172,11 @@ TEST(trimmed_index_cannot_be_held)
     world *w = world_new();
     assert_int_equal(receive_hold(w, S2, SHARD, 100, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
-    assert_int_equal(receive_hold(w, S2, SHARD, 5, 100),
-                     MESH_OK); /* S2 asks for index 5, which is already trimmed, so its hold at 100 remains */
+    /* S2 asks for index 5, which is already trimmed, so its hold at 100 remains. */
+    assert_int_equal(receive_hold(w, S2, SHARD, 5, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
-    assert_int_equal(lowest(w, 101), STORE_LOG_RETENTION_NONE); /* index 100 was trimmed despite the hold */
+    /* The log now starts at 101, so the hold at 100 no longer counts. */
+    assert_int_equal(lowest(w, 101), STORE_LOG_RETENTION_NONE);
     assert_int_equal(receive_hold(w, S3, SHARD, 99, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
     world_destroy(w);

@@ -40,7 +40,8 @@ TEST(only_entries_that_continue_the_tail_are_accepted)
     assert_int_equal(respond(&request, 1, 12, false, 10), MESH_OK);
     assert_int_equal(respond(&request, 1, 12, false, 10), MESH_AGAIN); /* a duplicate */
     ask(&request, 12);
-    assert_int_equal(respond(&request, 1, 13, false, 5), MESH_AGAIN); /* the snapshot has started over meanwhile */
+    /* The snapshot has restarted meanwhile, so the receiver now needs the entries after 5, not 12. */
+    assert_int_equal(respond(&request, 1, 13, false, 5), MESH_AGAIN);
 }
 
 TEST(tail_is_given_up_only_after_every_peer_has_failed)

@@ -1,5 +1,5 @@
-/* Tests snapshot transfers under rate limits and failures: full disks, invalid requests, invalid chunks and interrupted
- * switches. */
+/* Tests snapshot transfers under rate limits and failures: full disks, invalid requests, invalid chunks and an
+ * interrupted switch to the downloaded database. */
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "store.pb-c.h"
@@ -132,7 +132,7 @@ static void ask(net *w, mesh_peer from, uint64_t corr, const char *cluster, uint
     }
 }
 
-/* Returns the sender's response: an error code, a negated chunk number, or 0 if there is none. */
+/* Returns the sender's response: a fault code (positive), a chunk number (negated), or 0 if it sent no response. */
 static int answer(net *w, uint64_t *session)
 {
     mesh_peer to;

@@ -220,8 +220,8 @@ static const Mesh__Msg *wait_long(harness *r)
     return fixture_wait_webhook_job(r, 0);
 }
 
-/* After many failures, each chat has its own retry backoff, which is as long as the backoff of the webhook as a whole.
- * The first successful request ends the backoff of every chat. */
+/* After many failures, both the webhook as a whole and each chat have an equally long retry backoff. The first
+ * successful request ends the backoff of every chat. */
 TEST(success_ends_the_backoff_of_all_chats)
 {
     harness *r = fixture_with_webhook("message");
@@ -317,8 +317,8 @@ TEST(new_leader_finds_pending_events)
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
-    assert_true(ask_state(r)->ok_ms + STORE_WEBHOOK_QUEUE_OK_MS >
-                ok_ms); /* the time of the last success is kept, to the minute */
+    /* The time of the last success survives the restart, accurate to a minute. */
+    assert_true(ask_state(r)->ok_ms + STORE_WEBHOOK_QUEUE_OK_MS > ok_ms);
     fixture_destroy(r);
 }
 
@@ -406,7 +406,8 @@ static mesh_slot slot_of(harness *r, const char *qid)
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
-/* A salvaged chat may have lost entries that were already sent to the webhook. New entries then reuse their seqs. */
+/* A salvage can lose chat entries that were already sent to the webhook. The webhook's position in the chat is then
+ * beyond the last entry. New entries reuse the lost seqs and must still be sent. */
 TEST(position_beyond_the_chats_head_does_not_block_events)
 {
     harness *r = fixture_with_webhook("message");

@@ -84,7 +84,8 @@ TEST(app_user_causes_no_undelivered_event)
     harness *r = with_undelivered();
     ASSERT_KIND(send_with_app(r, "ann", "shop"), SENT); /* a new chat */
     fixture_send_direct(r, "ann", "shop", "hello?");
-    /* Without the app flag, the chat is not marked as an app's chat until the app's next message. */
+    /* Bob's message lacks the app flag, so the store does not know yet that "shop" is an app. The app's reply marks the
+     * chat as an app's chat. */
     fixture_send_direct(r, "bob", "shop", "hi");
     ASSERT_KIND(send_with_app(r, "shop", "bob"), SENT);
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);

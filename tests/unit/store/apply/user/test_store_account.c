@@ -148,7 +148,7 @@ static Mesh__Msg *write_to(harness *r, const char *user, const char *peer)
     return fixture_call(r, &msg);
 }
 
-/* Apps with an API key and users of the HTTP API act without a device. */
+/* An ID can be in use without ever attaching a device: apps with an API key and users of the HTTP API have none. */
 TEST(id_used_without_a_device_cannot_be_registered)
 {
     harness *r = fixture_with_users("ann", NULL);
@@ -165,7 +165,8 @@ TEST(id_used_without_a_device_cannot_be_registered)
     fixture_destroy(r);
 }
 
-/* Redeems a code issued `issued` ms after the start of the test. `by` identifies the request. */
+/* Redeems bob's one-time code with the token ID `jti`. `issued` is the code's issue time, in ms since the start of the
+ * test. `by` identifies the request. */
 static Mesh__Msg *use_code(harness *r, const char *jti, uint64_t issued, const char *by)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
@@ -248,7 +249,8 @@ TEST(profile_is_kept_until_the_account_is_deleted)
     ASSERT_KIND(bob, CARD);
     assert_string_equal(bob->card->name, "Bob");
     assert_string_equal(bob->card->avatar, "avatars/bob");
-    assert_string_equal(account(r, "bob", "")->password, "one"); /* stored in the same row */
+    /* The password shares a row with the profile, and survives the profile changes. */
+    assert_string_equal(account(r, "bob", "")->password, "one");
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     assert_string_equal(card(r, "bob", false)->card->avatar, "");
     ASSERT_FAULT(card(r, "bob", true), FAULT_NO_SUCH_USER);

@@ -1,4 +1,5 @@
-/* Tests that an attach is idempotent: a retry after a lost or late response keeps the same generation. */
+/* Tests that an attach is idempotent. The store numbers the sessions of a device (the generation), and a retry after a
+ * lost or late response must get the same number. */
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/core_state.h"
@@ -79,7 +80,8 @@ TEST(attach_with_the_higher_attempt_wins)
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
     ASSERT_GENERATION(hello(r, 11, 5), 3); /* accepted, because the device's session has been silent for a minute */
-    ASSERT_GENERATION(hello(r, 12, 6), 4); /* session 12 no longer owns the device row */
+    /* Session 11 has taken over the device, so this attach is not a retry and gets a new generation. */
+    ASSERT_GENERATION(hello(r, 12, 6), 4);
     fixture_destroy(r);
 }
 
@@ -91,8 +93,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     *generation = answer->attached->generation;
 }
 
-/* Applies an attach as it appears in logs of the previous version, and returns its generation. The attach includes the
- * name and activity fields, which a newer router set but the old leader did not understand. */
+/* Applies an attach directly from the log, and returns its generation. Without `once`, the attach has the previous
+ * version's message type. The name and activity fields are set, as by a newer router whose leader did not understand
+ * them. */
 static uint64_t apply(harness *r, uint64_t session, bool once)
 {
     static const uint8_t stamp[STORE_STAMP_SIZE] = { 0, 0, 0, 0, 1 };

@@ -74,7 +74,7 @@ TEST(leaving_a_chat_reaches_the_users_shard)
     assert_true(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
     ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "m", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    /* Sent before the chat's shard has learned that ann left again. */
+    /* Ann writes before the chat's shard has learned that she left again. */
     fixture_send_direct(c.bobs, c.ann, c.bob, "three");
     pair_settle(c.p);
     assert_false(fixture_chat_state(c.anns, c.ann, c.chat)->left);

@@ -19,8 +19,9 @@ TEST(contacts_are_named_and_paginated)
     assert_string_equal(fixture_blocked(r, "ann", ""), "cat");
 
     uint64_t head = fixture_state(r, "ann", 0)->head;
-    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* bob already has this name */
-    ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE);         /* was never a contact */
+    /* changes nothing: the contact is already named Bobby */
+    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE);
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE); /* was never a contact */
     assert_int_equal(fixture_state(r, "ann", 0)->head, head);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", false), DONE);
     const Mesh__StatePage *page = fixture_state(r, "ann", head);

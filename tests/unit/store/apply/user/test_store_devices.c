@@ -154,7 +154,7 @@ TEST(new_session_replaces_the_old_one)
     fixture_destroy(r);
 }
 
-/* Attaches bob's phone. Generation 0 means a new session. */
+/* Attaches bob's phone. The generation numbers the sessions of a device; pass 0 for a new session. */
 static Mesh__Msg *attach_of(harness *r, uint64_t attempt, uint64_t generation)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
@@ -197,7 +197,7 @@ TEST(attach_without_an_attempt_number_is_accepted)
     harness *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     assert_int_equal(generation_of(r, 0, 0), 2);
-    /* The last attach removed the attempt number from the device row. This attach is therefore rejected for its
+    /* The previous attach cleared the attempt number in the device row. The next attach is therefore rejected for its
      * outdated generation, not for its attempt number. */
     ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 3, 0), 3);
@@ -288,8 +288,9 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
     }
     fixture_ack(r, "bob", "phone", 500);
     assert_int_equal(fixture_rows(r, "i"), 600);
-    /* The device was sent 400 entries but acknowledged only 160, so its cursor is 160. The device stays fewer than
-     * STORE_INBOX_ABSENT_ROWS entries behind, so only the age limit trims its rows. */
+    /* The tablet was sent 400 entries but acknowledged only 160, so its cursor is 160. It stays fewer than
+     * STORE_INBOX_ABSENT_ROWS entries behind, so its unacknowledged rows are trimmed only when they reach the age
+     * limit. */
     Mesh__Attach again = MESH__ATTACH__INIT;
     again.has_cursor = true;
     again.era = era;

@@ -126,7 +126,8 @@ TEST(erasure_runs_in_batches)
     }
     ASSERT_KIND(fixture_post_text(r, c.ann, c.group[0], CANARY), SENT);
     pair_settle(c.p);
-    assert_int_equal(change_count_rows_with(r, "of bob's"), 11); /* ann's inbox only references the chat's rows */
+    /* Each of bob's 11 texts is stored once, because ann's inbox only references the chat's rows. */
+    assert_int_equal(change_count_rows_with(r, "of bob's"), 11);
     (void)erase(c.p->shards[0], c.ann, false);
     assert_true(find(&c, CANARY) > 0);
     pair_settle(c.p);

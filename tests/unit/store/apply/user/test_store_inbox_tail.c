@@ -36,7 +36,8 @@ static uint64_t below(replica *p, uint64_t n)
     return mesh_rand_below(&p->rand, n);
 }
 
-/* Returns the ID of a chat on another shard. Its receipts become outbox rows, so each one changes the stored data. */
+/* Returns the ID of a chat on another shard. A receipt for such a chat becomes an outbox row, so every receipt is
+ * visible in the stored data. */
 static char *remote_chat(harness *r, size_t which)
 {
     char name[16];
@@ -66,7 +67,7 @@ static void post_append(replica *p, size_t chat, const char *sender, Mesh__Entry
     p->head++;
 }
 
-/* The ack shares its log entry with the appends that were posted since the last run. */
+/* Acks bob's inbox up to `upto`. The ack shares a log entry with the appends posted since the last fixture_run. */
 static void ack(replica *p, uint64_t upto)
 {
     p->r->core->fsm->inbox_rewrites += p->cached ? 0 : 1;

@@ -132,7 +132,8 @@ TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
     fixture_with_router(r);
     fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(last_deliver(r)->era, 0);
-    /* Raises the ring's epoch above the slot's fence (its minimum epoch). */
+    /* Each router restart raises the ring's epoch, until it passes the slot's fence (the lowest epoch that the store
+     * accepts, here 9). */
     for (uint64_t boot = 12; boot < 24; boot++) {
         fixture_lease(r, FIXTURE_R1, boot, false);
         fixture_run(r);
@@ -158,7 +159,8 @@ TEST(delivery_after_a_restart_uses_the_existing_inbox_rows)
     assert_int_equal(inbox_seq_of(r, first, "bob"), 1);
     fixture_send_direct(r, "ann", "bob", "two");
     fixture_clear_seen(r);
-    fixture_sleep(r, STORE_RESEND_MS); /* unconfirmed, so entry 2 is resent, which also covers entry 1 */
+    /* No delivery was confirmed. Only entry 2 is resent, because its delivery also covers entry 1. */
+    fixture_sleep(r, STORE_RESEND_MS);
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;
         assert_true(msg->body_case != MESH__MSG__BODY_DELIVER || msg->deliver->entry->seq == 2);

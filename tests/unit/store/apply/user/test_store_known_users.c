@@ -1,4 +1,4 @@
-/* Tests registered users: if a request has the `known` flag, unknown users cannot be added to a chat. */
+/* Tests the `known` flag of a request. With the flag set, only registered users can be added to a chat. */
 #include "tests/fixtures/store/blocks.h"
 
 static Mesh__Msg *add_user(harness *r, const char *user, const char *name)

@@ -6,7 +6,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 
-/* Creates a store at the highest feature level, which the first attach establishes. */
+/* Creates a store and raises it to the highest feature level. The first attach does the raising. */
 static harness *ready(void)
 {
     harness *r = fixture_ready();

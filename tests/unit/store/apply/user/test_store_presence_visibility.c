@@ -68,8 +68,8 @@ TEST(block_hides_presence_in_both_directions)
     fixture_destroy(r);
 }
 
-/* Counts the messages that tell the router that the visibility of `user` may have changed. Each of them must be sent
- * before the response to the append. */
+/* Counts the notifications to the router that the visibility of `user` may have changed. Asserts that each one is sent
+ * before the response to the append that caused it. */
 static unsigned count_notifications(harness *r, const char *user)
 {
     unsigned n = 0;
@@ -138,8 +138,8 @@ TEST(user_can_choose_the_audience)
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "1 0 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "2 1 0");
-    /* Only dan may see ann's online status. Her last seen time is visible to known users. With that rule, the exception
-     * list can only exclude users, so listing dan does not let him see the time. */
+    /* The lists are exceptions: with NOBODY they allow the listed users, and with KNOWN they deny them. So only dan may
+     * see ann's online status, and neither bob nor dan may see her last seen time. */
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 2 1");
     ASSERT_KIND(fixture_block_and_deliver(r, "ann", "dan", true), DONE);
@@ -149,8 +149,8 @@ TEST(user_can_choose_the_audience)
     fixture_destroy(r);
 }
 
-/* The user's own edges need the `hides_last_seen` flag, because a user who hides their last seen time may not see that
- * of others. */
+/* A user who hides their last seen time may not see the last seen times of others. The user's edges therefore need the
+ * `hides_last_seen` flag. */
 TEST(attach_reports_that_last_seen_is_hidden)
 {
     harness *r = fixture_with_users("ann", NULL);

@@ -133,7 +133,8 @@ TEST(copy_goes_with_the_last_row_that_references_it)
     pair_destroy(c.p);
 }
 
-/* The append at inbox_seq 128 trims 127 expired rows from each inbox. All inboxes reference the same copies. */
+/* When the append at inbox_seq 128 arrives, each inbox trims its 127 expired rows. The rows of all inboxes reference
+ * the same shared copies of the messages. */
 TEST(log_entry_that_trims_many_inboxes_writes_each_copy_once)
 {
     enum { USERS = 20, ENTRIES = 128, TEXT_BYTES = 900 };
@@ -151,7 +152,8 @@ TEST(log_entry_that_trims_many_inboxes_writes_each_copy_once)
         Mesh__Entry entry = far_text(r, seq, fixture_body(r, TEXT_BYTES));
         entry.ts_ms = 1;
         if (seq < ENTRIES) {
-            far_append(r, entry, user); /* this inbox is not trimmed, so the copies stay */
+            /* This extra inbox never reaches 128 and is not trimmed, so the copies stay referenced. */
+            far_append(r, entry, user);
         }
         before = store_kv_counted(r->kv).row_bytes;
         far_append(r, entry, users);

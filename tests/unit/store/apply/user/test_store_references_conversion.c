@@ -30,8 +30,8 @@ TEST(conversion_resumes_after_a_restart_and_leaves_one_copy)
     pair_destroy(c.p);
 }
 
-/* Inbox rows written before STORE_GROUP_LEVEL_CONVERSATION are not linked to each other. The legacy search for a
- * deleted message therefore does not find them. */
+/* The legacy search for a deleted message follows links between inbox rows. Rows written before
+ * STORE_GROUP_LEVEL_CONVERSATION have no such links, so the search misses them. */
 TEST(conversion_applies_deletions_that_the_legacy_search_missed)
 {
     harness *r = fixture_ready();
@@ -47,8 +47,8 @@ TEST(conversion_applies_deletions_that_the_legacy_search_missed)
     assert_true(cast_entry_at(r, "bob", 1)->deleted);
 }
 
-/* Below feature level 6, an erasure removes the names from the last row of the user's inbox, regardless of which entry
- * that row holds. */
+/* Below feature level 6, an erasure blanks the names in the last row of the user's inbox, whichever entry that row
+ * holds. The blanked row must not become the shared copy that other inboxes reference. */
 TEST(conversion_does_not_spread_the_blank_row_of_an_erased_user)
 {
     harness *r = fixture_ready();

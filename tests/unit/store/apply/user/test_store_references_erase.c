@@ -34,8 +34,8 @@ TEST(name_of_an_erased_user_without_messages_leaves_the_copies)
     }
 }
 
-/* A message copy with the user's name may have been deleted together with its last reference. The name can then still
- * be in a database file. */
+/* A copy of a message is deleted when its last reference is. The user's name in a deleted copy can still be in a
+ * database file, so the shard must purge its files anyway. */
 TEST(erased_user_starts_a_purge_even_if_no_copy_has_the_name)
 {
     cast c = cast_new(1, 1);

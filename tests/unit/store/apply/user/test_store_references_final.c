@@ -104,8 +104,8 @@ TEST(changes_from_before_the_upgrade_reach_former_members)
     pair_destroy(c.p);
 }
 
-/* The salvage loses the entries from seq 2 on. The next edit therefore gets a seq that is equal to or lower than the
- * seq of the lost edit. */
+/* A salvage loses the chat's newest entries, including an edit with seq 3. Their seqs are reused, so the next edit gets
+ * seq 2 or 3. That edit must still replace the lost one. */
 TEST(edit_after_a_salvage_replaces_a_lost_edit)
 {
     for (uint64_t seq = 2; seq <= 3; seq++) {

@@ -62,8 +62,8 @@ TEST(entry_that_expired_before_its_chat_moved_is_not_reported_as_missing)
     pair_destroy(c.p);
 }
 
-/* The inbox rows are written as on a cluster with one shard. Their references to messages are therefore not yet counted
- * when the move starts. */
+/* A cluster with one shard does not count the references from inbox rows to messages. The inbox rows are written that
+ * way, so the counts are missing when the move starts. */
 TEST(inbox_from_before_the_second_shard_survives_a_move_of_the_chat)
 {
     cast c = cast_new(1, 0);

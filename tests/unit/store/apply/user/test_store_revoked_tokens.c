@@ -82,8 +82,8 @@ TEST(single_device_or_token_can_be_revoked)
     fixture_destroy(r);
 }
 
-/* Revokes more devices than the store keeps revocation rows for. All these devices stay revoked, and tokens issued
- * after the oldest revocations stay valid. */
+/* Revokes more devices than the store has revocation rows for. All these devices stay revoked. For other devices, a
+ * token issued after the oldest revocations stays valid. */
 TEST(revocations_beyond_the_row_limit_still_apply)
 {
     enum { MORE = STORE_REVOKED_TOKENS_MAX + 8 };

@@ -49,7 +49,7 @@ static harness *with_group(const char *users, const char **chat_p)
     return r;
 }
 
-/* Sends `read` as an edge does with edge.receipts = 0. */
+/* Sends a `read` request as an edge does when read receipts are disabled (the setting edge.receipts = 0). */
 static Mesh__Msg *read_without_receipts(harness *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Read read = MESH__READ__INIT;
@@ -155,8 +155,8 @@ TEST(more_deletions_than_the_row_remembers_are_all_subtracted)
 
 #define SPAM 600 /* spans three leaves of the chat's index of deleted messages */
 
-/* Deletions, `for_me` deletions and partial reads race between two shards. Some of the updates between the shards
- * arrive twice. */
+/* Deletions for everyone, deletions for one user (`for_me`) and reads of part of the chat race between two shards. Some
+ * of the updates between the shards arrive twice. */
 TEST(a_spam_cleanup_is_exact_after_every_partial_read)
 {
     for (uint64_t seed = 1; seed <= 2; seed++) {
