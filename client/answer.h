@@ -17,7 +17,7 @@ typedef struct client_answer {
     bool keep_alive; /* the connection can be reused for another request (HTTP keep-alive) */
     bool complete;
     bool too_big;
-    /* Holds a pointer back to this struct, so the struct must not be moved while it is parsing. */
+    /* The parser holds a pointer to this client_answer, so do not move the client_answer during parsing. */
     struct llhttp__internal_s *parser;
     char name[CLIENT_ANSWER_HEADER_SIZE];
     char value[CLIENT_ANSWER_HEADER_SIZE];

@@ -1,5 +1,5 @@
-/* Builds the request line and headers of an HTTP request without TLS. With TLS, libwebsockets builds them, and only
- * client_ask_token is used. */
+/* Builds the request line and headers of a plain HTTP request. For HTTPS, libwebsockets builds them instead, and the
+ * client uses only client_ask_token from this file. */
 #include "client/ask.h"
 
 #include <string.h>

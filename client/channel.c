@@ -49,8 +49,8 @@ void client_channel_cancel(client_session *s, client_view *view)
     }
 }
 
-/* Requests the channel's missing entries. If the server has ended the live posts and no request is pending, reports
- * that end to the application. */
+/* Requests the channel's missing entries. If the server has stopped sending live posts, reports the end of the posts to
+ * the application, but only once no `history` request is pending. */
 static void settle(client_session *s, const char *chat)
 {
     client_view *view = client_session_view(s, chat);
@@ -64,9 +64,9 @@ static void settle(client_session *s, const char *chat)
     }
 }
 
-/* Passes the entries after view->after to the application, and advances view->after. A live post that would leave a
- * gap is skipped, and repair() fetches it later. A history page (is_page) may have gaps, because the server omits
- * some entries, such as expired ones. */
+/* Passes the entries after view->after to the application, and advances view->after. Skips a live post that does not
+ * directly follow view->after; repair() fetches that post later. A history page (is_page) may have gaps, because the
+ * server omits some entries, such as expired ones. */
 static void deliver(client_session *s, const char *chat, Client__Message *const *messages, size_t n, bool is_page)
 {
     client_view *view;
@@ -138,10 +138,10 @@ void client_channel_on_inbox(client_session *s, const Client__Message *m)
     if (!view) {
         return;
     }
-    /* Fetch any posts that are missing before a `rules` or `role` entry. A subscriber receives posts live, not
-     * through the inbox. Such an entry can switch the user to inbox delivery, by changing the user's role or by
-     * converting the channel to a group. The server may not have sent the earlier posts live yet, and after a
-     * conversion it never will. */
+    /* A subscriber receives posts live, not through the inbox. A `role` entry (a role change) or a `rules` entry (a
+     * conversion to a group) can switch the user to inbox delivery. That entry may arrive before earlier live posts,
+     * and after a conversion the server never sends those posts. So fetch any posts that are missing before the
+     * entry. */
     bool may_be_first =
         m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RULES || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ROLE;
     if (may_be_first && view->head > 0 && m->seq > view->after + 1) {

@@ -23,13 +23,13 @@
 
 typedef struct client_fallback { /* zero-initialise */
     unsigned silent;             /* number of consecutive WebSocket connections that received no data */
-    mesh_ms pause;               /* current delay between attempts to return to WebSocket; 0 before the first */
+    mesh_ms pause;               /* delay between attempts to return to WebSocket; 0 until one is scheduled */
     mesh_ms try_at;
 } client_fallback;
 
 bool client_fallback_polls(const client_fallback *f); /* true if the next connection uses long polling */
-/* Records the end of a connection, which used long polling if client_fallback_polls is true and WebSocket otherwise.
- * `heard` is true if the connection received data, and `ms` is how long it lasted. */
+/* Records the end of a connection. Assumes that the connection used the transport that client_fallback_polls currently
+ * selects. `heard` is true if the connection received data, and `ms` is how long the connection lasted. */
 void client_fallback_ended(client_fallback *f, bool heard, mesh_ms ms);
 /* Records the start of a long-polling connection. */
 void client_fallback_begin(client_fallback *f, mesh_ms now);

@@ -9,7 +9,8 @@
 #define CLIENT_FRAME_MAX (4u * 1024 * 1024) /* maximum size of an event; a larger one is malformed */
 #define CLIENT_FRAME_HEAD_MAX 5u            /* maximum size of the length prefix */
 
-/* A pointer to a temporary request whose member `field` is `body`. It is valid until the end of the enclosing block. */
+/* Builds a temporary request, sets its member `field` to `body`, and yields a pointer to the request. The pointer is
+ * valid until the end of the enclosing block. */
 #define CLIENT_FRAME_REQUEST(KIND, field, body)                                                                        \
     (&(Client__Request){ .base = { .descriptor = &client__request__descriptor },                                       \
                          .body_case = CLIENT__REQUEST__BODY_##KIND,                                                    \
@@ -30,9 +31,9 @@ MESH_MUST mesh_err client_frame_last(mesh_slice bytes, mesh_arena *arena, Client
 MESH_MUST mesh_err client_frame_next_request(mesh_slice *rest, mesh_arena *arena, mesh_slice *frame_p,
                                              Client__Request **request_p);
 
-/* Returns how many of the leading bytes to send as one WebSocket message. The message holds whole frames: at most
- * `frames` of them, and at most `soft` bytes. A first frame that is larger than `soft` is sent alone. `bytes` must
- * be output of client_frame_put. */
+/* Returns how many bytes from the start of `bytes` to send as one WebSocket message. The message holds whole frames,
+ * and is limited to `frames` frames and `soft` bytes. If the first frame alone exceeds `soft`, that frame is the whole
+ * message. `bytes` must be output of client_frame_put. */
 size_t client_frame_cut(mesh_slice bytes, unsigned frames, size_t soft);
 
 #endif

@@ -24,8 +24,8 @@ void client_session_put_focus(client_session *s, const char *chat, bool off)
     Client__Focus focus = CLIENT__FOCUS__INIT;
     focus.chat = (char *)chat;
     focus.off = off;
-    /* Report the last post that the client already has. Otherwise the server sends an initial `posts` event, and
-     * every long poll that starts a new server session would return at once. */
+    /* Report the last post that the client already has, so that the server can omit its initial `posts` event. That
+     * event would make every long poll that starts a new server session return at once. */
     const client_view *view = client_session_view(s, chat);
     focus.known = view && view->streaming ? view->after : 0;
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -34,7 +34,7 @@ void client_session_put_focus(client_session *s, const char *chat, bool off)
     put(s, &request);
 }
 
-/* Removes an open chat from the list. The caller owns the result's `chat`. */
+/* Removes an open chat from the list and returns its view. The caller owns the view's `chat` string. */
 static client_view take_out(client_session *s, unsigned i)
 {
     client_view view = s->open[i];
@@ -173,8 +173,8 @@ void client_session_activity(client_session *s, Client__Activity activity)
 
 void client_session_resubscribe(client_session *s)
 {
-    /* Send the user's activity in its own request, although the hello already reported it. The activity in a hello
-     * does not make the server suppress push notifications; only this request does. */
+    /* The hello already reported the user's activity, but the server suppresses push notifications only for activity
+     * that arrives in a `state` request. So send that request too. */
     if (s->has_activity) {
         put_activity(s);
     }

@@ -12,7 +12,8 @@
 
 static client_lane lane(client_lane_kind kind, const char *id)
 {
-    /* The hash key is all zeros. It need not be secret, because a collision affects only the caller's own chats. */
+    /* The seed of the hash function is all zeros. It need not be secret, because a collision affects only the caller's
+     * own chats. */
     static const mesh_hash_key key;
     uint64_t hash = mesh_id_hash(&key, id) ^ (kind == CLIENT_LANE_USER);
     return (client_lane){ .kind = kind, .key = hash ? hash : 1 };

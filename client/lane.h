@@ -15,15 +15,16 @@ typedef enum client_lane_kind {
     CLIENT_LANE_ALL,    /* a write without a chat ID, such as creating a group; ordered with all writes */
     CLIENT_LANE_GROUP,  /* ordered within its group chat */
     CLIENT_LANE_DIRECT, /* ordered within its direct chat; also waits for any CLIENT_LANE_USER request */
-    /* a message addressed to a user ID; ordered per user, and also waits for any CLIENT_LANE_DIRECT request */
+    /* A message addressed to a user ID instead of a chat ID. It is ordered per user, and also waits for any earlier
+     * CLIENT_LANE_DIRECT request, which may be for the same chat. */
     CLIENT_LANE_USER
 } client_lane_kind;
 
 typedef struct client_lane {
     client_lane_kind kind;
-    /* True if the request awaits a retry because the server was unavailable or the chat is in slow mode. The request
-     * then blocks only the later requests in its own lane. As a result, a message addressed to a user ID can
-     * overtake a stuck message addressed to the direct chat with that user, and vice versa. */
+    /* True if the request awaits a retry because the server was unavailable or the chat is in slow mode. A stuck
+     * request blocks only the later requests in its own lane. A direct chat has two lanes, one for its chat ID and one
+     * for the other user's ID, so a message in either lane can overtake a stuck message in the other. */
     bool stuck;
     bool limited; /* the request was rate limited; later ones wait, since they would be rejected too */
     uint64_t key; /* hash of the chat or user ID; all CLIENT_LANE_ALL requests share one key */
@@ -41,8 +42,8 @@ typedef struct client_lanes {
 
 void client_lanes_fini(client_lanes *lanes);
 void client_lanes_clear(client_lanes *lanes, size_t requests); /* also reserves space for `requests` entries */
-/* Marks the lane of the next request as occupied. Returns false if the request must wait for the response to an
- * earlier one. */
+/* Marks `lane` as occupied by the request that the scan has reached. Returns false if that request must wait for the
+ * response to an earlier request. */
 bool client_lanes_enter(client_lanes *lanes, client_lane lane);
 
 #endif

@@ -8,7 +8,7 @@
 
 #define HIDDEN_MAX 100 /* maximum length of ChatState.hidden */
 
-typedef struct seq_run { /* consecutive seqs, including both ends; zero if empty */
+typedef struct seq_run { /* a range of seqs, inclusive; both are 0 if it is empty */
     uint64_t first, last;
 } seq_run;
 

@@ -24,7 +24,8 @@ struct client_poll {
     mesh_ms sent_at;
     mesh_ms next_at;
     unsigned new_sessions; /* number of consecutive responses that started a new server session */
-    /* number of consecutive responses that started a new server session and delivered no other events */
+    /* Like new_sessions, but counts only responses that arrived quickly and held nothing except `welcome`, `live` and
+     * `polled` events. */
     unsigned empty;
 };
 
@@ -156,7 +157,7 @@ void client_poll_next(client_poll *p, client_cursor cursor, mesh_ms now, mesh_ar
     mesh_buf_fini(&p->sent);
     p->sent = p->queue;
     p->queue = (mesh_buf){ 0 };
-    /* Each poll uses the next `hello.attempt` number. A value of 0 means that hellos are not numbered, and stays 0. */
+    /* Increment `hello.attempt` for the next poll, unless it is 0, which means that hellos are not numbered. */
     p->attempt += p->attempt > 0;
     p->has_asked = p->queue_has_request || !p->session;
     p->queue_has_request = false;
@@ -198,8 +199,8 @@ bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, 
     mesh_buf_fini(&p->sent);
     mesh_arena_reset(arena);
     if (client_frame_last(frames, arena, &event) != MESH_OK || event->body_case != CLIENT__EVENT__BODY_POLLED) {
-        /* The response does not end with a `polled` event, so it is an error or malformed. Return true to pass it to
-         * the session, which handles both cases. */
+        /* The response does not end with a `polled` event, so it either reports an error or is malformed. Return true
+         * to pass the response to the session, which handles both cases. */
         return true;
     }
     const Client__Polled *polled = event->polled;

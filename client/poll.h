@@ -12,10 +12,11 @@
  * The session's pings are omitted too: the server responds to each poll within 25 s and detects lost entries from the
  * cursor. A poll with no response for CLIENT_POLL_LIMIT_MS means that the connection is dead.
  *
- * A poll that reaches a different edge starts a new server session. The client then sets `hello.patient`, which lets
- * the server hold its response until there are events besides the welcome. Starting a session is expensive, so the
- * client also waits CLIENT_POLL_NEW_SESSION_MS between such polls. Edges of earlier releases ignore `patient` and
- * respond at once with only the welcome. In that case the wait grows up to CLIENT_POLL_PAUSE_MAX_MS. */
+ * A poll that reaches a different edge than the previous poll starts a new server session. The next poll sets
+ * `hello.patient`, which lets the server hold its response until there are events besides the welcome. Starting a
+ * session is expensive, so after three new sessions in a row the client waits CLIENT_POLL_NEW_SESSION_MS between polls.
+ * Edges of earlier releases ignore `patient` and respond at once with only the welcome. If that keeps happening, the
+ * wait grows up to CLIENT_POLL_PAUSE_MAX_MS. */
 #ifndef CLIENT_POLL_H
 #define CLIENT_POLL_H
 
@@ -35,7 +36,7 @@ typedef struct client_poll client_poll;
 client_poll *client_poll_new(void);
 void client_poll_destroy(client_poll **p_p);
 
-/* Queues the output of client_session_take, which must start with the hello. Resets the arena. */
+/* Queues the output of client_session_take. The first frame ever queued must be the hello. Resets the arena. */
 void client_poll_enqueue(client_poll *p, mesh_slice frames, mesh_arena *arena);
 /* Returns true if the session has sent a ping since the last call. The caller should then call client_session_alive. */
 bool client_poll_was_pinged(client_poll *p);
@@ -50,9 +51,9 @@ const char *client_poll_token(const client_poll *p); /* for the `Authorization` 
 /* Handles a response with status 200. Returns true if the frames must be passed to the session, or false if the
  * response is a duplicate. */
 bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, mesh_ms now);
-/* Handles a poll that got no response, or a response from a proxy. Such losses are normal, because proxies cut long
- * requests and edges crash, so the poll's frames are retried once. Returns false if the previous poll was lost as
- * well. */
+/* Handles a poll that got no response, or got one from a proxy instead of an edge. Such losses are normal, because
+ * proxies close long-running requests and edges crash, so the poll's frames are retried once. Returns false if the
+ * previous poll was lost as well. */
 bool client_poll_lost(client_poll *p, mesh_ms now);
 /* Maps the HTTP status of a rejected poll to the equivalent WebSocket close code. Returns 0 if there is none and the
  * client should retry later. */

@@ -8,8 +8,8 @@
 
 /* Runs the probe on its own event loop, blocking for at most limit_ms. On failure, writes the reason to `why` and
  * returns MESH_CLOSED (timeout or process shutdown), MESH_DENIED (rejected permanently) or MESH_IO (sockets could not
- * be set up). If give_up is not NULL, the probe polls it once the edge is reachable, and ends with MESH_CLOSED when it
- * returns true. */
+ * be set up). Once the edge is reachable, the probe calls the optional give_up callback repeatedly. If give_up returns
+ * true, the probe ends with MESH_CLOSED. */
 MESH_MUST mesh_err client_probe(const client_url *url, const char *token, mesh_ms limit_ms, bool (*give_up)(void),
                                 char *why, size_t why_size);
 

@@ -18,16 +18,16 @@ typedef struct client_requests { /* zero-initialise */
 } client_requests;
 
 void client_requests_fini(client_requests *q);
-/* Queues a copy of the frame. `lane` identifies the earlier requests that this one waits for if the session keeps
- * requests in order (client/lane.h). */
+/* Queues a copy of the frame. If the session keeps requests in order, `lane` determines which earlier requests this one
+ * waits for (client/lane.h). */
 void client_requests_add(client_requests *q, uint64_t id, client_lane lane, mesh_slice frame);
 /* Returns the lowest pending ID that is >= from, or UINT64_MAX if there is none. */
 uint64_t client_requests_oldest(const client_requests *q, uint64_t from);
 /* Removes request `id` from the queue. Returns false if there is no such request. */
 bool client_requests_remove(client_requests *q, uint64_t id);
-/* Schedules a retry of request `id` at time `due`. `why` is the error code that the request failed with; it determines
- * which later requests must wait for the retry (client/lane.h). chat_only marks a rate limit of one chat, such as
- * slow mode, for which other chats do not wait. Returns false if there is no such request. */
+/* Schedules a retry of request `id` at time `due`. `why` is the request's error code, which determines which later
+ * requests must wait for the retry (client/lane.h). chat_only is true if the request hit a per-chat rate limit, such as
+ * slow mode; requests for other chats need not wait. Returns false if there is no such request. */
 bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_t why, bool chat_only);
 /* Requeues all requests in flight after a connection loss. Returns their number. */
 size_t client_requests_rewind(client_requests *q);

@@ -222,7 +222,7 @@ void client_session_opened(client_session *s, mesh_ms now)
     if (s->state == CLIENT_READY) {
         forget_connection(s); /* the new connection replaces the old one, so requeue the requests in flight */
     } else if (s->state != CLIENT_CONNECTING) {
-        return; /* the session has abandoned this attempt and will request a close */
+        return; /* the session has given up on this connection attempt and will ask the transport to close it */
     }
     s->step_at = s->last_in = now;
     s->acked = s->cursor.known ? s->cursor.inbox_seq : 0;

@@ -5,21 +5,22 @@
  * States: WAITING (backoff) -> CONNECTING -> HELLO (hello sent) -> READY (welcome received) -> CLOSING (the transport
  * must close) -> WAITING. The session enters STOPPED when a retry cannot succeed (close code 40xx, rejected token).
  *
- * Receiving. Each inbox entry must be cursor + 1. A lower one is a duplicate and is dropped. A higher one reveals a
- * gap: the session reconnects, and the server resends everything after the cursor. The owner receives each (era, chat,
- * seq) once. An entry counts as stored when the `message` callback returns. Acks are cumulative and are sent every
- * CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. To detect the loss of the newest entry, each pong carries the server's
- * newest inbox_seq. If two pongs in a row are ahead of the cursor and the cursor has not moved, the session treats that
- * as a gap too.
+ * Receiving. The inbox_seq of each entry must be one above the cursor. An entry with a lower inbox_seq is a duplicate
+ * and is dropped. A higher inbox_seq reveals a gap: the session reconnects, and the server resends everything after the
+ * cursor. The owner receives each (era, chat, seq) once. An entry counts as stored when the `message` callback returns.
+ * Acks are cumulative and are sent every CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. If the newest entry is lost, no
+ * later entry reveals the gap, so each pong carries the server's newest inbox_seq. If two pongs in a row are ahead of
+ * the cursor and the cursor has not moved, the session treats that as a gap too.
  *
- * Channels. A subscriber's inbox has only notices. The posts of an open channel arrive as `posts` events. The session
- * passes their entries to the `message` callback, once and in order, and fetches missing ones with `history`. Without
- * the feature "channels", a notice is an empty entry with seq 0, which only advances the cursor.
+ * Channels. A subscriber's inbox receives notices about a channel, but not its posts. The posts of an open channel
+ * arrive as `posts` events. The session passes the posts to the `message` callback, once and in order, and fetches
+ * missing ones with `history`. If the hello does not list the feature "channels", each notice arrives as an empty entry
+ * with seq 0, which only advances the cursor.
  *
  * Sending. A request is kept until it gets a final response. It is retried unchanged (with the same client_msg_id)
  * after a reconnect. It is also retried if it fails with an error whose `retry` field is `same` or `later`, once the
- * error's after_ms has passed. At most CLIENT_WINDOW requests are in flight. If after_ms exceeds CLIENT_WAIT_MAX_MS, as
- * with an exhausted daily quota, the error is final: it is passed to the owner and blocks no other request.
+ * error's after_ms has passed. If after_ms exceeds CLIENT_WAIT_MAX_MS, as with an exhausted daily quota, the error is
+ * final: it is passed to the owner and blocks no other request. At most CLIENT_WINDOW requests are in flight.
  *
  * Failures:
  * - Lost or silent connection: reconnect with full-jitter backoff (Brooker, "Exponential Backoff And Jitter", 2015).
@@ -47,7 +48,7 @@
 #define CLIENT_GAP_RECHECK_MS 5000
 /* If an error asks for a longer retry delay than this, the request fails instead of being retried. */
 #define CLIENT_WAIT_MAX_MS 60000
-/* A rate limit with a longer retry delay than this is reported to the handler `slowed`. */
+/* If a rate limit asks for a longer retry delay than this, the session calls the `slowed` callback. */
 #define CLIENT_SLOWED_MS 2000
 #define CLIENT_WINDOW 100        /* maximum requests in flight */
 #define CLIENT_REQUESTS_MAX 8192 /* maximum pending requests */
@@ -72,8 +73,8 @@ typedef struct client_cursor {
     bool known;
     uint64_t era;
     uint64_t inbox_seq;
-    /* Sequence number of the last update to the user's state (settings, read positions and so on) that was received.
-     * 0 requests the full state. */
+    /* Sequence number of the last received update to the user's state, such as settings and read positions. With 0, the
+     * server sends the full state. */
     uint64_t state_seq;
 } client_cursor;
 
@@ -102,15 +103,16 @@ typedef struct client_handler {
     /* Presence updates for watched users. Users that are not listed are unchanged; the state of a user that was never
      * listed is unknown. */
     void (*presence)(void *arg, const Client__Presence *presence);
-    /* Called for an inbox entry whose `notice` is set. The cursor already includes it. */
+    /* Called for a channel notice, which is an inbox entry with its `notice` field set. The cursor already includes the
+     * entry. */
     void (*notice)(void *arg, const Client__Message *message);
-    /* Called with the parts of a `posts` event other than its entries: the channel's last seq, member count and
-     * reactions, or `ended`. `messages` is always empty, because entries go to the `message` callback. `ended` is
-     * also reported if the session closes the channel to stay within CLIENT_FOCUS_MAX open chats. */
+    /* Called with the metadata of a `posts` event: the channel's last seq, member count and reactions, or the `ended`
+     * flag. `messages` is always empty, because entries go to the `message` callback. Also called with `ended` set if
+     * the session closes the channel to stay within CLIENT_FOCUS_MAX open chats. */
     void (*posts)(void *arg, const Client__Posts *posts);
-    /* Called once for each message that the user deleted with `for_me` while not a member of the chat
-     * (ChatState.hidden). It runs before the `changes` callback. If that message arrives later, the session delivers
-     * it as deleted. */
+    /* Called once for each hidden message, before the `changes` callback. A message is hidden if the user deleted it
+     * with `for_me` while not a member of the chat (ChatState.hidden). If a hidden message arrives later, the session
+     * delivers it as deleted. */
     void (*hidden)(void *arg, const char *chat, uint64_t seq);
     /* Called when a rate limit, such as slow mode, delays request `id` by more than CLIENT_SLOWED_MS. */
     void (*slowed)(void *arg, uint64_t id, const Client__Error *error);
@@ -123,13 +125,13 @@ typedef struct client_session_conf {
     /* NULL-terminated list for `hello.features`, or NULL for none. Borrowed for the session's lifetime. */
     const char *const *features;
     client_cursor cursor; /* position to resume from */
-    /* Start value of `hello.attempt`, by which the server picks the newest connection of a device. The session adds
-     * the elapsed milliseconds to it. 0 omits the field. */
+    /* Initial value of `hello.attempt`; the session adds the elapsed milliseconds for each hello. If a device has two
+     * connections, the server keeps the one with the higher number. 0 omits the field. */
     uint64_t attempt;
     uint64_t seed; /* seeds jitter and client_msg_ids; must differ between a user's sessions */
     bool in_order; /* send the requests that modify a chat one at a time (client/lane.h) */
     /* If true, acks are sent only from client_session_turn, never from client_session_input. The application can
-     * then hold back acks until it has processed every message, by not calling client_session_turn. */
+     * therefore delay acks: it waits to call client_session_turn until it has processed every message. */
     bool ack_in_turn;
 } client_session_conf;
 
@@ -174,8 +176,8 @@ void client_session_typing(client_session *s, const char *chat, bool off);
 /* Subscribes to the presence of these users, replacing the previous list. The subscription is restored after each
  * reconnect. Users beyond CLIENT_WATCH_MAX are ignored. The IDs are copied. */
 void client_session_watch(client_session *s, const char *const *users, size_t n);
-/* Reports the user's activity, now and in each later hello. A session that never calls this counts as active, but does
- * not suppress the user's push notifications. */
+/* Reports the user's activity, now and in each later hello. If the application never calls this function, the server
+ * treats the session as active but does not suppress the user's push notifications. */
 void client_session_activity(client_session *s, Client__Activity activity);
 /* Generates a unique client_msg_id. */
 void client_session_msg_id(client_session *s, char out[33]);
@@ -215,10 +217,10 @@ mesh_ms client_session_turn(client_session *s, mesh_ms now);
 client_want client_session_want(const client_session *s, mesh_ms now);
 /* Call once the transport has started to connect in response to CLIENT_WANT_CONNECT. */
 void client_session_connecting(client_session *s, mesh_ms now);
-/* Call when the connection is open; the session sends its hello. In READY, the new connection replaces the previous
- * one. */
+/* Call when the connection is open; the session sends its hello. If the session is already READY, the new connection
+ * replaces the previous one. */
 void client_session_opened(client_session *s, mesh_ms now);
-/* Call when the transport knows by other means that the server is alive, as with long polling. The session then stops
+/* Call when the transport can tell without a pong that the server is alive, as with long polling. The session stops
  * waiting for the response to its ping. */
 void client_session_alive(client_session *s, mesh_ms now);
 /* Call when the connection has closed, whether requested or not. close_code is the WebSocket close code, or 0. */

@@ -118,8 +118,8 @@ static void on_message(client_session *s, const Client__Message *m, mesh_ms now)
 static void on_resync(client_session *s, const Client__Resync *resync)
 {
     if (!s->cursor.known || s->cursor.era != resync->era) {
-        /* The era (the generation of the server's data) has changed. Sequence numbers may be reused, so forget which
-         * messages were delivered. */
+        /* The era, which identifies the inbox's history, has changed. The new history may reuse sequence numbers, so
+         * forget which messages were delivered. */
         client_marks_clear(s);
     }
     if (s->cursor.era != 0 && s->cursor.era != resync->era) {
@@ -149,9 +149,9 @@ static void on_state(client_session *s, const Client__StateChanges *changes)
     }
 }
 
-/* Detects the loss of the newest inbox entry. `head` is the server's newest inbox sequence number. The first time it is
- * ahead of the cursor, the entries may still be in flight. If it is still ahead at the next check and the cursor has
- * not moved, an entry was lost. */
+/* Detects the loss of the newest inbox entry. `head` is the server's newest inbox_seq. The first time `head` is ahead
+ * of the cursor, the entries may still be in flight. If `head` is still ahead at the next check and the cursor has not
+ * moved, an entry was lost. */
 static void check_inbox_head(client_session *s, uint64_t head, mesh_ms now)
 {
     if (!s->cursor.known || head <= s->cursor.inbox_seq) {

@@ -13,14 +13,14 @@
 
 typedef struct client_view { /* an open chat */
     char *chat;
-    uint64_t after;     /* the session delivers live posts after this seq; 0 if the position is not known yet */
+    uint64_t after;     /* the session delivers live posts with a seq above this value; 0 if not known yet */
     uint64_t head;      /* highest seq that is known to exist */
-    uint64_t repair_id; /* ID of the pending `history` request for the entries after `after`; 0 if none */
-    /* True if the application expects every entry after `after`. An inbox entry then advances `after` only if it is
-     * the very next entry. */
+    uint64_t repair_id; /* ID of the pending `history` request that fetches missing entries; 0 if none */
+    /* True if the application expects every entry with a seq above `after`. While this is true, an inbox entry advances
+     * `after` only if its seq is exactly `after` + 1. */
     bool tracking;
     bool streaming; /* the server sends `posts` events for this chat */
-    bool ending;    /* the server has ended the live posts, and the application has not been told yet */
+    bool ending;    /* the server has ended the live posts, but the session has not reported the end yet */
     /* True once the server has ended the live posts. The session then does not resend `focus` for this chat until an
      * inbox entry of the chat arrives. */
     bool ended;
@@ -122,10 +122,12 @@ void client_channel_reset(client_session *s);                     /* forgets the
 void client_channel_end(client_session *s, const char *chat, uint64_t last_seq);
 
 /* marks.c */
-/* These two record an entry from the inbox or a live post. They return false if the application already has it. */
+/* These two functions record the arrival of an entry, from the inbox or as a live post. They return false if the
+ * application has already received the entry. */
 bool client_marks_take_inbox(client_session *s, const char *chat, uint64_t seq);
 bool client_marks_take_live(client_session *s, const char *chat, uint64_t seq);
-/* Stores the chat's `hidden` list, and reports the seqs that are new in it. */
+/* Stores the chat's list of hidden messages, and calls the `hidden` callback for each seq that was not in the previous
+ * list. */
 void client_marks_hide(client_session *s, const Client__ChatState *state);
 /* Passes an entry to the application, without its content if the user has hidden it. */
 void client_marks_deliver(client_session *s, const Client__Message *m);

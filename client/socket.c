@@ -1,6 +1,6 @@
 /* Drives sessions on a libuv loop. When a connection has work to do, a callback adds it to the `marked` list. Once
- * per loop iteration (uv_prepare), each connection in that list is serviced: its session decides whether to connect,
- * close or write, and its transport does so.
+ * per loop iteration (uv_prepare), the driver services each marked connection: the session decides whether to connect,
+ * close or write, and the transport performs that action.
  *
  * Because this work is deferred until all callbacks have run, a session is never re-entered, and the output of one
  * iteration is batched into one write per socket. */
@@ -133,8 +133,8 @@ static void on_timer(uv_timer_t *timer)
     mark(conn);
 }
 
-/* Sets the connection's timer to `next`, unless it is already set to an earlier time. Firing early is harmless: the
- * connection has nothing to do then, and the timer is set again. */
+/* Sets the connection's timer to `next`, unless the timer is already set to an earlier time. A timer that fires early
+ * is harmless: service() finds nothing to do and sets the timer again. */
 static void arm(client_conn *conn, mesh_ms next, mesh_ms now)
 {
     if (next < conn->armed) {

@@ -21,9 +21,9 @@ typedef struct client_socket client_socket; /* the driver, which runs all sessio
 typedef struct client_conn client_conn;     /* one session and its connection, if any */
 
 /* Creates the driver. `loop` must outlive it. `files` is the expected number of sockets, and RLIMIT_NOFILE is raised
- * accordingly, as far as permitted. A library that runs one session inside another program should pass 0. The
- * process's limits then stay unchanged, and nothing is written to standard error. Returns MESH_IO if libwebsockets
- * cannot be initialized. */
+ * accordingly, as far as permitted. If `files` is 0, the driver leaves the process's limits unchanged and writes
+ * nothing to standard error, which suits a library that runs one session inside another program. Returns MESH_IO if
+ * libwebsockets cannot be initialized. */
 MESH_MUST mesh_err client_socket_new(uv_loop_t *loop, unsigned files, client_socket **cs_p);
 /* Destroys the driver. All its connections must already be closed. Runs the loop briefly, so that the driver's libuv
  * handles can close. */

@@ -9,8 +9,8 @@ const char *client_tls_reason(void *context)
     return X509_verify_cert_error_string(X509_STORE_CTX_get_error(context));
 }
 
-/* Loads the certificate authorities when the first certificate is verified. Parsing them is slow, and many programs
- * never use TLS. Later handshakes use OpenSSL's default callback, which is X509_verify_cert. */
+/* Loads the certificate authorities and verifies the first certificate. Loading is deferred to this point because it is
+ * slow, and many programs never use TLS. Later handshakes use OpenSSL's default callback, X509_verify_cert. */
 static int load_and_verify(X509_STORE_CTX *chain, void *tls)
 {
     SSL_CTX_set_default_verify_paths(tls);

@@ -10,14 +10,14 @@
 const char *client_tls_reason(void *context);
 
 /* Creates a client TLS context that trusts the system's certificate authorities, or those in SSL_CERT_FILE. Returns
- * NULL if out of memory. The caller frees it after destroying the libwebsockets context. We do not let libwebsockets
- * create the TLS context, because it leaks memory when several libwebsockets contexts exist at once. */
+ * NULL if out of memory. The caller frees the TLS context after destroying the libwebsockets context. libwebsockets
+ * could create the TLS context itself, but doing so leaks memory when several libwebsockets contexts exist at once. */
 struct ssl_ctx_st *client_tls_new(void);
 void client_tls_destroy(struct ssl_ctx_st **tls_p);
 
 struct ssl_st;
-/* Enables or disables partial writes. With them, which is the default, one write sends at most one TLS record of 16
- * KiB. Without them, one write sends all of its bytes. */
+/* Enables or disables partial writes, which are enabled by default. If enabled, one write sends at most one TLS record
+ * of 16 KiB. If disabled, one write sends all of its bytes. */
 void client_tls_allow_partial_writes(struct ssl_st *connection, bool allow);
 
 #endif

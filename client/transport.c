@@ -68,8 +68,8 @@ static void end_connection(client_transport *t, bool accepted, mesh_ms now)
     release_connection(t);
 }
 
-/* Ends the connection and notifies the session, with the failure text `why` or, if that is NULL, the close code
- * `code`. */
+/* Ends the connection and notifies the session. The session receives the failure text `why`, or the close code `code`
+ * if `why` is NULL. */
 static void fail_connection(client_transport *t, bool accepted, uint16_t code, const char *why)
 {
     mesh_ms now = now_ms();
@@ -190,8 +190,8 @@ static void take_over(client_transport *t, mesh_ms now)
     client_session_opened(t->conf.session, now);
 }
 
-/* While long polling, tests whether WebSocket works again: opens a trial WebSocket, abandons it after a timeout, or
- * moves the session to it once it works. Returns when to call this function again. */
+/* While long polling, tests whether WebSocket works again by opening a trial WebSocket. Moves the session to the trial
+ * WebSocket if it works, and abandons the trial if it times out. Returns when to call this function again. */
 static mesh_ms try_socket(client_transport *t, mesh_ms now)
 {
     if (client_session_state(t->conf.session) != CLIENT_READY) {

@@ -28,7 +28,8 @@ client_transport *client_transport_new(const client_transport_conf *conf);
 void client_transport_destroy(client_transport **t_p); /* disconnects without notifying the session */
 const client_wire_handler *client_transport_handler(void);
 
-/* Open or close the connection when client_session_want asks for it. Both report the outcome to the session. */
+/* These two functions open and close the connection. Call them when client_session_want asks for that action. Both
+ * report the outcome to the session. */
 void client_transport_connect(client_transport *t, mesh_ms now);
 void client_transport_close(client_transport *t, mesh_ms now);
 /* Sends the session's pending output. Returns the time by which this function must be called again. */

@@ -22,8 +22,10 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-#define EMBEDDED_FILES 16 /* size of the libwebsockets descriptor table when embedded in another program */
-/* Size in bytes of each chunk of an HTTP body. Also the buffer space for all request headers except the token. */
+/* size of the libwebsockets descriptor table when the client is embedded in another program */
+#define EMBEDDED_FILES 16
+/* Size in bytes of each chunk of an HTTP body. The same amount of buffer space is reserved for the request headers, not
+ * counting the token. */
 #define CHUNK_BYTES 16384
 #define PROTOCOL "parley.v1.protobuf"
 
@@ -300,8 +302,8 @@ static int add_headers(client_wire *wire, uint8_t **at, size_t size)
     if (!wire->token) { /* a WebSocket handshake */
         return 0;
     }
-    /* libwebsockets sends the request headers in a single write and does not retry a partial one. With a long token
-     * they need two TLS records, so disable partial writes. */
+    /* With a long token, the request headers need two TLS records, and a partial write would send only the first.
+     * libwebsockets writes the headers once and does not retry, so disable partial writes. */
     client_tls_allow_partial_writes(lws_get_ssl(wire->wsi), false);
     snprintf(length, sizeof length, "%zu", wire->request.size - LWS_PRE);
     snprintf(bearer, sizeof bearer, "Bearer %s", wire->token);
@@ -362,8 +364,8 @@ static int on_body(client_wire *wire, mesh_slice piece)
 
 /* ---- libwebsockets ---- */
 
-/* Returns true for the callback reasons that occur only on an open connection. on_lws uses this to close connections
- * that are still open after client_wire_drop. */
+/* Returns true for the callback reasons that occur only on an open connection. If such a callback arrives after
+ * client_wire_drop, on_lws closes the connection. */
 static bool is_alive(enum lws_callback_reasons reason)
 {
     return reason == LWS_CALLBACK_CLIENT_ESTABLISHED || reason == LWS_CALLBACK_CLIENT_RECEIVE ||
@@ -392,7 +394,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
         return 0;
     case LWS_CALLBACK_CLIENT_WRITEABLE:
         return on_writable(wire);
-    case LWS_CALLBACK_ESTABLISHED_CLIENT_HTTP: /* any HTTP response, including one to an upgrade */
+    case LWS_CALLBACK_ESTABLISHED_CLIENT_HTTP: /* any HTTP response, including the response to a WebSocket upgrade */
         on_status(wire);
         return 0;
     case LWS_CALLBACK_CLIENT_HTTP_WRITEABLE:
@@ -492,7 +494,8 @@ void client_wires_destroy(client_wires **wires_p)
     }
     mesh_lws_close(&wires->lws);
     client_tls_destroy(&wires->tls);
-    /* Turn libwebsockets logging off. The log level is process-wide, and an edge may run in this process. */
+    /* Turn libwebsockets logging off. The log level is process-wide, so this client's setting would otherwise stay in
+     * effect for an edge that runs in the same process. */
     lws_set_log_level(0, NULL);
     mesh_buf_fini(&wires->tx);
     free(wires);

@@ -50,7 +50,8 @@ static int save(saver *s, const char *from, const char *name)
     return err == MESH_NOT_FOUND ? errno : 0;
 }
 
-/* Copies a file to dir/name in the backup, or lists it as missing. An optional file need not exist. */
+/* Copies a file to dir/name in the backup. If the file cannot be read, lists it as missing, unless it is `optional` and
+ * does not exist. */
 static void save_named(saver *s, const char *from, const char *dir, const char *name, bool optional)
 {
     char path[MESH_FILE_PATH];
@@ -65,7 +66,7 @@ static void save_named(saver *s, const char *from, const char *dir, const char *
 
 /* ---- config and secrets ---- */
 
-/* A certificate file may contain its private key too. */
+/* Returns true if the file contains a private key, as a certificate file may, or if the file cannot be read. */
 static bool has_private_key(const char *path)
 {
     mesh_buf pem = { 0 };
@@ -85,7 +86,8 @@ static void save_settings(saver *s)
         if (path[0] == '\0') {
             continue;
         }
-        /* In a cluster, API keys that are absent here may exist on the edge hosts. */
+        /* The API key file is optional only for a single-process server. In a cluster, the file may be absent on this
+         * host but exist on the edge hosts, so it is listed as missing. */
         bool optional = strcmp(setting->name, "edge.token_previous_key_file") == 0 ||
                         (strcmp(setting->name, "edge.api_key_file") == 0 && mesh_conf_one_process(conf));
         save_named(s, path, has_private_key(path) ? "secrets" : dir, setting->name, optional);
@@ -115,7 +117,7 @@ static void save_keys(saver *s)
     }
 }
 
-/* Lists the settings that the environment overrides, because the saved config lacks them. */
+/* Lists each setting that an environment variable overrides as missing, because the saved config lacks that value. */
 static void list_environment(const saver *s)
 {
     const mesh_setting *setting;
@@ -165,7 +167,7 @@ static void save_media(saver *s)
         missing(s, "uploaded files", "they are in the bucket media.s3_url");
         return;
     }
-    /* `parley serve` uses DIR/media if it exists. */
+    /* If media.dir is not set, `parley serve` uses `media` in the data directory, if that exists. */
     if (media[0] == '\0' && mesh_conf_one_process(conf) &&
         access(cmd_contents_path(fallback, "%s/media", s->files->data), F_OK) == 0) {
         media = fallback;

@@ -12,8 +12,8 @@ typedef struct cmd_backup_files {
     bool secrets, media;   /* whether to include these parts */
 } cmd_backup_files;
 
-/* Copies the files, prints what is missing, and sets backup->contents. A file that cannot be read is missing, which is
- * not an error. Returns false after printing an error. */
+/* Copies the files, prints what the backup lacks, and sets backup->contents. An unreadable file, other than the config
+ * itself, is reported as missing and does not fail the backup. Returns false after printing an error. */
 bool cmd_backup_files_save(const cmd_backup_files *files, store_backup *backup);
 /* Deletes the files that an unfinished backup left in dir. Returns false after printing an error. */
 bool cmd_backup_files_clear(const char *dir);

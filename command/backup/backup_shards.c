@@ -1,10 +1,10 @@
 /* Copies the rows of the shards over node links (see store/replica/fetch.c).
  *
- * Each shard has its own worker process. Threads would not do, because all LevelDB databases of a process share one
+ * Each shard has its own worker process rather than a thread, because all LevelDB databases of a process share one
  * compaction thread. A worker first polls its shard's leader for the index of the last applied log entry. It then
  * copies the shard from a store that has reached that index: a follower if possible, or else the leader. The backup
- * therefore contains everything that was acknowledged before the command started. Finally the worker reads every row
- * back. */
+ * therefore contains everything that was acknowledged before the command started. Finally the worker verifies the copy
+ * by reading every row back. */
 #include "command/backup/backup_shards.h"
 
 #include <errno.h>
@@ -51,7 +51,8 @@ static bool fail(const worker *w, const char *what, const char *why)
 
 /* ---- choosing a source ---- */
 
-/* Polls the shard until the copy can begin, since it may be electing a leader or a store may be starting. */
+/* Polls for up to LEADER_MS until the shard has a leader and the store given by --from, if any, responds. The shard may
+ * be electing a leader, or that store may be starting. */
 static void wait_for_leader(worker *w)
 {
     mesh_ms end = mesh_clock_now().mono + LEADER_MS;
@@ -210,7 +211,8 @@ bool cmd_backup_shards_copy(const cmd_backup_shards *plan, store_backup *backup)
     }
     pid_t *pids = mesh_alloc(n * sizeof *pids);
     bool ok = true;
-    (void)signal(SIGCHLD, SIG_DFL); /* wait() reports no status if the caller left the signal ignored */
+    /* if SIGCHLD is ignored, which a process can inherit, wait() reports no exit status */
+    (void)signal(SIGCHLD, SIG_DFL);
     for (size_t next = 0; ok && (next < n || running > 0);) {
         if (next < n && !backup->shards[next].present) {
             next++;

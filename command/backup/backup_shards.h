@@ -11,8 +11,9 @@ typedef struct cmd_backup_shards {
     size_t jobs;      /* maximum number of shards to copy at once */
 } cmd_backup_shards;
 
-/* Copies and verifies each shard that is marked as present in backup, and stores its summary there. Forks, so the
- * process must not have started any thread or link. Returns false after printing an error. */
+/* Copies and verifies each shard that `backup` marks as present, and stores the shard's summary in `backup`. This
+ * function forks, so the process must not have started any thread or node link. Returns false after printing an
+ * error. */
 bool cmd_backup_shards_copy(const cmd_backup_shards *plan, store_backup *backup);
 
 #endif

@@ -110,9 +110,9 @@ static bool choose(backup_job *c, const char *shard, const char *from)
     return true;
 }
 
-/* Returns true if an unfinished backup may have left a directory entry with this name. A data directory also has
- * entries such as cluster.conf and media. Such names therefore count only if the backup's `contents` file exists too
- * (has_list). */
+/* Returns true if an unfinished backup may have left a directory entry with this name. Names such as cluster.conf and
+ * media also occur in a data directory, so they count only if has_list is true, meaning that the backup's `contents`
+ * file exists too. */
 static bool is_ours(const char *name, bool has_list)
 {
     static const char *const names[] = { CMD_CONTENTS_LIST, CMD_CONTENTS_CONF, (CMD_CONTENTS_CONF CMD_CONTENTS_DRAFT),
@@ -168,7 +168,8 @@ static bool link_shard(const backup_job *c, size_t shard)
     return true;
 }
 
-/* The workers end with this process, and the next run deletes or resumes what they leave. */
+/* Exits without cleaning up. The workers end with this process, and the next run deletes or resumes their unfinished
+ * work. */
 static void on_signal(int number)
 {
     static const char text[] = "parley: backup failed: interrupted; run the same command to start over\n";

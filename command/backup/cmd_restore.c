@@ -84,7 +84,9 @@ static bool make_data(const restore_job *r)
     cmd_data_plan plan = {
         .dir = r->data, .edges = 1, .routers = 1, .shards = 1, .replicas = 1, .port = 8080, .one_process = true
     };
-    plan.lenient = r->files.dir != NULL; /* the backup's settings decide which tokens are valid */
+    /* Leave the stricter token settings out of the generated config, so that the backup's config decides which tokens
+     * are valid. */
+    plan.lenient = r->files.dir != NULL;
     if (r->backup->n_shards != 1 || r->cluster) {
         cmd_args_fail("%s has no cluster.conf: create one with `parley init --shards %zu`", r->data,
                       r->backup->n_shards);
@@ -114,8 +116,9 @@ static void print_differences(const restore_job *r)
     }
 }
 
-/* Builds the new config in r->text. If a config already exists, it is extended. Otherwise the backup's config is used,
- * with one exception: a backup of a single shard gets a config for `parley serve`, unless --cluster is given. */
+/* Builds the new config in r->text, starting from the existing config if there is one, or else from the backup's
+ * config. As an exception, a single-shard backup with no existing config gets a config for `parley serve`, unless
+ * --cluster is given. */
 static bool draft_text(restore_job *r, bool has_conf)
 {
     char path[MESH_FILE_PATH], value[MESH_SETTING_MAX + 1];
@@ -142,8 +145,7 @@ static bool draft_text(restore_job *r, bool has_conf)
         strcmp(r->backup->tenants, "default") != 0) {
         cmd_conf_text_set(&r->text, "cluster.tenants", r->backup->tenants);
     }
-    /* Do not take over store.path from the backup's config. That directory may still hold the stores that were backed
-     * up. */
+    /* Do not copy store.path from the backup's config, because that directory may still hold the original stores. */
     if (!cmd_conf_text_get(r->files.own, "store.path", value) &&
         cmd_conf_text_get((const char *)r->text.data, "store.path", value)) {
         cmd_conf_text_set(&r->text, "store.path", "");

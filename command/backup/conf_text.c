@@ -26,7 +26,7 @@ static bool is_blank(const char *line)
     return strchr("\r\n#", line[strspn(line, " \t")]) != NULL;
 }
 
-/* Returns the end of the block's last line that is not blank. */
+/* Returns the end of the last non-blank line in the block that starts at `head`. */
 static const char *block_end(const char *head)
 {
     const char *end = next_line(head);
@@ -39,7 +39,8 @@ static const char *block_end(const char *head)
     return end;
 }
 
-/* Finds the line of a dotted name among the lines from `line` to `end` that have this indentation. */
+/* Returns the line that defines a dotted name such as edge.port, or NULL. Searches from `line` to `end`. The first part
+ * of the name must be indented by `indent` spaces. */
 static const char *find_in(const char *line, const char *end, size_t indent, const char *name)
 {
     size_t n = strcspn(name, ".");
@@ -76,7 +77,7 @@ bool cmd_conf_text_get(const char *text, const char *name, char value[MESH_SETTI
     return line != NULL;
 }
 
-/* Makes `lines` the block with this name: replaces the block, or appends it to its parent. */
+/* Replaces the block called `name` with `lines`. If there is no such block, appends `lines` to the parent block. */
 static void put_block(mesh_buf *text, const char *name, mesh_slice lines)
 {
     char parent[NAME_SIZE];

@@ -12,7 +12,8 @@
 
 /* Copies a setting's value to `value`. Returns false and an empty value if the text does not have the setting. */
 bool cmd_conf_text_get(const char *text, const char *name, char value[MESH_SETTING_MAX + 1]);
-/* Replaces or adds a setting. For a path of three parts, the node or webhook must exist. */
+/* Replaces or adds a setting. If `name` belongs to a node or webhook, as hook.app.secret_file does, that node or
+ * webhook must already be in the text. */
 void cmd_conf_text_set(mesh_buf *text, const char *name, const char *value);
 /* Adds to `text` the settings, webhooks and tenants that only `from` has. Does not add nodes or edge.host, because
  * those addresses may belong to other machines. */

@@ -152,7 +152,8 @@ bool cmd_contents_sync(const char *dir)
 
 /* ---- the list ---- */
 
-/* Returns false if the line is invalid. A path must not lead out of the backup, because restore writes to it. */
+/* Parses one line of the `contents` file. Returns false if the line is invalid. A path that leads out of the backup is
+ * invalid, because `parley restore` uses the path to decide where to write. */
 static bool parse(char *text, cmd_contents_line *line)
 {
     const size_t path_at = strlen("file ") + STORE_BACKUP_HEX;

@@ -29,7 +29,8 @@ static bool copy(const char *from, const char *to)
     return err == MESH_OK || failed(err == MESH_NOT_FOUND ? from : to);
 }
 
-/* Copies a small file. If a different file is in its place, keeps that file or renames it. */
+/* Copies a small file. If a different file already exists at `to`, `keep` leaves it there and skips the copy. Without
+ * `keep`, the existing file is first renamed with the suffix .before-restore. */
 static bool place(const char *from, const char *to, bool keep)
 {
     char ours[STORE_BACKUP_HEX], theirs[STORE_BACKUP_HEX], aside[MESH_FILE_PATH];
@@ -92,11 +93,11 @@ static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
         }
         char value[MESH_SETTING_MAX + 1];
         if (setting->fallback[0] != '\0' && !cmd_conf_text_get((const char *)f->text->data, name, value)) {
-            /* The default needs no line in the config. */
+            /* The setting uses its default path, so the config needs no line for it. */
             ok = place(from, cmd_contents_path(to, "%s/%s", f->home, setting->fallback), f->same_cluster);
             continue;
         }
-        /* Commands such as `parley token` expect the token key under this name. */
+        /* Commands such as `parley token` expect the token key in a file named token.key. */
         const char *fallback = strcmp(name, "edge.token_key_file") == 0 ? "token.key"
                                : setting->fallback[0] != '\0'           ? setting->fallback
                                                                         : name;
@@ -117,7 +118,7 @@ static bool write_settings(const cmd_restore_files *f, const mesh_conf *conf)
 typedef struct media_job {
     const cmd_restore_files *f;
     bool used;  /* the server had a media directory */
-    bool saved; /* the backup has files from it */
+    bool saved; /* the backup has files from the media directory */
     char to[MESH_FILE_PATH];
 } media_job;
 
@@ -175,9 +176,10 @@ static bool write_media(const cmd_restore_files *f, const mesh_conf *conf)
 
 /* ---- node keys ---- */
 
-/* Gives a node a key pair. First looks for the secret key that matches the config's public key, in the key directory
- * and then in the backup. If there is none, increments *lacking and, unless `keep` is set, changes the config's public
- * key. The new pair is based on the node's existing secret key file, or is generated if there is no such file. */
+/* Gives a node a key pair. Looks in the key directory, and then in the backup, for the secret key that matches the
+ * config's public key. If neither has it, increments *lacking, and stops there if `keep` is set. Without `keep`, writes
+ * a new public key to the config, derived from the node's existing secret key file or else from a newly generated
+ * one. */
 static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, bool keep, size_t *lacking)
 {
     char from[MESH_FILE_PATH], to[MESH_FILE_PATH], name[MESH_FILE_PATH], saved[41], key[41];
@@ -208,8 +210,8 @@ static bool write_key(const cmd_restore_files *f, const mesh_node_conf *node, bo
     return true;
 }
 
-/* Returns true if a secret key on this host matches a public key in the existing config. In that case the node keys
- * were not lost, but distributed to the hosts. Generating new keys would lock out the other hosts. */
+/* Returns true if a secret key on this host matches a public key in the existing config. A match suggests that the
+ * other node keys were not lost, but are on their own hosts. Generating new keys would lock out those hosts. */
 static bool has_own_key(const cmd_restore_files *f, const mesh_conf *conf)
 {
     char path[MESH_FILE_PATH], key[41];

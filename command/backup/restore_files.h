@@ -10,11 +10,11 @@ typedef struct cmd_restore_files {
     const char *home; /* the directory of the new config */
     const char *keys; /* the directory of the node keys */
     const char *own;  /* the config that existed before the restore; empty if there was none */
-    /* True if the existing config (`own`) belongs to the cluster that was backed up. The files that it names are then
-     * at least as new as the backup's, and are not replaced. */
+    /* True if the existing config (`own`) belongs to the cluster that was backed up. If so, the files that this config
+     * refers to are at least as new as the backup's copies, and are not replaced. */
     bool same_cluster;
     bool keep_keys; /* do not generate node keys */
-    bool new_keys;  /* generate missing node keys even if `own` matches a key on this host */
+    bool new_keys;  /* generate missing node keys even if a key on this host matches the existing config */
     mesh_buf *text; /* the new config, NUL-terminated; receives the paths and the public keys */
 } cmd_restore_files;
 

@@ -81,8 +81,8 @@ static void announce(const load_options *o, const char *prefix)
             prefix, o->tenant != NULL ? o->tenant : "default", (unsigned long long)time_bound_s(o));
 }
 
-/* Runs --find-max, which measures one rate per step. Returns the result of the fastest step that passed. If no step
- * passed, or one failed verification, returns the last step instead. */
+/* Runs --find-max, which measures one rate per step. Returns the result of the fastest step that passed. Returns the
+ * last step's result instead if no step passed, if a step failed verification, or if the run was interrupted. */
 static load_result *find_max(load_run *run, const load_options *o)
 {
     load_search search = { 0 };

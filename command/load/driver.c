@@ -83,7 +83,7 @@ void driver_destroy(driver **d_p)
 
 void driver_also(driver *d, int fd)
 {
-    /* a NULL pointer marks a non-client event, as for the timer */
+    /* A NULL data.ptr marks an event that belongs to no client. The timer's event is marked the same way. */
     struct epoll_event event = { .events = EPOLLIN, .data.ptr = NULL };
     epoll_ctl(d->epoll, EPOLL_CTL_ADD, fd, &event);
 }

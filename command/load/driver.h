@@ -1,8 +1,9 @@
 /* Many WebSocket clients in one thread, for `parley load` and the benchmarks. The driver may share the CPU with the
  * cluster, so it does as little as possible per message: plain sockets with epoll, and its own WebSocket framing.
  *
- * The clients follow the protocol, and acks are cumulative (every 32 entries or 50 ms). By default the driver is
- * strict: a lost connection, or an inbox entry that is not cursor + 1, ends the process. See driver_want_reconnect. */
+ * The clients follow the protocol, and acks are cumulative (every 32 entries or 50 ms). By default the driver is in
+ * strict mode: the process exits if a connection is lost or an inbox entry arrives out of sequence.
+ * driver_want_reconnect turns strict mode off. */
 #ifndef CMD_LOAD_DRIVER_H
 #define CMD_LOAD_DRIVER_H
 
@@ -46,8 +47,9 @@ typedef struct driver_conn {
     unsigned dials;    /* attempts so far; each uses the next address */
     uint32_t heartbeat_ms;
     uint64_t state_seq;
-    uint64_t due_us;    /* when to connect if idle, or to close the connection otherwise; 0 for never */
-    uint64_t wanted_us; /* when the client last began to need a connection */
+    uint64_t due_us; /* when to connect (in DRIVER_IDLE) or to close the connection (in other states); 0 for never */
+    /* when the client last lost a live connection or driver_redial was called; login latency is measured from here */
+    uint64_t wanted_us;
     uint64_t heard_us, pinged_us;
 } driver_conn;
 
@@ -93,9 +95,9 @@ void driver_want_state(driver *d);    /* declares the feature "state" */
 void driver_want_channels(driver *d); /* declares the feature "channels" */
 void driver_want_json(driver *d);     /* uses the JSON subprotocol instead of protobuf */
 void driver_want_tls(driver *d);      /* uses TLS without verifying the certificate */
-/* The clients send heartbeats, reconnect with backoff and resume from their cursors. The handler gets every inbox
- * entry, even one that is out of order. Requests of a disconnected client are dropped, so resend them in handler->live.
- */
+/* Makes the clients send heartbeats, reconnect with backoff and resume from their cursors. The handler gets every inbox
+ * entry, even one that is out of order. Requests of a disconnected client are dropped, so resend them in
+ * handler->live. */
 void driver_want_reconnect(driver *d);
 /* Closes the client's connection, if any, and connects again during driver_run. Requires driver_want_reconnect. Call it
  * only outside driver_run or from handler->turn. */

@@ -17,7 +17,7 @@
 #define BACKOFF_FIRST_MS 200
 #define BACKOFF_MAX_MS 10000
 
-/* Uses only the IPv4 addresses of a host that has both kinds, so that no server is counted twice. */
+/* If the host has both IPv4 and IPv6 addresses, uses only the IPv4 ones, so that no server is counted twice. */
 bool driver_resolve(driver *d, const client_url *url)
 {
     char port[12];
@@ -99,8 +99,8 @@ void driver_watch(driver *d, driver_conn *c, int op, uint32_t events)
     }
 }
 
-/* Binds a client of a loopback server to one of several source addresses, because each address has only about 28,000
- * ports. Does nothing for other servers. */
+/* If the server is on the loopback interface, binds the client to one of several source addresses, because each address
+ * has only about 28,000 ports. Does nothing for other servers. */
 static bool bind_source(const driver_conn *c, const driver_target *t)
 {
     struct sockaddr_in to, from = { .sin_family = AF_INET };

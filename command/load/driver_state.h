@@ -39,8 +39,8 @@ const driver_target *driver_target_of(const driver *d, const driver_conn *c);
 void driver_dial(driver *d, driver_conn *c);
 void driver_upgrade(driver *d, driver_conn *c); /* starts the WebSocket handshake once the TCP connect has finished */
 void driver_watch(driver *d, driver_conn *c, int op, uint32_t events);
-/* Exits in strict mode. Otherwise closes the connection, which leaves it DRIVER_IDLE, and schedules the next attempt.
- */
+/* Handles a failed connection. Without driver_want_reconnect, exits the process. Otherwise closes the connection, sets
+ * the client to DRIVER_IDLE, and schedules the next attempt. */
 void driver_fail(driver *d, driver_conn *c, const char *why);
 void driver_tend(driver *d, driver_conn *c, uint64_t now); /* runs the client's reconnect and heartbeat timers */
 
@@ -65,6 +65,7 @@ void driver_tls_close(driver_conn *c);
 void driver_tls_end(driver *d);
 ssize_t driver_tls_send(driver_conn *c); /* TLS equivalents of send(c->out) and recv */
 ssize_t driver_tls_recv(driver_conn *c, void *to, size_t size);
-bool driver_tls_is_full(const driver_conn *c); /* true if output is blocked by a full socket, not the handshake */
+/* true if output is waiting for socket buffer space rather than for the handshake */
+bool driver_tls_is_full(const driver_conn *c);
 
 #endif

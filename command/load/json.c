@@ -101,7 +101,7 @@ void load_json_write(const load_result *r, mesh_slice failures, mesh_buf *out)
     json_decref(root);
 }
 
-/* Clears *ok unless the value is a number from 0 to max. */
+/* Returns the value if it is a number from 0 to max. Otherwise sets *ok to false. */
 static double number(const json_t *value, double max, bool *ok)
 {
     double n = json_number_value(value);

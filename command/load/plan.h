@@ -1,5 +1,6 @@
-/* The scenarios, and the users and chats of a test. Each chat's members are consecutive users. The direct chats come
- * first, then the groups. Users who do not fill a last pair or group have no chat of that kind. */
+/* The scenarios, and the users and chats of a test. Each chat's members are consecutively numbered users. Chats are
+ * numbered too: first the direct chats, then the groups. Leftover users, too few to fill a pair or a group, have no
+ * chat of that kind. */
 #ifndef CMD_LOAD_PLAN_H
 #define CMD_LOAD_PLAN_H
 
@@ -22,7 +23,7 @@ const load_scenario *load_plan_scenario(const char *name); /* NULL if unknown */
 
 typedef struct load_plan {
     const load_scenario *scenario;
-    unsigned users;   /* connected users; in a channel, the posters and then the viewers */
+    unsigned users;   /* number of connected users; in a channel, the posters come first, then the viewers */
     unsigned devices; /* per user */
     unsigned group_size, body_bytes;
     unsigned subscribers, posters; /* channel only; the subscribers include the viewers but not the posters */
@@ -32,13 +33,15 @@ typedef struct load_plan {
 } load_plan;
 
 typedef struct load_chat {
-    unsigned first, members; /* the users whose devices must receive the chat's messages */
-    bool group;              /* a group or the channel */
+    /* the first member's user number, and the member count; these users' devices must receive the chat's messages */
+    unsigned first, members;
+    bool group; /* a group or the channel */
 } load_chat;
 
 unsigned load_plan_chats(const load_plan *p);
 load_chat load_plan_chat(const load_plan *p, unsigned chat);
-/* Finds the user's group (or channel), or direct chat. Returns false if the user has none. */
+/* Finds the user's group or channel if `group` is true, or else the user's direct chat. Returns false if the user has
+ * none. */
 bool load_plan_chat_of(const load_plan *p, unsigned user, bool group, unsigned *chat);
 /* Selects the chat and the sending user of a message at random. The plan must have a chat. */
 unsigned load_plan_pick(const load_plan *p, mesh_rand *rand, unsigned *sender);

@@ -23,7 +23,7 @@ static const char head[] =
     ".c0{color:#2f7ed8}.c1{color:#d9730d}.c2,.passed{color:#1a9a62}.c3{color:#a05cc9}.failed{color:#d93838}\n"
     "</style>\n";
 
-/* Returns the end of an axis whose ticks are round numbers. */
+/* Returns the upper limit of an axis: `max`, rounded up so that the ticks are round numbers. */
 static double axis_end(double max)
 {
     double tick = fmax(max, 1) / TICKS, power = pow(10, floor(log10(tick))), lead = tick / power;
@@ -76,7 +76,8 @@ static void put_point(const plot *p, double x, double y)
     mesh_buf_printf(p->out, "%.1f,%.1f ", x_of(p, x), y_of(p, y));
 }
 
-/* Plots n consecutive series. Each value is a horizontal step that spans its second. */
+/* Plots n time series, starting with series number `first`. Each value is drawn as a horizontal step one second
+ * wide. */
 static void put_timeline(const load_result *r, const char *title, unsigned first, const char *const *names, unsigned n,
                          mesh_buf *out)
 {
