@@ -12,7 +12,8 @@
 
 typedef enum mesh_level { MESH_DEBUG, MESH_INFO, MESH_WARN, MESH_ERROR } mesh_level;
 
-void mesh_log_setup(const char *node, mesh_level level); /* sets this thread's node name and the process's level */
+/* Sets the node name for this thread and the log level for the whole process. */
+void mesh_log_setup(const char *node, mesh_level level);
 void mesh_log_level(mesh_level level);
 mesh_level mesh_log_level_of(const char *name); /* debug, info, warn, error; anything else is info */
 /* Get and set the node name in this thread's log lines. A node's helper threads must set it too. */

@@ -25,7 +25,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 
-typedef struct watch { /* heap-allocated, because libuv uses the handle until its close callback */
+typedef struct watch { /* heap-allocated, because libuv uses `poll` until its close callback has run */
     uv_poll_t poll;
     int fd;
     bool *flag; /* see mesh_loop_watch_flag; NULL if there is none */
@@ -114,7 +114,7 @@ void mesh_loop_signals(void)
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     action.sa_handler = on_hangup;
-    sigaction(SIGHUP, &action, NULL); /* an edge replaces this handler to reload its keys */
+    sigaction(SIGHUP, &action, NULL); /* an edge replaces this handler with one that reloads its keys */
     struct sigaction ignore = { .sa_handler = SIG_IGN };
     sigemptyset(&ignore.sa_mask);
     sigaction(SIGPIPE, &ignore, NULL);
@@ -184,9 +184,9 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     mesh_loop *loop = prepare->data;
     mesh_time start = mesh_clock_now();
-    /* If the last iteration began at least MESH_LOOP_PAUSE_MS ago, mark every watched descriptor as readable. The
-     * process may have been suspended since the last poll. The `turn` callback must read what arrived in that time,
-     * or it would wrongly time out its peers. */
+    /* After a gap of at least MESH_LOOP_PAUSE_MS since the last iteration began, mark every watched descriptor as
+     * readable. The process may have been suspended since the last poll. The `turn` callback must read what arrived
+     * during the suspension, or it would wrongly time out its peers. */
     if (start.mono - loop->turn_at >= MESH_LOOP_PAUSE_MS) {
         for (const watch *w = loop->watches; w != NULL; w = w->next) {
             set_flag(w);
@@ -203,7 +203,7 @@ static void on_prepare(uv_prepare_t *prepare)
     }
     uv_idle_stop(&loop->idle);
     if (deadline != MESH_NEVER) {
-        /* Refresh libuv's cached time. Timers count from it, and it is stale if the `turn` callback took long. */
+        /* Refresh libuv's cached time, from which timers count. A slow `turn` callback leaves that time stale. */
         uv_update_time(&loop->uv);
         uv_timer_start(&loop->timer, on_nothing_timer, (uint64_t)(deadline - now), 0);
     }

@@ -27,8 +27,8 @@ void mesh_loop_destroy(mesh_loop **loop_p);
 uv_loop_t *mesh_loop_uv(mesh_loop *loop);           /* for libwebsockets; borrowed */
 void mesh_loop_watch_fd(mesh_loop *loop, int fd);   /* wakes the loop when fd is readable */
 void mesh_loop_unwatch_fd(mesh_loop *loop, int fd); /* call before closing fd */
-/* Like mesh_loop_watch_fd, and sets *flag before each turn in which fd may be readable. The caller clears it. The flag
- * must stay valid until mesh_loop_unwatch_fd. */
+/* Like mesh_loop_watch_fd, but also sets *flag before each turn in which fd may be readable. The caller clears the
+ * flag, and must keep it valid until mesh_loop_unwatch_fd. */
 void mesh_loop_watch_flag(mesh_loop *loop, int fd, bool *flag);
 /* if an iteration starts at least this long after the previous one, every watched descriptor is marked as readable */
 #define MESH_LOOP_PAUSE_MS 50
@@ -54,7 +54,7 @@ bool mesh_loop_stopping(void);
 void mesh_loop_stop_all(void); /* same effect as SIGTERM */
 /* For custom SIGHUP handlers: if the terminal has closed, stops all loops and returns true. */
 bool mesh_loop_hangup(void);
-void mesh_loop_request_reload(void); /* same effect as a SIGHUP while the terminal has not closed */
+void mesh_loop_request_reload(void); /* Requests a reload, as SIGHUP does unless the process's terminal has closed. */
 bool mesh_loop_take_reload(void);    /* returns true once after a reload was requested */
 
 #endif

@@ -70,10 +70,9 @@ mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_
 
 /* Sets the file descriptor stored in `wsi` to -1, so that libwebsockets does not close it again.
  *
- * The field has no setter and the layout of struct lws is private, so this function searches the struct for it. For
- * each int that equals the descriptor, it writes -1 and calls lws_get_socket_fd(). If the result has not changed,
- * the int was a different field and is restored. The search stops at the right field, so it never reads beyond the
- * struct. */
+ * The descriptor field has no setter, and the layout of struct lws is private, so this function searches the struct. It
+ * overwrites each int that equals the descriptor with -1. If lws_get_socket_fd() still returns the descriptor, that int
+ * was a different field and is restored. The search stops at the right field, so it never reads beyond the struct. */
 static void forget_descriptor(struct lws *wsi)
 {
     const int fd = lws_get_socket_fd(wsi);

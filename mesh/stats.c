@@ -15,7 +15,7 @@ struct mesh_stats {
     uint64_t values[];
 };
 
-/* Returns true if rows with the same name are adjacent. Prometheus rejects a page where they are not. */
+/* Returns true if entries of `infos` with the same name are adjacent. Prometheus rejects the output otherwise. */
 static bool names_are_adjacent(const mesh_stat_info *infos, unsigned n)
 {
     for (unsigned i = 2; i < n; i++) {

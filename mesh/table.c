@@ -8,7 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
 
-typedef struct entry { /* holds one item; linked by index, because entries move when the table grows */
+typedef struct entry { /* One item. Entries refer to each other by index, because they move when the table grows. */
     uint64_t hash;
     const uint8_t *key;
     void *item;

@@ -53,7 +53,7 @@ size_t mesh_table_capacity(const mesh_table *table); /* capacity in items; for t
 
 /* These two functions iterate over the items from oldest to newest, and return NULL at the end. During an iteration:
  * - Any item may be removed. A removed item is not returned.
- * - An item that is put or touched may or may not be returned.
+ * - An item that is added (mesh_table_put) or touched (mesh_table_touch) may or may not be returned.
  * - No other iteration over the same table may begin. */
 void *mesh_table_first(mesh_table *table);
 void *mesh_table_next(mesh_table *table);

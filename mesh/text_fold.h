@@ -1,5 +1,6 @@
-/* Folds case, accents and character width for searches, exactly as web/client/search.js does. It uses utf8proc. The
- * results depend on the library's version, so they must never be stored or affect how a log entry is applied. */
+/* Normalizes (folds) text so that searches ignore case, accents and character width, exactly as web/client/search.js
+ * does. The results depend on the version of the utf8proc library, so they must never be stored or affect how a Raft
+ * log entry is applied. */
 #ifndef MESH_TEXT_FOLD_H
 #define MESH_TEXT_FOLD_H
 

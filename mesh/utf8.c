@@ -65,7 +65,8 @@ bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points)
     return true;
 }
 
-/* Returns a word that has a high bit set if any of the eight bytes at p is below the space or above 127. */
+/* Tests the eight bytes at p at once. If any is below 0x20 or above 0x7f, some byte of the result has its high bit
+ * set. */
 static uint64_t not_plain(const uint8_t *p)
 {
     uint64_t eight;

@@ -18,7 +18,7 @@ bool mesh_utf8_is_plain(const uint8_t *bytes, size_t n);
 size_t mesh_utf8_repair(const uint8_t *bytes, size_t n, size_t max, uint8_t *to);
 #define MESH_UTF8_REPAIRED_MAX(n) (3 * (n))
 
-/* Returns the size of the n bytes without an incomplete character at their end. Call it after truncating text. */
+/* Returns n, minus the bytes of an incomplete character at the end of the text. Call it after truncating text. */
 size_t mesh_utf8_whole(const char *text, size_t n);
 /* Like snprintf, but never truncates inside a character. `size` must not be 0. */
 void mesh_utf8_format(char *to, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));

@@ -17,11 +17,11 @@
 #define STORE_FORMAT 3
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A shard's leader
- * writes a kind of entry only if every voting replica supports it, as reported by store_group_level. */
+ * writes an entry only if store_group_level shows that every voting replica supports its kind. */
 #define STORE_GROUP_LEVEL 8
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2 /* adds attach_once entries */
-/* Writes fewer rows: users who have never connected are only placeholders, and inboxes share one copy of a long
- * entry. */
+/* Writes fewer rows. A user who has never connected is stored only as a placeholder, and several inboxes share one copy
+ * of a long entry. */
 #define STORE_GROUP_LEVEL_SPARSE 3
 #define STORE_GROUP_LEVEL_CONVERSATION 4 /* adds state feeds, receipts and message changes */
 /* Exempts the users of API keys from the chat limit, and adds the state of message requests to receipts. */

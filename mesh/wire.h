@@ -37,8 +37,8 @@ size_t mesh_wire_size(const void *message);
 /* Returns the number of elements in a message, counted as mesh_wire_unpack counts them against MESH_WIRE_ELEMENTS. */
 size_t mesh_wire_elements(const void *message);
 
-/* Calls match for each string in a message and its submessages, until it returns true. Returns whether it did. `type`
- * is the name of the message type that has the field. */
+/* Calls `match` for each string in a message and its submessages. Stops and returns true as soon as `match` returns
+ * true. `type` is the name of the message type that contains the field. */
 typedef bool mesh_wire_match(void *arg, const char *type, const char *field, const char *value);
 bool mesh_wire_find_string(const void *message, mesh_wire_match *match, void *arg);
 
@@ -51,7 +51,8 @@ void mesh_wire_pack_to(const void *message, uint8_t *to, size_t size); /* size m
 void mesh_frame_put(mesh_buf *frame, const Mesh__Msg *msg);
 void mesh_frame_put_packed(mesh_buf *frame, mesh_slice packed_msg);
 void mesh_frame_put_sized(mesh_buf *frame, const Mesh__Msg *msg, size_t size); /* size must be mesh_wire_size(msg) */
-/* Appends a Msg that was packed without corr, ttl_ms and term, and prepends these three fields to it. */
+/* Appends the packed Msg in `kept`, which must lack the fields corr, ttl_ms and term. Writes those three fields in
+ * front of it. */
 void mesh_frame_put_kept(mesh_buf *frame, uint64_t corr, uint32_t ttl_ms, uint64_t term, mesh_slice kept);
 #define MESH_FRAME_KEPT_HEAD 26 /* maximum encoded size of corr (9 bytes), ttl_ms (6) and term (11) */
 
@@ -65,8 +66,8 @@ MESH_MUST mesh_err mesh_frame_open(mesh_frame_reader *r, mesh_slice frame);
  * borrowed from the frame. Errors: MESH_AGAIN at the end of the frame; MESH_MALFORMED. */
 MESH_MUST mesh_err mesh_frame_next(mesh_frame_reader *r, mesh_arena *arena, Mesh__Msg **msg_p, mesh_slice *packed_p);
 
-/* Skips the next message without unpacking or validating it, and stores its kind in *kind_p: the field number of its
- * `body` member, or 0 if it has none. Errors: as for mesh_frame_next. */
+/* Skips the next message without unpacking or validating it. Stores the message's kind in *kind_p. The kind is the
+ * field number of the `body` member that is set, or 0 if none is set. Errors: as for mesh_frame_next. */
 MESH_MUST mesh_err mesh_frame_next_kind(mesh_frame_reader *r, unsigned *kind_p);
 
 /* Returns the name of a Msg's kind for logging, such as "send" or "attach", or "none" if it has no body. */

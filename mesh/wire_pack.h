@@ -16,7 +16,7 @@ typedef struct mesh_wire_packer {
 
 /* Registers a static array that ends with a NULL desc. Each schema calls this before main, so lookups need no lock. */
 void mesh_wire_pack_register(const mesh_wire_packer *packers);
-/* Returns NULL if the type is not registered. protobuf-c packs such a message. */
+/* Returns NULL if the type is not registered. Messages of such a type are packed by protobuf-c instead. */
 const mesh_wire_packer *mesh_wire_pack_find(const ProtobufCMessageDescriptor *desc);
 
 /* These return the encoded size of a tag and a value. `tag` is the field number and wire type, or 0 for an element of a
@@ -28,7 +28,7 @@ size_t mesh_wire_size_bytes(uint32_t tag, ProtobufCBinaryData value);
 size_t mesh_wire_size_message(uint32_t tag, const void *value);
 size_t mesh_wire_size_length(uint32_t tag, size_t length); /* only the tag and the length prefix */
 
-/* These write the same bytes directly in front of `end`, and return the first byte written. */
+/* These functions encode a tag and a value so that they end just before `end`. They return the first byte written. */
 uint8_t *mesh_wire_pack_varint(uint8_t *end, uint32_t tag, uint64_t value);
 uint8_t *mesh_wire_pack_fixed64(uint8_t *end, uint32_t tag, uint64_t value);
 uint8_t *mesh_wire_pack_string(uint8_t *end, uint32_t tag, const char *value);

@@ -28,8 +28,8 @@ struct presence_core {
     presence_index *users;
     struct user_list changes;
     struct left_list left;
-    /* For each slot, the end of the grace period that starts when this router takes over the slot or stalls. Until
-     * then, a user without sessions is not marked as offline. MESH_NEVER if this router does not own the slot. */
+    /* For each slot, the time until which a user without sessions is not marked as offline. This grace period starts
+     * when this router takes over the slot or stalls. MESH_NEVER if this router does not own the slot. */
     mesh_ms known_at[MESH_SLOTS];
     mesh_ms called_at;
     mesh_ms tick; /* current position of the timer wheel; all earlier buckets are empty */
@@ -101,7 +101,7 @@ static void start_timer(presence_core *core, presence_user *user, mesh_ms at)
     /* Limit the bucket to the wheel's span. A timer with a later deadline fires early, and update_state then
      * schedules it again. */
     tick = mesh_earlier(tick, core->tick + BUCKETS - 1);
-    /* A user with a timer is online again, so remove the user from the queue of users who went offline. */
+    /* A user who needs a timer is no longer offline, and so must leave the queue of users who went offline. */
     forget_leaving(core, user);
     LIST_INSERT_HEAD(&core->wheel[tick % BUCKETS], user, timer);
     user->timed = true;

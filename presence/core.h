@@ -68,8 +68,8 @@ void presence_core_destroy(presence_core **core_p); /* requires that no user has
  * is the last time that any session was known to be alive. */
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now);
 /* Applies a ring change: the caller now owns the slots for which `own` is true. The state of users in other slots
- * becomes unknown. Soon afterwards, the caller should visit all users with presence_core_sweep to release those
- * users. */
+ * becomes unknown. The caller should soon run presence_core_sweep over all users, and release the users in those other
+ * slots. */
 void presence_core_ring(presence_core *core, const bool own[MESH_SLOTS], mesh_ms now);
 bool presence_core_owns(const presence_core *core, const presence_user *user);
 
@@ -82,9 +82,9 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
  * - The user is not in the queue of users who went offline (presence_core_take_left). */
 void presence_core_release(presence_core *core, presence_user *user);
 size_t presence_core_count(const presence_core *core);
-/* Incremental scan: recomputes the state of a batch of users and calls `visit` for each, which may release the user.
- * Start with from = 0. Returns the next value of `from`, or 0 when all users have been visited. max is the number of
- * hash chains to scan, which average at most two users each. */
+/* Incremental scan: recomputes the state of a batch of users and calls `visit` for each. `visit` may release the user.
+ * The batch is `max` hash chains, which average at most two users each. Start with from = 0. Returns the next value of
+ * `from`, or 0 when all users have been visited. */
 typedef void presence_visit(void *arg, presence_user *user);
 size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presence_visit *visit, void *arg, mesh_ms now);
 /* Iterates over all users in no particular order, returning NULL at the end. The user returned last may be released. */

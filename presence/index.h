@@ -10,7 +10,7 @@
 
 #include "mesh/id.h"
 
-#define PRESENCE_INDEX_FIRST 64 /* initial number of chains; doubles at two items per chain */
+#define PRESENCE_INDEX_FIRST 64 /* initial number of chains; doubles when the chains average two items */
 
 typedef struct presence_item {
     struct presence_item *chained;

@@ -38,9 +38,9 @@ void presence_permit_destroy(presence_permits **permits_p)
     *permits_p = NULL;
 }
 
-/* Returns the cache set and the tag for a (version, watcher) pair. `period` is part of the hash, which makes denials
- * expire. For an entry that denies access, it is the number of the current minute, so lookups stop finding the entry
- * when that minute ends. For an entry that grants access, it is 0. */
+/* Returns the cache set and the tag for a (version, watcher) pair. `period` is hashed too, so that denials expire. For
+ * a denial, `period` is the number of the current minute, so lookups stop finding the entry when that minute ends. For
+ * a grant, `period` is 0. */
 static cache_set set_of(presence_permits *permits, uint64_t version, const char *watcher, uint64_t period)
 {
     uint8_t pair[2 * sizeof(uint64_t) + MESH_QID_MAX];

@@ -3,11 +3,11 @@
  *
  * Entries are never removed explicitly. The caller gives each watched user a version and changes it when their
  * visibility changes, so older entries no longer match. A grant lasts as long as its version. A denial expires within
- * PRESENCE_DENIAL_TTL_MS, because the user may have written to the watcher in the meantime.
+ * PRESENCE_DENIAL_TTL_MS, because the watched user may grant access in the meantime by writing to the watcher.
  *
  * Only a 62-bit keyed hash of each (version, watcher) pair is stored, so a collision would return another pair's
- * result. With a full cache and a million lookups per second, that happens once in 30,000 years. A full set evicts its
- * least recently used entry. */
+ * result. With a full cache and a million lookups per second, that happens once in 30,000 years. The cache is
+ * set-associative, and a full set evicts its least recently used entry. */
 #ifndef PRESENCE_PERMIT_H
 #define PRESENCE_PERMIT_H
 

@@ -9,8 +9,9 @@
 #include "mesh/stats.h"
 #include "mesh/table.h"
 
-#define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20) /* maximum length of a routing ID, name.boot.number */
-/* number of a peer's previous boot IDs that are remembered, to reject delayed hellos */
+/* Maximum length of a ZeroMQ routing ID, which has the form <node name>.<boot ID>.<socket number>. */
+#define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20)
+/* A peer gets a new boot ID on each restart. This many old IDs are remembered, to reject delayed hellos. */
 #define LINK_OLD_BOOTS 4
 #define LINK_AUDIT_TARGET_MAX 200 /* longer targets are truncated in the audit log */
 
@@ -51,9 +52,9 @@ typedef struct mesh_link_peer {
     bool broken;    /* the connection is lost; the next tick takes the peer down */
     uint64_t boot;  /* boot ID from the peer's last hello */
     uint32_t level; /* feature level from the peer's last hello */
-    /* last part of the routing ID `rid`; increases with each socket that the dialer opens */
+    /* Last part of the routing ID `rid`. The node that dials increments this number for each new socket. */
     uint64_t socket_n;
-    char rid[LINK_RID_MAX + 1]; /* the dialer's identity (ZeroMQ routing ID) */
+    char rid[LINK_RID_MAX + 1]; /* ZeroMQ routing ID (identity) of the node that dialed this connection */
     /* boot IDs from before the peer's restarts; a delayed hello with one of them is rejected */
     uint64_t old_boots[LINK_OLD_BOOTS];
     unsigned n_old_boots;
@@ -65,8 +66,8 @@ typedef struct mesh_link_peer {
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
     mesh_link_list in;  /* received frames waiting to be handled */
-    /* Number of frames in `in` that contain both control and other messages. While it is not 0, new control frames
-     * are queued too, so that control messages stay in order. */
+    /* Number of frames in `in` that mix control messages with other messages. While `in` holds such a frame, new
+     * control frames are queued too, so that control messages stay in order. */
     unsigned mixed;
     mesh_link_audit_entry audit;
 } mesh_link_peer;
@@ -110,11 +111,12 @@ struct mesh_link {
     mesh_link_keys keys;
     bool secure; /* the listener uses CURVE */
     mesh_link_sock *listener;
-    /* indexed by mesh_peer, including the extra entries for operators (see mesh_conf_peers) */
+    /* Indexed by mesh_peer. Includes extra entries that let an operator run several commands at once
+     * (mesh_conf_peers). */
     mesh_link_peer *peers;
     size_t n_nodes, n_peers;
-    /* Index of the first extra entry for operators. The entries from n_nodes up to it are reserved for nodes that are
-     * added later. */
+    /* Index in `peers` of the first extra entry for operators. The entries between n_nodes and this index are reserved
+     * for nodes that are added later. */
     size_t first_extra;
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
@@ -147,15 +149,16 @@ bool mesh_link_hello_may_dial(const mesh_link *link, mesh_peer from, mesh_peer t
 void mesh_link_rid(char *rid, const char *name, uint64_t boot, uint64_t number);
 /* Returns true if a connection authenticated as `user` (NULL for inproc) may act as the node `name`. */
 bool mesh_link_hello_is(const mesh_link *link, const char *user, const char *name);
-/* Validates a hello that arrived on the listening socket. `rid` is the sender's routing ID (name.boot.number).
- * `user` is the node that owns the connection's key, or NULL for inproc. Returns the peer and stores the last part
- * of `rid` in *number_p. If the hello is rejected, counts and logs it and returns NULL. Each running operator
- * command gets its own peer. */
+/* Validates a hello that arrived on the listening socket. `rid` is the sender's routing ID (name.boot.number). `user`
+ * is the node that owns the connection's key, or NULL for inproc. Returns the peer and stores the last part of `rid` in
+ * *number_p. A rejected hello is counted and logged, and the result is NULL. If an operator runs several `parley`
+ * commands at once, each gets its own peer. */
 mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const char *user,
                                         const Mesh__NodeHello *hello, uint64_t *number_p);
 /* Returns true if this node and the sender of hello support a common node protocol version. */
 bool mesh_link_hello_is_compatible(const Mesh__NodeHello *hello);
-/* Validates the hello with which a dialed peer responds. A rejected hello is counted and logged, and returns false. */
+/* Validates the hello with which a dialed peer responds. If the hello is rejected, counts and logs it and returns
+ * false. */
 bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const Mesh__NodeHello *hello);
 
 /* ---- link_list.c: frame lists ---- */
@@ -197,9 +200,9 @@ void mesh_link_peer_send_hello(mesh_link *link, mesh_link_peer *peer);
 void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now); /* with a new socket and identity */
 
 void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, const char *reason);
-/* Handles a hello, and returns the peer if it is now up, or else NULL. If the hello is the response of a peer that
- * we dialed, `dialed` is that peer. If it arrived on the listening socket, `dialed` is NULL, and `rid` and `user`
- * are as in mesh_link_hello_inbound. */
+/* Handles a hello. Returns the peer if it is now up, and NULL otherwise. If this node opened the connection, `dialed`
+ * is the peer that responded. If the hello arrived on the listening socket, `dialed` is NULL, and `rid` and `user` are
+ * as in mesh_link_hello_inbound. */
 mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
                                             const Mesh__NodeHello *hello, mesh_time now);
 

@@ -157,8 +157,8 @@ static bool may_send(const mesh_link *link, const mesh_link_peer *peer, const Me
     return !command || (peer->node->role == MESH_ROUTER && link->node->role == MESH_EDGE);
 }
 
-/* Handles one frame. peer is the sender, or NULL before its hello. rid is the sender's identity, or NULL for a dialed
- * peer. */
+/* Handles one frame. `peer` is the sender, or NULL if no hello from the sender has been accepted yet. `rid` is the
+ * sender's routing ID, or NULL if this node dialed the sender. */
 static void handle_frame(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *user, mesh_slice bytes,
                          mesh_time now)
 {
@@ -225,9 +225,8 @@ static void handle_peer_frame(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *
     handle_frame(link, peer, rid, user_of(link, frame), slice_of(frame), now);
 }
 
-/* Handles a frame from a known peer, and records that the peer is alive. If the peer is up, the frame goes into its
- * backlog, unless it contains only control messages. Such a frame is queued only if it would otherwise overtake a
- * control message in the backlog. */
+/* Records that a known peer is alive, and handles or queues its frame. While the peer is up, its frames go into its
+ * backlog. A frame with only control messages skips the backlog, unless it would overtake a control message there. */
 static void arrived(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_time now)
 {
     mesh_control control = mesh_control_frame(slice_of(frame));

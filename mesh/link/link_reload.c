@@ -4,7 +4,9 @@
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
-static mesh_conf *reloadable; /* process-wide, like the signal and the accepted keys; NULL under `parley serve` */
+/* The config to which a reload adds nodes; NULL under `parley serve`. The variable is process-wide, as are SIGHUP and
+ * the set of accepted node keys. */
+static mesh_conf *reloadable;
 
 void mesh_link_allow_reload(mesh_conf *conf)
 {

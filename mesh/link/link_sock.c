@@ -19,7 +19,7 @@
 typedef struct watched {
     void *zmq;
     int fd;
-    bool unchecked; /* set until ZeroMQ reports that the socket has no input */
+    bool unchecked; /* may have input; cleared when ZeroMQ reports that there is none */
 } watched;
 
 struct mesh_link_sock {
@@ -380,9 +380,8 @@ mesh_link_sent mesh_link_sock_send(mesh_link_sock *sock, const char *rid, zmq_ms
         return MESH_LINK_SENT;
     }
     if (zmq_errno() == EAGAIN) {
-        /* The queue may have free space that this socket does not know about yet. ZeroMQ reports free space through
-         * an internal mailbox, and a failed send does not read that mailbox. has_input does, so call
-         * it and retry once. */
+        /* The queue may have free space that this socket does not know about yet. ZeroMQ reports free space through an
+         * internal mailbox, which a failed send does not read. Call has_input to read the mailbox, and retry once. */
         (void)has_input(socket);
         if (try_send(socket, rid, frame) >= 0) {
             return MESH_LINK_SENT;

@@ -1,7 +1,8 @@
 /* Non-blocking ZeroMQ sockets for links, with all their options. Internal to mesh/link/.
  *
- * Asking ZeroMQ whether a socket has input costs two system calls. A socket that was found empty is therefore not asked
- * again until its file descriptor fires or it is used for sending, which can consume that signal. */
+ * Asking ZeroMQ whether a socket has input costs two system calls. A socket that was found empty is therefore asked
+ * again only after its file descriptor becomes readable, or after a send. A send counts because it can reset the
+ * descriptor although input is waiting. */
 #ifndef MESH_LINK_SOCK_H
 #define MESH_LINK_SOCK_H
 
@@ -32,19 +33,20 @@ typedef enum mesh_link_sent {
 
 /* Creates a ROUTER socket bound to endpoint. If the host is a name, the DNS lookup blocks. keys is NULL for inproc. */
 mesh_link_sock *mesh_link_sock_listen(mesh_loop *loop, const char *endpoint, const mesh_link_keys *keys);
-/* Creates a DEALER socket that connects to endpoint with the identity rid. tries counts the connection attempts. keys
- * is NULL without CURVE, and server_key is the listener's public key. */
+/* Creates a DEALER socket that connects to `endpoint` with the routing ID `rid`. `tries` numbers the connection
+ * attempts, so that a host name is tried alternately over IPv4 and IPv6. `server_key` is the listener's public key.
+ * `keys` is NULL without CURVE. */
 mesh_link_sock *mesh_link_sock_dial(mesh_loop *loop, const char *endpoint, const char *server_key, const char *rid,
                                     uint64_t tries, const mesh_link_keys *keys);
-/* Sockets for hint_socket.c. mesh_link_sock_publish is like mesh_link_sock_listen, but creates an XPUB in manual mode
- * that queues up to hwm frames per subscriber. mesh_link_sock_subscribe is like mesh_link_sock_dial, but creates a SUB
- * for `topic`, including its terminating NUL. */
+/* Sockets for hint_socket.c. mesh_link_sock_publish is like mesh_link_sock_listen, but creates an XPUB socket in manual
+ * mode that queues up to `hwm` frames per subscriber. mesh_link_sock_subscribe is like mesh_link_sock_dial, but creates
+ * a SUB socket. It subscribes to `topic`, including the string's terminating NUL. */
 mesh_link_sock *mesh_link_sock_publish(mesh_loop *loop, const char *endpoint, const mesh_link_keys *keys, int hwm);
 mesh_link_sock *mesh_link_sock_subscribe(mesh_loop *loop, const char *endpoint, const char *server_key,
                                          const char *topic, uint64_t tries, const mesh_link_keys *keys);
 void mesh_link_sock_close(mesh_link_sock **sock_p, int linger_ms);
-/* Returns the ZeroMQ socket for immediate use, and marks it to be checked for input. Call this for every use instead
- * of keeping the pointer, because any operation on the socket can consume its input signal. */
+/* Returns the ZeroMQ socket for immediate use, and marks it to be checked for input. Call this for every use instead of
+ * keeping the pointer: any operation on the socket can reset its file descriptor although input is waiting. */
 void *mesh_link_sock_use(mesh_link_sock *sock);
 /* Returns true if a frame can be read. Also processes the socket's mailbox, through which ZeroMQ's I/O threads notify
  * it. */

@@ -12,7 +12,8 @@
 #define LIST_ELEMENTS 4096u
 /* bytes kept of each chat's last message once the list exceeds LIST_BYTES or LIST_ELEMENTS */
 #define PREVIEW_BYTES 256u
-#define SUMMARY_BYTES 3584u  /* maximum size of a chat summary after truncation; those from stores are smaller */
+/* Maximum size of a chat summary after truncation. A truncated summary from a store is always below this size. */
+#define SUMMARY_BYTES 3584u
 #define SUMMARY_ELEMENTS 14u /* maximum submessages and repeated values in a truncated summary, excluding pins */
 #define LIST_PINS 5000u      /* pinned messages in one list: a store lists up to 100 chats with 50 each */
 static_assert(LIST_ELEMENTS <= LIST_PINS &&
@@ -67,8 +68,8 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
         if (s->last) {
             cut_entry(s->last);
         }
-        /* Allow the summary extra bytes for the chat's metadata, but only in a list of at most 100 chats, which is
-         * the most that a client can request. A longer list has no room for them. */
+        /* Allow the summary extra bytes for the chat's metadata. A list of more than 100 chats has no room for the
+         * extra bytes, but a client can request at most 100. */
         size_t metadata =
             list->n_chats <= MESH_CHAT_LIST_MAX / 2 ? mesh_min(strlen(s->metadata), MESH_METADATA_MAX) : 0;
         if (mesh_wire_size(s) > SUMMARY_BYTES + metadata || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {

@@ -27,7 +27,8 @@
 #define MESH_MENTIONS_MAX 50      /* maximum mentions per message. Danger: see store/apply/validate.c */
 #define MESH_REACTION_MAX 64      /* characters of a reaction. Danger: see store/apply/validate.c */
 #define MESH_STATUS_MAX 100       /* characters of a status text */
-/* users excepted from a presence visibility setting. Danger: see store/apply/validate_user.c */
+/* Maximum users listed as exceptions to a user's presence visibility setting. Danger: see
+ * store/apply/validate_user.c. */
 #define MESH_EXCEPT_MAX 100
 #define MESH_METADATA_MAX 2048   /* bytes of the JSON text of `metadata` */
 #define MESH_JTI_MAX 255         /* bytes of a token's jti claim */
@@ -54,7 +55,8 @@ bool mesh_content_attachment(const char *ref, const char *name, const char *type
 /* Returns true if metadata is empty, or is at most MESH_METADATA_MAX bytes in braces with no C0 control characters.
  * Only the edge parses the JSON (edge/handler/metadata.h). */
 bool mesh_content_metadata(const char *text);
-/* Returns the metadata that results from a request: `current` if `given` is empty, none if it is "{}", else `given`. */
+/* Returns the metadata to store after a request that sets it to `given`. An empty `given` keeps `current`, "{}" clears
+ * the metadata, and any other value replaces it. */
 char *mesh_content_metadata_after(const char *current, const char *given);
 
 /* Repairs an entry so that every node can send it and every client can parse it. A valid entry is unchanged. In the

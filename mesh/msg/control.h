@@ -5,10 +5,10 @@
  *
  * Control messages keep their order among themselves, and so do ordinary messages. A control message can overtake
  * ordinary messages that were sent earlier, so it must not depend on any of them. This has three consequences:
- * - All Raft messages can be control messages, with or without log entries.
+ * - Raft messages, with or without log entries, depend on no ordinary message, so all of them are control messages.
  * - Replica status must be a control message, because Raft messages must not overtake it.
- * - Responses, including the rejection of a lease, must stay in order with the `leading` message, so both are
- * ordinary. */
+ * - A store announces that it leads its shard with the `leading` message. Responses, including the rejection of a
+ *   lease, must stay in order with that message, so responses and `leading` are both ordinary messages. */
 #ifndef MESH_CONTROL_H
 #define MESH_CONTROL_H
 

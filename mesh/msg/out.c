@@ -18,7 +18,8 @@ typedef struct frame {
 
 typedef struct frames { /* frames for all peers, in order of creation */
     frame **open;       /* per peer: the frame being filled, or NULL */
-    uint32_t *expected; /* per peer: size of the previous frame, which the next frame reserves to avoid reallocations */
+    /* Per peer: size of the previous frame. The next frame reserves this many bytes, to avoid reallocations. */
+    uint32_t *expected;
     frame *first;
     frame **last_link;
 } frames;

@@ -18,8 +18,8 @@ void mesh_out_destroy(mesh_out **out_p);
  * MESH_MSG_MAX is logged and dropped, because no receiver would accept it. Only a message forwarded from another node
  * can be that large. */
 void mesh_out_put(mesh_out *out, mesh_peer peer, const Mesh__Msg *msg);
-/* Like mesh_out_put, for a message that is already serialized in `kept`. Those bytes must lack the fields corr,
- * ttl_ms and term, which this function prepends. */
+/* Like mesh_out_put, for a message that is already serialized in `kept`. This function prepends the fields corr, ttl_ms
+ * and term, so `kept` must not contain them. */
 void mesh_out_put_kept(mesh_out *out, mesh_peer peer, uint64_t corr, uint32_t ttl_ms, uint64_t term, mesh_slice kept);
 
 /* Removes the oldest control frame, or else the oldest frame. The caller owns *frame_p. Returns false if there is

@@ -18,11 +18,12 @@ typedef struct mesh_ring mesh_ring;
 mesh_ring *mesh_ring_new(const mesh_conf *conf); /* epoch 0, no routers; conf is borrowed for the ring's life */
 void mesh_ring_destroy(mesh_ring **ring_p);
 
-/* Adopts a newer ring. On error, nothing changes. A router that is not in the config gets no slots, but
- * mesh_ring_message still lists it, because the node that receives that message may know the router. Errors: MESH_STALE
- * if the ring's epoch is not higher than the current one; MESH_MALFORMED if the map has an invalid range. */
+/* Adopts a newer ring. A router that is missing from this node's config gets no slots. mesh_ring_message still lists
+ * such a router, because other nodes may have it in their configs. Errors leave the ring unchanged: MESH_STALE if the
+ * epoch of `from` is not higher than the current one; MESH_MALFORMED if the slot map has an invalid range. */
 MESH_MUST mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from);
-/* Call after nodes were added to the config. Returns true if one of them is in the ring and has now received slots. */
+/* Call after nodes were added to the config. Returns true if the ring already named one of the new nodes as a router.
+ * That router now receives its slots. */
 bool mesh_ring_nodes_added(mesh_ring *ring);
 bool mesh_ring_has_unlisted(const mesh_ring *ring); /* the ring names a router that is not in the config */
 uint64_t mesh_ring_epoch(const mesh_ring *ring);
@@ -33,13 +34,14 @@ uint32_t mesh_ring_level(const mesh_ring *ring);
  * from a faulty node. A node that adopted such an epoch would reject all genuine rings as outdated. While this
  * ring's epoch is 0, any epoch is accepted. */
 bool mesh_ring_is_epoch_jump(const mesh_ring *ring, uint64_t epoch);
-/* Largest plausible increase of the ring's epoch (its version number). For comparison, `parley store salvage` on shard
- * 0 adds 1,000,000. */
+/* Largest plausible increase of the ring's epoch (its version number). For comparison, running `parley store salvage`
+ * on shard 0 increases the epoch by 1,000,000. */
 #define MESH_RING_EPOCH_JUMP_MAX 100000000
 /* Fills set with the slot map of a new cluster: one range of equal length per shard, allocated from arena. The map
  * changes only when a slot is moved, so a shard added later starts without slots. */
 void mesh_ring_even_map(uint32_t shards, mesh_arena *arena, Mesh__RingSet *set);
-/* Returns the next ring as a message, with the epoch incremented and slot assigned to shard. Allocates from arena. */
+/* Returns a message with the ring that results from moving `slot` to `shard`. Its epoch is one higher than the current
+ * epoch. Allocates from `arena`. */
 Mesh__Ring *mesh_ring_moved(const mesh_ring *ring, mesh_slot slot, uint32_t shard, mesh_arena *arena);
 /* Returns the ring as a message allocated from arena. */
 Mesh__Ring *mesh_ring_message(const mesh_ring *ring, mesh_arena *arena);

@@ -24,7 +24,7 @@ static bool holds_user(const char *type, const char *field)
             return true;
         }
     }
-    /* The pagination cursor `after` can also hold a user ID. In a UserExport it is an opaque value instead. */
+    /* The pagination cursor `after` can also hold a user ID, except in a UserExport, where the cursor is opaque. */
     return strcmp(field, "after") == 0 && strcmp(type, "UserExport") != 0;
 }
 

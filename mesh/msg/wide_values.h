@@ -19,7 +19,7 @@ typedef struct mesh_wide_value {
 
 /* Searches a message and its submessages for a value from the list above. Returns true and fills *found if there is
  * one. `qualified` says whether the message's IDs include the tenant. Values that are invalid at every feature level
- * are not reported here, but by the usual validation. */
+ * are not reported, because the usual validation rejects them. */
 bool mesh_wide_values_find(const void *message, bool qualified, mesh_wide_value *found);
 
 #endif
