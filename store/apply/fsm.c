@@ -1,10 +1,10 @@
 /* Applies committed Raft log entries to the rows, and dispatches read requests. Every replica applies entries, but only
  * the leader sends the responses.
  *
- * store_fsm_apply opens the frame and passes each message to its handler. Handlers read through the row, chat and user
- * caches, and write to one batch. The outbox row and the applied row are added last, and the batch is queued without
- * waiting for the disk. If a crash loses the batch, the rows are as they were before the entry, and the entry is
- * replayed from the log, which was synced first. */
+ * A log entry contains a frame of node messages. store_fsm_apply passes each message to its handler. Handlers read
+ * through the row, chat and user caches, and write to one batch. The outbox row and the `applied` row, which records
+ * the entry's index, are added last. The batch is then queued without waiting for the disk. If a crash loses the batch,
+ * the rows are as they were before the entry. The log was synced first, so the entry is replayed from there. */
 #include "store/apply/fsm.h"
 
 #include <stdio.h>
@@ -96,8 +96,8 @@ static void mark_channel(store_fsm *fsm, Mesh__Msg *answer)
 }
 
 /* Applies one message and fills in its response. A leader never logs a message with invalid fields. If the log contains
- * one anyway, it is skipped: every replica has the same log, so treating it as corruption would take down all of
- * them. */
+ * one anyway, the message is skipped. Treating it as corruption would take down every replica, because they all have
+ * the same log. */
 static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_message_type *type, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);

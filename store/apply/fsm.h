@@ -12,8 +12,8 @@ MESH_MUST mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv
                                  store_fsm **fsm_p, char *why, size_t why_size);
 void store_fsm_destroy(store_fsm **fsm_p);
 
-/* Called for each message of a log entry, in order. `at` is the message's index. `answer` has no corr, and has no body
- * if the message produces no response. */
+/* Called for each message of a log entry, in order. `at` is the message's index. `answer` has no correlation ID
+ * (`corr`), and has no body if the message produces no response. */
 typedef void store_fsm_on_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer);
 
 /* Applies one log entry, or skips it if its index is at most fsm->applied. Errors are also stored in fsm->error:

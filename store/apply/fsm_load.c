@@ -26,8 +26,8 @@ static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMe
     return err;
 }
 
-/* Loads the applied row, and rejects data whose feature level is higher than this version supports. Danger: this
- * version would otherwise rewrite rows without the newer fields, and lose them. */
+/* Loads the `applied` row, and rejects data whose feature level is higher than this version supports. Danger: without
+ * this check, this version would lose the fields that it does not know whenever it rewrites a row. */
 static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
 {
     store_key key;

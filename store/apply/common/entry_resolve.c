@@ -60,7 +60,8 @@ static bool is_named(const char *user, const char *name, const Mesh__Entry *now)
     return name[0] != '\0' && strcmp(user, now->sender) == 0;
 }
 
-/* Returns true if `now` is a deletion caused by erasing its sender, and `copy` contains that user's display name. */
+/* Returns true if the message `now` was deleted because its sender is being erased, and `copy` contains that sender's
+ * display name. */
 static bool names_erased(const Mesh__Entry *copy, const Mesh__Entry *now)
 {
     bool names = is_named(copy->sender, copy->sender_name, now);

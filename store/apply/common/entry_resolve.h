@@ -25,14 +25,14 @@ MESH_MUST mesh_err store_entry_resolve_names(store_fsm *fsm, mesh_arena *arena, 
  * provides. */
 Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote);
 
-/* Removes the entry's text if that text comes from an edit after seq `upto`. A member who has left must not receive
- * later edits. */
+/* Removes the entry's text if it was edited after seq `upto`, and does the same for the entry's quote. A member who has
+ * left must not receive later edits. */
 void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto);
 /* Prepares an entry for a member who left after entry `end`: removes later edits, reactions and the reply count. */
 void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end);
-/* Prepares an entry that this user's inbox row references. If the message was edited and the edit has not reached this
- * inbox, removes the edited text. A current member receives that text later, with the edit. A user who has left the
- * chat never receives it. Errors: MESH_CORRUPT. */
+/* Prepares an entry that is read through the user's inbox. If the message has an edit that has not reached this inbox
+ * yet, removes the text. A current member receives the text later, with the edit. A user who has left the chat never
+ * receives it. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry);
 /* Prepares an entry for a delivery in which all recipients get identical content. If the text was edited after any
  * recipient left the chat, the text is withheld from all recipients. Current members still receive the text when the
@@ -41,11 +41,12 @@ void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__E
 
 /* Creates a quote of the message in its current state. If `closed` is set, the quote has no text. */
 Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed);
-/* Returns the message as it is after the edit or deletion `by`. The result has the seq of the changed message, and
- * all its other fields come from `by`. */
+/* Takes an edit or deletion entry, `by`, and returns the new state of the message that it changes. The result is a copy
+ * of `by` with that message's seq. */
 Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);
-/* `now` is a message that has just been edited or deleted. Returns true if `copy` must be updated as a result: it is
- * the same message, an edit of it or a reply to it, or it contains the name of a sender who is being erased. */
+/* `now` is a message that has just been edited or deleted. Returns true if the entry `copy` must be updated as a
+ * result. This applies to the message itself, its edits and its replies. If the sender of `now` is being erased, it
+ * also applies to any entry that contains the sender's name. */
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now);
 /* Updates a copy for which store_entry_resolve_concerns is true: sets the message's current text, or marks it as
  * deleted. The copy borrows from `now` and arena. */
@@ -57,8 +58,8 @@ void store_entry_resolve_pending(store_fsm *fsm, const store_chat *chat, const M
 void store_entry_resolve_copy_text(Mesh__Entry *copy, const Mesh__Entry *now);
 /* Removes the user from the entry's mentions, in place. Returns true if the entry changed. */
 bool store_entry_resolve_erase_mention(Mesh__Entry *entry, const char *user);
-/* Removes the user's display name from the entry. From STORE_GROUP_LEVEL_CHANNELS on, also removes the user from its
- * mentions. Returns true if the entry changed. */
+/* Removes the user's display name from the entry. If the shard's feature level, `level`, is at least
+ * STORE_GROUP_LEVEL_CHANNELS, also removes the user from the entry's mentions. Returns true if the entry changed. */
 bool store_entry_resolve_erase_user(Mesh__Entry *copy, const char *user, uint32_t level);
 
 /* Hides the time of an edit from a member whose membership ended at seq `end`. If the edit came later, its time is

@@ -50,8 +50,8 @@ static bool is_membership_entry(const Mesh__Entry *entry)
            entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE;
 }
 
-/* Like store_names_member, but reads the member's row from the database. The chat's slot is moving to another shard,
- * so the chat is no longer in the cache. */
+/* Like store_names_member, but reads the member's row from the database. Used while the chat's slot is moving to
+ * another shard, because the chat is then no longer in the cache. */
 static char *name_in_row(store_fsm *fsm, mesh_arena *arena, const char *chat, const char *user)
 {
     ProtobufCMessage *row;

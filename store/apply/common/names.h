@@ -22,7 +22,7 @@ void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Ent
 void store_names_fill_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 /* Like store_names_fill_users, for an entry that has no names yet and whose chat is moving to another shard. Does
- * nothing for other chats, or below STORE_GROUP_LEVEL_CHANNELS. */
+ * nothing for other chats, or if the shard's feature level is below STORE_GROUP_LEVEL_CHANNELS. */
 void store_names_fill_leaving(store_fsm *fsm, mesh_arena *arena, const char *chat, Mesh__Entry *entry);
 
 /* Fills in the sender's current name if the message has none, as in imported history. The result must not be written to

@@ -11,8 +11,8 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-/* Maximum messages to read in order to find the authors who need a new receipt. If more messages are affected,
- * receipts are sent to all members instead. */
+/* When a receipt position advances, the store reads the newly covered messages to find their authors, and notifies only
+ * those authors. Above this number of messages, it notifies all members instead. */
 #define STORE_RECEIPTS_AUTHORS 256
 /* The notice budget of one log entry. STORE_NOTICE_WORK limits messages read plus notices applied, and
  * STORE_NOTICE_BYTES limits the size of queued notices. Once either is reached, requests that would create notices fail
@@ -23,7 +23,7 @@
 /* Maximum inbox entries to read in order to send the delivery receipts for one ack. If an ack covers more entries,
  * the receipts are derived from a scan of the user's chats instead. */
 #define STORE_RECEIPTS_INBOX 1024
-#define STORE_SCAN_CHATS 100   /* maximum chats to which one step of a scan of a user's chats sends a notice */
+#define STORE_SCAN_CHATS 100   /* a scan of a user's chats sends notices to at most this many chats per step */
 #define STORE_SCAN_ROWS 2000   /* maximum chats that one step of such a scan examines */
 #define STORE_MENTIONS_MAX 100 /* maximum unread mentions counted per user and chat */
 

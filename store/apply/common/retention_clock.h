@@ -1,17 +1,16 @@
 /* The retention clock: the time against which messages expire (store/apply/chat/message_retention.h).
  *
- * Danger: a clock can be wrong by a month, and deleted messages cannot be restored. The leader's clock is therefore not
- * trusted on its own. Once an hour the leader logs a Tick with its running time since the previous one. The entry's
- * stamp is the leader's wall clock. Whether the retention clock adopts the stamp depends on how far the stamp has
- * jumped:
- * - Forward by at most the running time plus STORE_RETENTION_CLOCK_JUMP_MS: trusted. The hosts may have been off
- *   overnight.
- * - Forward by more: not trusted, and the retention clock advances only by the leaders' running time. If the difference
- *   persists for STORE_RETENTION_CLOCK_DISTRUST_MS of running time, the stamp is trusted, on the assumption that the
- *   hosts were off for longer.
- * - Backward: trusted, because that only keeps messages longer.
+ * Danger: a wall clock can be wrong by a month, and deleted messages cannot be restored. The leader's wall clock is
+ * therefore not trusted on its own. Once an hour the leader logs a Tick that says how long it has run since its
+ * previous tick. The retention clock advances by that running time, and is then compared with the log entry's stamp,
+ * which is the leader's wall clock:
+ * - The stamp is ahead by at most STORE_RETENTION_CLOCK_JUMP_MS: the retention clock adopts it. The hosts may have been
+ *   off overnight.
+ * - The stamp is further ahead: it is ignored. If the difference persists for STORE_RETENTION_CLOCK_DISTRUST_MS of
+ *   running time, the stamp is adopted, on the assumption that the hosts were off for longer.
+ * - The stamp is behind: it is adopted, because that only keeps messages longer.
  *
- * The retention clock is stored in the applied row, so it survives leader changes and all replicas delete the same
+ * The retention clock is stored in the `applied` row, so it survives leader changes and all replicas delete the same
  * messages. Time between one leader's last tick and the start of the next leader is not counted. */
 #ifndef STORE_RETENTION_CLOCK_H
 #define STORE_RETENTION_CLOCK_H

@@ -17,10 +17,9 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t previous_keep
     return now_ms < keep_from_ms ? previous_keep_days : keep_days;
 }
 
-/* Caps the entry's keep_from_ms, the time at which a shorter retention period takes effect, at the usual grace
- * period. The chat's own value is UINT64_MAX while one user of a direct chat blocks the other, which postpones the
- * shorter period indefinitely. Inboxes can ignore that postponement, because their rows only duplicate the chat's
- * rows. */
+/* keep_from_ms is the time at which a shorter retention period takes effect. While one user of a direct chat blocks the
+ * other, the chat postpones that time indefinitely (UINT64_MAX). Inboxes need no such postponement, because their rows
+ * only duplicate the chat's rows. The entry's keep_from_ms is therefore at most one grace period from now. */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);
@@ -35,8 +34,8 @@ uint64_t store_retention_rules_cutoff(uint64_t now_ms, uint32_t keep_days, uint3
     return keep_ms > 0 && now_ms > keep_ms ? now_ms - keep_ms : 0;
 }
 
-/* Takes the time from the entry's ID, which encodes when it was stored (store_entry_append). ts_ms is only a
- * fallback, because an imported message keeps its original timestamp. */
+/* The entry's ID encodes the time at which the entry was stored (store_entry_append). ts_ms is used only if there is no
+ * ID, because an imported message keeps its original timestamp in ts_ms. */
 uint64_t store_retention_rules_stored_ms(const Mesh__Entry *entry)
 {
     return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;

@@ -18,8 +18,8 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t previous_keep
 /* Copies the chat's retention rule into a new entry, for the inboxes (store/apply/user/inbox_retention.h). */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);
 
-/* Returns the cutoff time: entries stored before it have expired. Returns 0 if nothing expires. The shorter of the two
- * periods applies, and a period of 0 means no limit. */
+/* Returns the cutoff time: entries stored before it have expired. Returns 0 if nothing expires. The shorter of
+ * keep_days and own_days (the chat's own period) applies. A period of 0 means no limit. */
 uint64_t store_retention_rules_cutoff(uint64_t now_ms, uint32_t keep_days, uint32_t own_days);
 /* Returns the time at which the entry was stored. */
 uint64_t store_retention_rules_stored_ms(const Mesh__Entry *entry);
@@ -29,9 +29,9 @@ bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_m
 /* Returns true if the entry was deleted by retention. This is known only for chats on this shard. */
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Call for an inbox row whose chat entry is missing. Returns true if the entry has expired, as opposed to being
- * lost. The chat may have moved to another shard after the entry expired. In that case this shard cannot check, so
- * any entry that is old enough counts as expired. */
+/* Call for an inbox row whose chat entry is missing. Returns true if the entry has expired, as opposed to being lost.
+ * If the chat has since moved to another shard, this shard cannot check, and treats any entry more than a day old as
+ * expired. */
 bool store_retention_rules_reference_expired(store_fsm *fsm, const Mesh__Entry *row);
 
 /* Returns true if the row has content that expiry must remove. Used for the last row of a chat or inbox, which is

@@ -221,8 +221,8 @@ static void save_item(store_fsm *fsm, store_state *state, store_state_item *item
     store_key_change(&key, user->slot, user->id, item->row.state_seq);
     store_rows_put(fsm->rows, &key, (mesh_slice){ (const uint8_t *)item->name, strlen(item->name) }, STORE_ROW_ONLY);
     store_key_state(&key, user->slot, user->id, item->name);
-    /* If the user has stored unread totals, keep this row readable for the rest of the log entry. Saving another item
-     * of the user's feed can add this chat's counts to the totals, and computing those counts reads this row. */
+    /* If the store keeps unread totals for this user, cache this row for the rest of the log entry. Saving another item
+     * of the user's feed can add this chat's unread counts to the totals, which requires reading this row. */
     store_rows_pack(fsm->rows, &key, &item->row, store_fsm_has_totals(fsm, user) ? STORE_ROW_ENTRY : STORE_ROW_ONLY);
     strip(&item->row);
     mesh_stats_add(fsm->stats, STORE_M_STATE_CHANGES, 1);

@@ -84,9 +84,9 @@ bool store_webhook_queue_is_roster(const Mesh__HookNews *news)
     return news->kind == MESH__HOOK_KIND__HOOK_JOINED || news->kind == MESH__HOOK_KIND__HOOK_LEFT;
 }
 
-/* Builds the key of an event row. The key of an abuse report includes the message's seq, so each report has its own
- * row. For other kinds, a member's new event overwrites the previous one. A subscriber's `joined` and `left` share
- * one row, so that they cannot arrive in the wrong order. */
+/* Builds the key of an event row. An abuse report's key includes the message's seq, so reports of different messages
+ * have separate rows. For other kinds, a member's new event overwrites that member's previous event of the same kind. A
+ * subscriber's `joined` and `left` events share one row, so that they cannot arrive in the wrong order. */
 static void event_key(store_key *key, const store_fsm *fsm, const char *chat, const char *hook,
                       const Mesh__HookNews *news)
 {
@@ -114,8 +114,8 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
 
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
-    /* Reads do not see a deletion until the write batch is committed. Also cache an empty value, so that later
-     * messages of this log entry treat the row as deleted. */
+    /* Reads do not see a deletion until the write batch is committed. An empty value is therefore cached too, so that
+     * later requests in this log entry treat the row as deleted. */
     store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, key);
 }
@@ -217,9 +217,9 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
             fsm->error = MESH_CORRUPT;
             return;
         }
-        /* Create the webhook's cursor at this entry. An existing cursor that is past this entry is moved back. That
-         * happens only if salvaging a damaged database lost the chat's last entries, so that their seqs are used
-         * again. */
+        /* If the webhook has no cursor for this chat, create one at this entry. If its cursor is past this entry, move
+         * the cursor back. A cursor can be ahead only after a damaged database was salvaged: the chat lost its last
+         * entries, and now reuses their seqs. */
         if (before == NULL || before->seq > entry->seq) {
             row.seq = entry->seq;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);

@@ -1,16 +1,17 @@
 /* The durable queue of webhook events that are pending for the application's backend (docs/guides/webhooks.md).
  *
  * A chat's own entries serve as the queue. Each webhook needs only one cursor row per chat, holding the first seq that
- * it has not received: table 'H', chat, webhook -> mesh.HookNews without a kind. The row is created with the first
- * entry that the webhook subscribes to, and deleted when the webhook has caught up. A webhook that is down for days
- * costs one row per active chat and misses nothing.
+ * the webhook has not received. The row is created at the first entry of a kind that the webhook subscribes to, and
+ * deleted when the webhook has caught up. A webhook that is down for days costs one row per active chat and misses
+ * nothing. The cursor row is:
+ *   'H' chat, webhook -> mesh.HookNews without a kind
  *
  * Events that are not chat entries have their own rows, which sort after the cursor row: read positions (one per
  * member, with the latest value), reports, and messages that were not delivered in time.
  *
  * The leader builds jobs from these rows (store/webhooks/webhooks.h) and assigns them to push nodes, which call the
- * backend. Accepted events are logged as HookDone. If the HookDone is lost, the same events are sent again, so delivery
- * is at least once and in order per chat.
+ * backend. When the backend accepts a job's events, the leader logs a HookDone. If the HookDone is lost, the same
+ * events are sent again, so delivery is at least once and in order per chat.
  *
  * The set of webhooks affects how log entries are applied, so it is also stored in the log and in a row (Hooks, table
  * 'G'). The leader logs a new Hooks entry whenever the webhooks in its config differ from the stored set. Without
@@ -23,20 +24,21 @@
 #define STORE_WEBHOOK_QUEUE_EVENTS 100          /* maximum events per job */
 #define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* bytes of entries per job; a larger entry is sent alone */
 #define STORE_WEBHOOK_QUEUE_SCAN 1000           /* maximum entries examined per job */
-#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job lists the members of chats up to this size */
+#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job includes the chat's member list only up to this many members */
 /* Maximum rows deleted by one HookDone. Danger: this value affects how log entries are applied. */
 #define STORE_WEBHOOK_QUEUE_DELETE_ROWS 1000
 
 /* Kinds of bookkeeping rows for store/apply/chat/webhook_undelivered.c. They are not events, and sort after all values
  * of HookKind. */
 
-/* Row kind that records a chat's first message whose delivery has not been checked yet, and when it was stored. */
+/* Row kind that records a chat's first message whose delivery has not been checked yet, and the time at which that
+ * message was stored. */
 #define STORE_WEBHOOK_QUEUE_DUE 0xf0u
 /* Row kind that records that an `undelivered` event was already queued for a user, so that it is not repeated. */
 #define STORE_WEBHOOK_QUEUE_REPORTED 0xf1u
 
-/* Granularity of Hook.ok_ms, the stored time of a webhook's last successful request. Danger: this value affects how
- * log entries are applied. */
+/* Hook.ok_ms, the stored time of a webhook's last successful request, is updated at most once in this interval. Danger:
+ * this value affects how log entries are applied. */
 #define STORE_WEBHOOK_QUEUE_OK_MS (60 * 1000)
 
 /* A chat for which the current log entry queued a webhook event. Allocated in fsm->arena. */
@@ -59,7 +61,7 @@ bool store_webhook_queue_is_due(const store_webhook *hook, uint64_t ts_ms, uint6
 
 /* Reads a queue row into the arena. *row_p is NULL if it does not exist. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
-/* Deletes a queue row, and hides it from later messages of this log entry. */
+/* Deletes a queue row, and hides it from later requests in this log entry. */
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key);
 
 /* Returns true if the webhook subscribes to this kind of entry. */

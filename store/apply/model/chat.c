@@ -71,8 +71,8 @@ void store_chats_destroy(store_chats **chats_p)
     *chats_p = NULL;
 }
 
-/* Updates the number of members that this chat counts toward the cache's limit. This runs on every use, because a
- * cached chat can gain members. */
+/* Updates the chat's weight, which counts toward the cache's limit on members. This runs on every use, because a cached
+ * chat can gain members. */
 static void count_members(store_chats *chats, store_chat *chat)
 {
     chats->members -= chat->cache_weight;

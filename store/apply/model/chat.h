@@ -21,7 +21,8 @@
 #define STORE_SPANS_MAX 64          /* times a user may be added to one chat; more fail with FAULT_INVALID */
 #define STORE_MEMBER_ROWS_MAX 20000 /* maximum current plus former members per chat (FAULT_TOO_MANY_MEMBERS) */
 
-/* The cache holds this many members for each chat of its capacity. Each cached chat counts as two more members. */
+/* Limits the total number of members in the cache to this value times the cache's capacity in chats. Each cached chat
+ * counts as its number of members plus 2. */
 #define STORE_CHATS_MEMBERS_EACH 25
 
 /* Maximum pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries
@@ -43,9 +44,9 @@ typedef struct store_member {
     uint32_t block;           /* increasing counter; odd while the member blocks the peer of this direct chat */
     uint32_t request;         /* increasing counter; odd while the chat is an unanswered message request */
     bool left;                /* the member has left this direct chat */
-    uint64_t frozen_read_seq; /* read_seq when the member left or blocked this direct chat; the peer sees this value */
+    uint64_t frozen_read_seq; /* the peer sees this read_seq after the member left or blocked the direct chat */
     char *name;               /* display name; NULL if unknown */
-    uint32_t name_version;    /* version of the profile name; 0 if the name came from the member's own entries */
+    uint32_t name_version;    /* version of the profile name; 0 if `name` was copied from the member's messages */
     bool app;                 /* the member is an API key's user; set it with store_chat_set_app */
     bool subscriber;          /* a temporary record without a member row; see store/apply/channel/subscriber.h */
     bool admin;               /* a temporary record for admin access; see store/apply/model/admin.h */
@@ -57,8 +58,8 @@ typedef struct store_member {
     char user[];
 } store_member;
 
-/* The two lowest delivery or read positions among the members, and how many members are at each. UINT64_MAX means that
- * there is no such position. */
+/* The two lowest delivery or read positions among the members, and how many members are at each. A position is
+ * UINT64_MAX if it does not exist. */
 typedef struct store_lowest {
     uint64_t first, second;
     uint32_t n_first, n_second;
@@ -91,8 +92,8 @@ typedef struct store_chat {
     char *picture;          /* file ref of the avatar; NULL if there is none */
     bool deleted;           /* the chat was deleted; see store/apply/chat/delete_chat.h */
     uint64_t purge_steps;
-    bool redelivered; /* this and the next field: see ChatRow in proto/store.proto */
-    uint64_t redelivery_seq;
+    bool redelivered;        /* the one-time redelivery pass is over or not needed; see ChatRow in proto/store.proto */
+    uint64_t redelivery_seq; /* the entry at which that pass continues */
     /* Channels; see ChatRow in proto/store.proto. */
     bool channel;
     uint32_t subscribers;
@@ -103,9 +104,9 @@ typedef struct store_chat {
     uint32_t slow_s;
     Mesh__Notify notify;
     uint32_t n_bans; /* number of stored bans and mutes; see store/apply/common/bans.h */
-    /* Rate limiter state for a channel's posts, as a Unix time in microseconds. Each post advances it by one second
-     * divided by `store.channel_posts`. The leader rejects posts while it is a second or more ahead of the clock. It
-     * is not stored and never affects how a log entry is applied (store/apply/chat/post_limits.h). */
+    /* Rate limiter for a channel's posts, as a Unix time in microseconds. Each post advances this time by 1/N seconds,
+     * where N is the setting `store.channel_posts`. The leader rejects posts while this time is a second or more in the
+     * future. The value is not stored and never affects how a log entry is applied (store/apply/chat/post_limits.h). */
     uint64_t posts_due_us;
     /* Seq and author of the last message (last_by is NULL if the author is not a member). Loading a chat initializes
      * both from its last entry, even if that entry is not a message. The next message updates them. */
@@ -114,8 +115,8 @@ typedef struct store_chat {
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
     size_t cache_weight;    /* the amount that this chat counts toward the cache's member limit */
-    /* True if `delivered` and `read` below, which cache the members' lowest receipt positions, are up to date. See
-     * store/apply/chat/receipts_chat.c. */
+    /* The fields `delivered` and `read` below cache the members' lowest receipt positions. True if that cache is up to
+     * date. See store/apply/chat/receipts_chat.c. */
     bool lowest_known;
     bool lowest_ignores_apps; /* `delivered` and `read` were computed without the users of API keys */
     store_lowest delivered, read;
@@ -157,8 +158,8 @@ MESH_MUST mesh_err store_chat_load_member(store_chat *chat, mesh_arena *arena, m
 
 /* Returns the number of current members and subscribers. */
 uint32_t store_chat_size(const store_chat *chat);
-/* Returns false for the user of an API key in a group or channel. Receipts and the displayed size ignore that user. In
- * a direct chat it counts, because it is the peer. */
+/* Returns true if the member counts toward receipts and the displayed size. An API key's user does not count in a group
+ * or channel. In a direct chat that user does count, as the other member's peer. */
 bool store_chat_counts_member(const store_chat *chat, const store_member *member);
 /* Returns the member count that clients show: store_chat_size without the users of API keys. */
 uint32_t store_chat_displayed_size(const store_chat *chat);
@@ -179,8 +180,8 @@ MESH_MUST mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Rol
 /* Ends the membership of a current member. seq is the last entry that the member receives. */
 void store_chat_part(store_chat *chat, store_member *member, uint64_t seq);
 
-/* Returns true if members may read entries from before they joined and from while they were away. Always false for a
- * direct chat (store/apply/user/blocks.h). */
+/* Returns true if members may also read entries from times when they were not members: before they joined, or between
+ * leaving and rejoining. Always false for a direct chat (store/apply/user/blocks.h). */
 bool store_chat_is_open(const store_chat *chat);
 
 bool store_chat_has_pin(const store_chat *chat, uint64_t seq);
@@ -193,10 +194,10 @@ bool store_member_entitled(const store_member *member, uint64_t seq);
 /* Returns the last seq below `seq` that the member may receive, or 0 if there is none. The member must have been in
  * the chat at `seq`. */
 uint64_t store_member_prev(const store_member *member, uint64_t seq);
-/* Returns the first seq above `seq` that the member is entitled to, or 0 if none is known. Never 0 for a current
+/* Returns the first seq above `seq` that the member may receive, or 0 if there is none so far. Never 0 for a current
  * member. */
 uint64_t store_member_next(const store_member *member, uint64_t seq);
-/* Returns the last seq that the member is entitled to, given the chat's head. */
+/* Returns the last seq that the member may receive. `head` is the seq of the chat's last entry. */
 uint64_t store_member_end(const store_member *member, uint64_t head);
 
 /* Returns the member's read position as the user `to` may see it. */

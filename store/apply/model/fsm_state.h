@@ -36,7 +36,8 @@
 /* Limits of one page of a paginated response. */
 #define STORE_PAGE_BYTES (256u * 1024)
 #define STORE_PAGE_ROWS 200
-/* protobuf elements per page (mesh/wire.h); below the receivers' limit, MESH_WIRE_ELEMENTS */
+/* Maximum protobuf elements per page (mesh/wire.h). Must stay below MESH_WIRE_ELEMENTS, the most that a receiver
+ * accepts. */
 #define STORE_PAGE_ELEMENTS 4096
 
 #define STORE_STAMP_SIZE 8
@@ -45,17 +46,19 @@
 /* Maximum chat entries that one log entry can pass to the outbox. They are stored in one row, whose size is limited by
  * MESH_WIRE_ELEMENTS. */
 #define STORE_ENTRY_OUTBOX_ITEMS (STORE_ENTRY_OPS + STORE_SLOT_OUTBOX_ITEMS)
-/* Maximum extra chat entries per log entry, for requests that create two. For example, an owner who leaves creates a
- * second entry that announces the new owner. Beyond this limit the announcement is omitted. Danger: this value affects
- * how log entries are applied. */
+/* Some requests create a second chat entry. For example, when an owner leaves, a second entry announces the new owner.
+ * This is the maximum number of such extra entries per log entry. Beyond it, the announcement is omitted. Danger: this
+ * value affects how log entries are applied. */
 #define STORE_ENTRY_EXTRA_ITEMS 48
 /* Additional outbox items that carry notices. The limits in store/apply/common/notice.h bound their number. */
 #define STORE_ENTRY_NOTICE_ITEMS 64
-/* A log entry appends its new chat entries directly to the inboxes on this shard (store_apply_inboxes). This is the
- * maximum number of current and former chat members that it processes in total. The outbox delivers to the remaining
- * inboxes. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* A log entry appends its new chat entries directly to the inboxes on this shard (store_apply_inboxes). To bound that
+ * work, it processes at most this many current and former members, summed over its chat entries. The outbox delivers to
+ * the remaining inboxes. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
+ * proto/README.md. */
 #define STORE_ENTRY_APPENDS_MAX 4096
-/* Capacity of the hot cache for each user of store.cache_users. It holds inbox positions per user and chat. */
+/* The capacity of the hot row cache (store/apply/model/rows.h) is this value times the setting `store.cache_users`.
+ * That cache holds inbox positions per user and chat. */
 #define STORE_ROWS_HOT_PER_USER 2
 
 /* A chat entry created by the current log entry, which the outbox must deliver to the chat's members. */
@@ -79,7 +82,7 @@ typedef struct store_webhook {
 /* The retention clock; see store/apply/common/retention_clock.h. */
 typedef struct store_retention_clock {
     uint64_t ms;                 /* Unix time at the last tick; 0 before the first */
-    uint64_t untrusted_since_ms; /* when the leader's clock became untrusted; 0 while it is trusted */
+    uint64_t untrusted_since_ms; /* value of `ms` when the leader's clock became untrusted; 0 while it is trusted */
 } store_retention_clock;
 
 /* Phases of the conversion of legacy inbox rows. Danger: these values are stored on disk. */
@@ -90,7 +93,7 @@ typedef enum store_sweep_phase {
     STORE_SWEEP_DONE = 3
 } store_sweep_phase;
 
-/* Progress of the background work on inboxes and copies; see store/apply/user/inbox_sweep.h. */
+/* Progress of the background work on inboxes and on copies of chat entries; see store/apply/user/inbox_sweep.h. */
 typedef struct store_sweep {
     store_sweep_phase phase;
     store_key next;   /* the key at which the current phase continues; empty at the start of a phase */
@@ -119,18 +122,20 @@ typedef struct store_fsm {
     store_rows *rows;
     store_chats *chats;
     store_users *users;
-    /* random ID of the history of this shard's inboxes; 0 until the first log entry (genesis) is applied */
+    /* Random ID that identifies the history of this shard's inboxes. It is 0 until the first log entry (genesis) is
+     * applied. */
     uint64_t era;
     uint64_t applied, term, last_id;
     uint64_t inbox_rewrites; /* number of changes to existing inbox rows; see store/apply/user/inbox_tail.h */
     store_retention_clock retention_clock;
     uint64_t purge_index; /* index of the last log entry that deleted text, or 0; see store/purge.h */
-    uint32_t level;       /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
+    uint32_t level;       /* the shard's feature level: the highest that any applied entry needed; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
     store_slot *slots; /* indexed by slot */
     /* True once any slot has started to move away. While it is false, store_slot_leaving skips its search. */
     bool any_slot_left;
-    bool journaling;        /* a slot is being copied while it is served; see store/apply/slot_journal.h */
+    /* a slot is being copied to another shard while this shard still serves it; see store/apply/slot_journal.h */
+    bool journaling;
     mesh_slot journal_slot; /* that slot */
     mesh_buf journal;       /* the journal records of the current log entry */
     /* For each slot that moved here, the `era` that its inboxes had on the previous shard. 0 means that this shard's
@@ -155,7 +160,8 @@ typedef struct store_fsm {
     bool registered_only;           /* the current message may only add registered users to a chat */
     const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for a quota or a rejected new member, or NULL */
-    /* users on other shards whose chat limits the router must check; returned with FAULT_ASK_ROOM */
+    /* Users on other shards whose chat limits this shard cannot check. They are returned with FAULT_ASK_ROOM, so that
+     * the router checks them. */
     char **fault_users;
     size_t n_fault_users;
     mesh_slot slot; /* slot of the current message's key */
@@ -167,7 +173,8 @@ typedef struct store_fsm {
     bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
     mesh_slot *moved;   /* slots for store_slot_settle to process after the last message */
     size_t n_moved, cap_moved;
-    /* this log entry has already moved one 'w' row (a slot's pending deliveries) into the outbox */
+    /* When a slot moves here, its pending deliveries arrive in 'w' rows. True if this log entry has already transferred
+     * one such row to the outbox. */
     bool adopted_outbox_row;
     bool absent_logged;
     store_pending_entry *pending; /* chat entries for the outbox, in creation order */
@@ -181,7 +188,7 @@ typedef struct store_fsm {
     struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
     Mesh__Marks **notices;                          /* queued notices; store/apply/common/notice.h */
     size_t n_notices, cap_notices;
-    /* work and bytes that this log entry has spent on notices, both of which are limited */
+    /* Work and bytes that this log entry has spent on notices. STORE_NOTICE_WORK and STORE_NOTICE_BYTES limit them. */
     size_t notice_work, notice_bytes;
     size_t totals_budget;   /* number of chats that this log entry may still add to stored unread totals */
     mesh_arena *row_arena;  /* scratch space for one row at a time */
@@ -196,15 +203,15 @@ typedef struct store_fsm {
 void store_fsm_evict(store_fsm *fsm);
 
 /* Returns true if this shard currently serves the slot. This is the only authority on ownership. For a slot that has
- * ever moved, the slot's state decides (store/apply/model/slot_move_state.h); otherwise the map does. Both come from
- * the log. */
+ * ever moved, the slot's state decides (store/apply/model/slot_move_state.h). For other slots, the ring's map of slots
+ * to shards decides. The state and the map both come from the log. */
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot);
 bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
 /* Returns the era of the slot's inboxes: a random ID of their history. A cursor from another era is invalid. */
 uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot);
 
-/* Returns true until the background conversion has finished. Until then, inbox rows may use copies of chat entries
- * without being included in their reference counts (store/apply/user/inbox_sweep.h). */
+/* Returns true until the background conversion of legacy inbox rows has finished. A legacy row can reference a copy of
+ * a chat entry without being included in that copy's reference count (store/apply/user/inbox_sweep.h). */
 bool store_fsm_has_legacy_inboxes(const store_fsm *fsm);
 /* Returns true if a background step has budget left and no error has occurred. */
 bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left);
@@ -215,9 +222,9 @@ void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes);
  * every case with only a few chats. Danger: these values affect how log entries are applied. To change one, follow rule
  * 6 in proto/README.md. */
 typedef struct store_totals_limits {
-    size_t min_chats;  /* a user with fewer chats has no stored sums */
-    size_t open_chats; /* maximum recently changed chats per user that are left out of the sums */
-    size_t load_chats; /* maximum existing chats that one log entry adds while it builds sums */
+    size_t min_chats;  /* a user with fewer chats has no stored totals */
+    size_t open_chats; /* per user, at most this many recently changed chats are left out of the totals */
+    size_t load_chats; /* while totals are first built, one log entry adds at most this many existing chats */
 } store_totals_limits;
 extern store_totals_limits store_fsm_totals_limits;
 /* Returns true if the shard maintains stored unread totals for the user. */

@@ -7,7 +7,7 @@
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 
-/* Sets *has_p if any row's key starts with prefix. */
+/* Sets *has_p to whether any row's key starts with prefix. */
 static mesh_err has_row(store_kv *kv, const store_key *prefix, bool *has_p)
 {
     store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(prefix));
@@ -62,8 +62,8 @@ void store_placeholder_user_wake(store_user *user, store_rows *rows)
     if (user->head == 0) {
         return;
     }
-    /* Write one empty inbox row at the user's head. Loading a user takes the head from the key of the last inbox
-     * row, so the head would otherwise be lost. No device reads this row. */
+    /* When a regular user is loaded, the inbox's head (its last position) is taken from the key of the last inbox row.
+     * A placeholder has no inbox rows, so write an empty one to preserve the head. No device reads this row. */
     Mesh__Entry last = MESH__ENTRY__INIT;
     store_key key;
     store_key_inbox(&key, user->slot, user->id, user->head);

@@ -1,17 +1,17 @@
-/* Placeholder users: users who were sent a message or added to a group, but have never attached a device. Every ID is a
- * valid user, so there can be very many of them.
+/* Placeholder users: users who were sent a message or added to a group, but have never attached a device. Any ID is a
+ * valid user, so there can be very many placeholders.
  *
- * A placeholder has only one 'u' row per chat. That row holds the user's position: the chat's last entry that the inbox
- * would contain. There is no user row. There are no inbox rows either, because no device has a cursor that could
- * request them. The user's first device attaches without a cursor, so it starts by loading the chat list. The list is
- * built from the positions, and the messages come from the chats. From then on the inbox has rows.
+ * A placeholder is stored as one 'u' row per chat. That row holds the user's position in the chat: the last entry that
+ * the inbox would contain. There is no user row. There are no inbox rows either, because no device would read them: the
+ * user's first device attaches without a cursor, so it starts by loading the chat list. The list is built from the
+ * positions, and the messages come from the chats. After that first attach, the inbox gets rows.
  *
  * Placeholders are used once the log shows that every voter supports STORE_GROUP_LEVEL_SPARSE. Users who already have
  * inbox rows continue to get them.
  *
- * Loading a placeholder reads all of its positions. A placeholder with many chats, such as an application that only
- * receives webhooks, is therefore converted to a regular user ("woken"). So is one who has written in a chat and
- * gets a read receipt there. */
+ * A placeholder is also converted to a regular user ("woken") in these cases:
+ * - It has many chats, like an application that only receives webhooks. Loading it would read all of its positions.
+ * - It has written in a chat and receives a read receipt there. */
 #ifndef STORE_PLACEHOLDER_USER_H
 #define STORE_PLACEHOLDER_USER_H
 

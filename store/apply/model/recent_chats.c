@@ -148,7 +148,8 @@ static int compare_import_seq(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Orders imported chats from the end of the chat list to its start. */
+/* Orders imported chats by the time of their last message, oldest first. This is the reverse of the chat list's
+ * order. */
 static int compare_import_time(const void *a, const void *b)
 {
     const import *x = a, *y = b;
@@ -160,8 +161,9 @@ static const char *id_of(const store_recent *recent, const place *p)
     return (const char *)recent->ids.data + p->chat;
 }
 
-/* Converts an inbox position to the number by which the chat list is sorted. Imported chats take the lowest numbers,
- * so the position is increased by one for each import that began after it. See recent_chats.h. */
+/* Converts an inbox position to the number by which the chat list is sorted. The lowest numbers are reserved for
+ * imported chats. To free them, this adds 1 for each chat whose import began at a later inbox position. See
+ * recent_chats.h. */
 static uint64_t renumber(const store_recent *recent, uint64_t inbox_seq)
 {
     size_t low = 0;

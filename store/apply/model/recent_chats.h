@@ -6,9 +6,9 @@
  * not persisted: it can be dropped at any time and is rebuilt on demand.
  *
  * Chats that contain only imported messages come last, ordered by the time of their last message. Clients sort and
- * paginate by inbox_seq, so the list reports adjusted inbox_seqs. With N imported chats, it reserves the numbers 1
- * to N for them. To free those numbers, it increases every other inbox_seq by the number of imports that began after
- * it.
+ * paginate by inbox_seq, so the list reports adjusted inbox_seqs. With N imported chats, the numbers 1 to N are
+ * reserved for those chats. Each remaining chat's inbox_seq is increased by the number of imports that began later. For
+ * example, if chats A, B and C have inbox_seq 1, 2 and 3, and B was imported, the list reports B = 1, A = 2 and C = 3.
  *
  * When an imported chat gets a regular message, its reserved number stays unused. The numbering therefore changes
  * only during an import, and other traffic cannot make a paginating client skip or repeat a chat. */
@@ -50,8 +50,8 @@ void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq)
  * `only_imported` is false once the chat has a regular message. */
 void store_recent_add_import(store_recent *recent, uint64_t import_seq, uint64_t import_ms, bool only_imported);
 void store_recent_begin(store_recent *recent);
-/* Moves a chat to the newest end of the list. `to` is the inbox_seq of its new last entry, and `from` is that of its
- * previous one, or 0 for a new chat. If the chat has only imported messages, drop the list instead. */
+/* Moves a chat to the newest end of the list. `from` and `to` are the old and new inbox_seq of the chat's last entry;
+ * `from` is 0 for a new chat. If the chat has only imported messages, the caller must drop the list instead. */
 void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to);
 /* Fills `page` with up to `max` chats whose inbox_seq is below `before` (0 for no bound), newest first. Returns their
  * number. */

@@ -57,9 +57,9 @@ static void free_row(store_revoked *r)
     free(r->by);
 }
 
-/* Removes the oldest revocation record to make space in the list. The tokens that it covered must stay revoked, so
- * this function revokes all of the user's tokens issued up to the record's time. A record of a used one-time code is
- * removed only if `codes` is set. Returns false if there is no record to remove. */
+/* Removes the oldest revocation record to make space in the list. The record's tokens must stay revoked, so this
+ * function revokes all of the user's tokens issued up to the record's time. Records of used one-time codes are skipped
+ * unless `codes` is set. Returns false if there is no record to remove. */
 static bool merge_oldest(store_user *user, bool codes)
 {
     store_revoked *oldest = NULL;

@@ -18,11 +18,11 @@
 #include "store.pb-c.h"
 #include "store/apply/model/user.h"
 
-/* Maximum records per user for devices, single tokens and used codes. When the list is full, the oldest record is
- * merged into the user-wide timestamp, which revokes all tokens issued up to then on every device. A revoked token
- * therefore never becomes valid again. If tokens last 30 days, the merge revokes still-valid tokens only when the user
- * fills the list within 30 days. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
- * proto/README.md. */
+/* Maximum revocation records per user. A record covers a device, a single token or a used code. When the list is full,
+ * the oldest record is replaced by revoking all of the user's tokens issued up to that record's time, on every device.
+ * A revoked token therefore never becomes valid again, but other tokens may be revoked too. If tokens last 30 days,
+ * that affects an unexpired token only if the user fills the list within 30 days. Danger: this value affects how log
+ * entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_REVOKED_TOKENS_MAX 32
 
 /* Returns true if the token is revoked. `device` is NULL for an HTTP request. `token` is NULL if nothing is known about

@@ -12,7 +12,8 @@
 #include "mesh/table.h"
 #include "mesh/wire.h"
 
-/* Most rows are cached for only one log entry. To save two allocations for each, small rows are reused. */
+/* Most rows are cached for only one log entry. Small row structs are therefore reused, which saves two allocations per
+ * row. */
 #define SPARE_ROWS 4096
 #define SPARE_KEY 128   /* every row has room for a key of at least this many bytes */
 #define SPARE_VALUE 256 /* a row with a larger value buffer is not reused */
@@ -123,7 +124,7 @@ static row *row_add(store_rows *rows, const store_key *key)
     return r;
 }
 
-/* Keeps a row that has left the table for reuse, or frees it. */
+/* Call for a row that has been removed from the cache. Keeps the struct for reuse, or frees it. */
 static void row_release(store_rows *rows, row *r)
 {
     if (rows->n_spare < SPARE_ROWS && r->value.cap <= SPARE_VALUE) {

@@ -16,7 +16,8 @@ typedef struct store_rows store_rows;
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max);
 void store_rows_destroy(store_rows **rows_p);
 /* From now on, store_rows_pack calls `watcher` before it writes a row that affects unread counts (tables 'u' and 'k').
- * The watcher may read and write other rows. Only a slot move writes such rows with another function. */
+ * The watcher may read and write other rows. Only a slot move bypasses the watcher, because it writes such rows without
+ * store_rows_pack. */
 typedef void store_rows_watcher(void *arg, const store_key *key);
 void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg);
 /* From now on, every write and deletion calls `tracker`, which must not access rows. NULL ends the tracking. */

@@ -8,19 +8,24 @@
  *   2. SlotRows, on the new shard. The slot's rows are sent through a router in key order, one part at a time,
  *      followed by the changes that the journal lists. Each part carries the key after which it starts. If the
  *      previous part did not end there, nothing changes and the response gives the key to resume from.
+ *
  *      When the new shard has caught up, a second SlotMove freezes the slot on the old shard: reads and writes fail
- *      with FAULT_UNAVAILABLE, and routers retry them. Pending outbox items of its chats become 'w' rows of the slot,
- *      and the old shard stops delivering them. Below STORE_GROUP_LEVEL_OPERATIONS, the first SlotMove does this.
+ *      with FAULT_UNAVAILABLE, and routers retry them. The old shard stops delivering the pending outbox items of the
+ *      slot's chats, and stores them in 'w' rows, which move with the slot. Below feature level
+ *      STORE_GROUP_LEVEL_OPERATIONS, the first SlotMove already freezes the slot.
+ *
  *      The last part carries the remaining changes, the era of the slot's inboxes (so that cursors stay valid), the
- *      slot's fence, and the highest ID that its chats can contain. The new shard serves the slot from the end of
- *      that log entry.
- *   3. MapSet, on shard 0. The map assigns the slot to the new shard, and the ring's epoch is incremented. The old
- *      shard retries MapSet until its own ring shows the change. After that, the new shard resends it if the map
+ *      slot's fence, and the highest entry ID that its chats can contain. The new shard serves the slot once it has
+ *      applied that part.
+ *   3. MapSet, on shard 0. The slot map assigns the slot to the new shard, and the ring's epoch is incremented. The old
+ *      shard retries MapSet until its own ring shows the change. After that, the new shard resends MapSet if the map
  *      ever assigns the slot elsewhere.
- *   4. SlotGone, on the old shard, once its own log contains that map. It is repeated until all rows are deleted.
- *      Entries that this shard's inboxes still reference are kept as copies (store/apply/common/copy.h).
- *   5. SlotOwed, on the new shard. The outbox takes over the 'w' rows. An inbox that already has one of these
- *      entries responds with DUP. Further SlotOwed entries remove the shard's copies of the slot's chat entries.
+ *   4. SlotGone, on the old shard, once its own log contains the new map. SlotGone is repeated until all of the slot's
+ *      rows are deleted. Chat entries that the old shard's inboxes still reference are kept as copies
+ *      (store/apply/common/copy.h).
+ *   5. SlotOwed, on the new shard. The outbox takes over the pending deliveries in the 'w' rows. An inbox that already
+ *      has one of these entries responds with DUP. Further SlotOwed entries remove the new shard's copies of the slot's
+ *      chat entries, which are now redundant.
  *
  * Each slot numbers its moves. A message from an earlier move has a lower number and is ignored. */
 #ifndef STORE_SLOT_MOVE_STATE_H
@@ -33,7 +38,8 @@
 
 #define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_SLOT_OUTBOX_ITEMS 96 /* pending deliveries per row (table 'w') that moves with a slot */
+#define STORE_SLOT_OUTBOX_ITEMS 96 /* a slot's pending deliveries move with it in 'w' rows of at most this many each   \
+                                    */
 #define STORE_SLOT_GONE_ROWS 2000  /* maximum rows deleted by one SlotGone, or copies checked by one SlotOwed */
 
 /* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. Applying a SlotMove reads all outbox rows
@@ -60,8 +66,8 @@ typedef struct store_slot {
     uint32_t shard;  /* the new shard while leaving, the old shard while arriving */
     uint64_t move;   /* a slot's moves are numbered; this is the last number that this shard knows */
     uint64_t mapped; /* shard 0 only: the highest `move` of this slot that has been applied to the slot map */
-    /* The key after which the current phase of the move continues. The phases that use it receive the slot's rows,
-     * delete them after the slot has left, or remove redundant copies after it has arrived. */
+    /* The key after which the current phase of the move continues. Three phases use it: receiving the slot's rows,
+     * deleting them after the slot has left, and removing redundant copies of chat entries after it has arrived. */
     mesh_buf after;
     /* True while the slot is being copied to `shard` and this shard still serves it, recording changes in a journal.
      * `state` and `move` keep their old values until the slot is frozen. */
@@ -70,12 +76,11 @@ typedef struct store_slot {
      * arrive may be outdated, so this shard keeps using its own copies of the slot's chat entries. It removes those
      * copies once the whole slot has arrived. */
     bool stale_copies;
-    /* While such a slot arrives: the source shard's history ID (era) for the rows received so far. It is 0 while those
-     * rows are being discarded. */
+    /* While a slot with `stale_copies` arrives: the old shard's era (history ID) for the rows received so far. If a
+     * part arrives with a different era, those rows are discarded, and this field is 0 until they are gone. */
     uint64_t source_era;
-    /* When the rows received so far must be discarded, their deletion waits until the log entry with this index is
-     * applied, because iterators do not see that entry's writes before then. The value has no effect after that
-     * entry. */
+    /* The index of the log entry that decided to discard the rows received so far. Deletion starts only in a later
+     * entry, because iterators do not see the current entry's writes. After that, the value has no effect. */
     uint64_t discard_from;
 } store_slot;
 

@@ -123,7 +123,7 @@ static void load_erasing(store_user *user, const Store__UserRow *row)
     }
 }
 
-/* Sets *known_p if the user has a row. */
+/* Sets *known_p to whether the user has a user row. */
 static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
 {
     store_key key;
@@ -172,9 +172,9 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     return MESH_OK;
 }
 
-/* Sets user->head from the last inbox row. Seeking to the end of an empty inbox is slow, because LevelDB steps
- * backward over all deleted rows of the preceding inboxes. A user without a user row (`known` is false) rarely has
- * inbox rows, so in that case a forward seek first checks that one exists. */
+/* Sets user->head from the last inbox row. Seeking to the end of an empty inbox is slow, because LevelDB steps backward
+ * over all deleted rows of the preceding inboxes. A user without a user row (`known` is false) usually has an empty
+ * inbox. For such a user, a forward seek first checks whether the inbox has any rows. */
 static mesh_err load_head(store_users *users, store_user *user, bool known)
 {
     store_key prefix;

@@ -1,5 +1,6 @@
-/* The in-memory form of a user: name, inbox head, trim position and devices. Every ID is a valid user, and one without
- * rows has an empty inbox. Users are cached like chats (store/apply/model/chat.h), and the rows are authoritative. */
+/* The in-memory form of a user: the name, the devices, the inbox's last position (head), and the position up to which
+ * the inbox was trimmed. Every ID is a valid user, and a user without rows has an empty inbox. Users are cached like
+ * chats (store/apply/model/chat.h), and the rows are authoritative. */
 #ifndef STORE_USER_H
 #define STORE_USER_H
 
@@ -11,8 +12,8 @@
  * from the same log, and one with a lower STORE_DEVICES_MAX would treat valid rows as corrupt. To change one, follow
  * rule 6 in proto/README.md. */
 #define STORE_DEVICES_MAX 20 /* maximum per user; adding another deletes the least recently used */
-/* Maximum chats that a user has created or answered and has not left. Creating another fails with FAULT_TOO_MANY_CHATS.
- * Before STORE_GROUP_LEVEL_CONVERSATION, all chats count toward this limit. */
+/* Maximum current chats that a user has created or answered. Creating another fails with FAULT_TOO_MANY_CHATS. Below
+ * feature level STORE_GROUP_LEVEL_CONVERSATION, all of the user's chats count toward this limit. */
 #define STORE_USER_CHATS_MAX 10000
 /* Maximum unanswered chats per user: chats that others have added the user to, and that the user has neither answered
  * nor left. Adding the user to another fails with FAULT_TOO_MANY_CHATS. */
@@ -28,20 +29,21 @@
 #define STORE_USER_CONTACTS_MAX 10000
 #define STORE_USER_CONTACTS_EVER 20000
 #define STORE_INBOX_KEEP_MS (30LL * 24 * 3600 * 1000) /* older inbox rows are deleted */
-/* An inbox keeps no rows for a device that has been unused for STORE_INBOX_ABSENT_MS and is more than
+/* An inbox stops keeping rows for an absent device: one that has been unused for STORE_INBOX_ABSENT_MS and is more than
  * STORE_INBOX_ABSENT_ROWS behind. Danger: these values affect how log entries are applied. */
 #define STORE_INBOX_ABSENT_MS (7LL * 24 * 3600 * 1000)
 #define STORE_INBOX_ABSENT_ROWS 500
 /* Maximum size in bytes of a message body in a legacy inbox row. A longer body is read from the chat's row. */
 #define STORE_INBOX_INLINE 512
-/* Legacy rows: a long entry from another shard that goes to at least this many inboxes is stored only once. */
+/* Applies to legacy inbox rows. If a long entry from another shard goes to at least this many inboxes, they share one
+ * stored copy. */
 #define STORE_COPY_USERS 8
 
 /* A device's push notification registration; see store/apply/user/push.h. */
 typedef struct store_push {
     uint64_t number;        /* identifies the registration */
     uint64_t first;         /* `number` of the first registration that used the current push target */
-    uint64_t notified_upto; /* inbox entries up to here have had their notification or need none */
+    uint64_t notified_upto; /* inbox entries up to this position have been notified or need no notification */
     uint64_t notified_ms, held_until_ms;
     uint32_t unseen;   /* notifications sent since the user was last active */
     uint32_t refusals; /* consecutive rejections by the push provider */
@@ -105,7 +107,7 @@ typedef struct store_user {
     uint64_t chats;   /* chats in the user's list ('u' rows) */
     /* numbers of the user's answered and unanswered chats; see store/apply/user/blocks.h */
     uint32_t answered_chats, unanswered_chats;
-    bool assigned_requests; /* see UserRow in proto/store.proto */
+    bool assigned_requests; /* a chat to which an API key added the user has arrived as a message request */
     bool name_from_token;   /* the name comes from a token */
     uint32_t name_version;  /* number of name changes */
     uint32_t blocked_ever;  /* number of users ever blocked */
@@ -132,8 +134,8 @@ typedef struct store_user {
     uint64_t state_head;           /* state_seq of the last change in the state feed */
     struct store_state *state;     /* feed items read by the current log entry, or NULL */
     struct store_inbox_tail *tail; /* see store/apply/user/inbox_tail.h; NULL if there is none */
-    /* index of the last log entry that wrote this user's row for a chat, or continued to build the user's unread
-     * totals */
+    /* Index of the last log entry that wrote one of this user's per-chat rows, or that ran a step of building the
+     * user's unread totals. */
     uint64_t totals_entry;
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */

@@ -1,10 +1,10 @@
 /* Finds the nearest message in a chat's log without reading the changes in between. It serves the history option
  * messages_only.
  *
- * Here a message is an entry of a kind below ENTRY_EDITED, and a change is any other entry. The row of each change
- * records the last message before it (Entry.plain). The previous message is therefore one read away. The recorded seq
- * never decreases along the log, so a binary search finds the next message. No index is needed, and every stored chat
- * can be searched. */
+ * Here a change is an entry of kind ENTRY_EDITED or later, such as an edit or a reaction, and a message is any other
+ * entry. The row of each change records the seq of the last message before it (Entry.plain). Finding the previous
+ * message therefore takes one read. Entry.plain never decreases along the log, so a binary search finds the next
+ * message. No index is needed, and every stored chat can be searched. */
 #ifndef STORE_MESSAGE_FINDER_H
 #define STORE_MESSAGE_FINDER_H
 

@@ -111,11 +111,11 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
     seen = mesh_max(seen, chat->expired_count); /* expired messages are not unread */
-    /* Nothing is unread after the user's own message or departure. ask->own_count may not show this yet, because it
-     * comes from the user's inbox, which receives the entry later. */
+    /* Nothing is unread if the user has left the chat or sent its last message. ask->own_count (the messages that the
+     * user's shard counts as seen) may not reflect this yet, because the user's inbox receives the entry later. */
     bool cleared = !store_member_present(member) || store_unread_is_cleared_by(summary->last, member->user);
-    /* Leave deleted messages out of the unread count. The chat's shard must do this, because the shard of a channel
-     * subscriber does not receive deletions. */
+    /* Leave deleted messages out of the unread count. The chat's shard must do this, because a channel's deletions are
+     * not delivered to its subscribers' shards. */
     if (!cleared && summary->last->count > seen) {
         uint64_t position = mesh_max(mesh_max(member->read_count, ask->position), chat->expired_count);
         seen = mesh_max(seen, position + store_deleted_index_after(fsm, arena, chat, member->user, position));
@@ -148,17 +148,17 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     return MESH_OK;
 }
 
-/* Returns the user's member record for the chat, or NULL if the response must omit the chat. A chat list includes
- * every chat that the user is or was in. With `readable_only`, as in a client's `heads` request, a channel is
- * included only if the user may read it now, even without being a subscriber. */
+/* Returns the user's member record for the chat, or NULL if the response must omit the chat. A chat list includes every
+ * chat that the user is or was in. A client's `heads` request sets `readable_only`, which changes the rule for
+ * channels: a channel is included only if the user may read it now, whether or not the user subscribes to it. */
 static const store_member *head_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                        const Mesh__Heads *heads)
 {
     if (chat->deleted) {
         return store_subscriber_lookup_last(chat, heads->user);
     }
-    /* If the API key's user is in the chat, use that user's own record, so that the summary shows its role and
-     * unread count. */
+    /* An API key with admin access needs no membership. If the key's user is a member anyway, use the real record, so
+     * that the summary shows that user's role and unread count. */
     if (store_admin_allows(fsm, chat->id, heads->user)) {
         const store_member *own = store_subscriber_lookup(fsm, arena, chat, heads->user);
         return own != NULL && store_member_present(own) ? own : store_admin_member(fsm, arena, chat, heads->user);

@@ -1,6 +1,6 @@
-/* Serves channel_read, with which an edge reads a channel once for all of its viewers. The entries and the removals of
- * one response describe the same state. An edge that applies the removals first therefore never shows a later entry to
- * a removed user. */
+/* Serves channel_read, with which an edge reads a channel once for all of its viewers. A response lists new entries and
+ * the users who were removed from the channel, both as of the same moment. If the edge applies the removals first, it
+ * never shows a removed user an entry from after the removal. */
 #include "mesh/num.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
@@ -20,8 +20,9 @@ static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, 
 static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
                               Mesh__ChannelPage *page)
 {
-    /* Make the edge check all its viewers again if the removal log cannot list what it has missed. Either those rows
-     * have been deleted, or the edge is ahead of the log because the shard was restored from a backup. */
+    /* The edge knows the channel's removals up to number `after`. If the removal log cannot list the ones since then,
+     * make the edge check all of its viewers again. This happens if those rows have been deleted, or if the edge is
+     * ahead of the log because the shard was restored from a backup. */
     page->recheck = after > chat->removals || chat->removals - after > STORE_REMOVALS_MAX;
     if (page->recheck) {
         return MESH_OK;

@@ -38,9 +38,9 @@ void store_read_chat_event(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     answer->body_case = MESH__MSG__BODY_DONE;
     answer->done = mesh_arena_alloc(arena, sizeof *answer->done);
     mesh__done__init(answer->done);
-    /* In two cases, respond with success but without an event to publish. If the sender has not accepted the message
-     * request, the other members must not see any activity. And a typing indicator (an event without a name) is
-     * never published in a channel. */
+    /* In two cases, respond with success but without an event to publish:
+     * - The chat is a message request that this user has not accepted. The other members must not see any activity.
+     * - The event is a typing indicator (it has no name) in a channel. */
     if (by->request % 2 == 1 || (chat->channel && event->name[0] == '\0')) {
         return;
     }
