@@ -1,12 +1,13 @@
-/* The leader role: submits the batch, applies committed entries and sends responses. Reads wait in
+/* The leader role: submits batched requests to Raft, applies committed entries and sends responses. Reads wait in
  * store/leader_reads.c.
  *
- * A new leader first appends an entry of its own (Genesis for a new database or a new era, otherwise a no-op). Once
- * that entry is applied, so is every write that was ever acknowledged. The leader is then ready: it loads the outbox
- * from its rows, grants fresh leases, and sends `Leading` to every router.
+ * A new leader first appends an entry of its own. This is a no-op, or a Genesis entry if the database is new or needs a
+ * new history ID (era). When that entry has been applied, every write that was ever acknowledged has been applied too.
+ * The leader is then ready: it loads the outbox from the database, grants the routers fresh leases, and sends a
+ * `Leading` message to every router.
  *
  * When leadership ends, all waiting requests get FAULT_NOT_LEADER. Submitted entries may be lost or may still commit.
- * Retrying the request on the next leader resolves this. */
+ * The sender learns the outcome by retrying the request on the next leader. */
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
@@ -17,8 +18,8 @@
 #include "store/leader_reads.h"
 #include "store/lost_tail.h"
 
-/* Deletions of delivered outbox rows wait this long to share a log entry with other writes. After that, they get an
- * entry of their own. */
+/* How long the deletion of a delivered outbox row waits for other writes with which it can share a log entry. If none
+ * arrive in time, the pending deletions get an entry of their own. */
 #define DONE_WAIT_MS 200
 
 void store_leader_log(store_core *core, const Mesh__Msg *msg)
@@ -126,8 +127,8 @@ static void log_genesis(store_core *core, bool renew)
 }
 
 /* If the end of the Raft log may have been lost (store/lost_tail.h), gives the shard a new history ID (era), which
- * makes its devices resync. During a rolling upgrade, this waits until the shard has reached the required feature
- * level. */
+ * makes its devices resync. During a rolling upgrade, the new era is postponed until the shard's feature level supports
+ * it. */
 static void log_new_era(store_core *core)
 {
     if (core->new_era_due && core->fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {
@@ -281,9 +282,9 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring)
     store_leader_log(core, &msg);
 }
 
-/* Records in the Raft log that all voters support the feature level STORE_GROUP_LEVEL_CONVERSATION. Without this
- * record, the leader would disable that level's features whenever a voter is unreachable and cannot report its level. A
- * group with one voter needs no record. */
+/* Records in the Raft log that all voters support the feature level STORE_GROUP_LEVEL_CONVERSATION. An unreachable
+ * voter cannot report its level, so without this record the leader would disable that level's features whenever a voter
+ * is unreachable. A group with one voter needs no record. */
 static void log_level(store_core *core)
 {
     const uint32_t level = STORE_GROUP_LEVEL_CONVERSATION;
@@ -392,9 +393,9 @@ static void log_done(store_core *core)
     core->done_since = store_outbox_done(core->outbox) > 0 ? core->now.mono : MESH_NEVER;
 }
 
-/* Drops requests that timed out while in the batch, and returns true if there is still an entry to submit. Committing
- * them would be wasted work, because their senders are no longer waiting. A dropped request is not stored, so it can be
- * retried safely. */
+/* Drops the requests that timed out while in the batch, and returns true if there is still an entry to submit.
+ * Committing a timed-out request would be wasted work, because its sender is no longer waiting. A dropped request is
+ * not stored, so it can be retried safely. */
 static bool has_open_entry(store_core *core)
 {
     mesh_stats_add(core->stats, STORE_M_GIVEN_UP, store_batch_expire(core->batch, core->now.mono));

@@ -1,11 +1,12 @@
 /* Linearizable reads.
  *
  * A leader that was suspended or partitioned may not know that it has been replaced. Its writes cannot reach a majority
- * and are never acknowledged, but its reads could miss newer writes. A read therefore waits for an entry that was
+ * and are never acknowledged, but its reads could miss newer writes. A read therefore waits for a log entry that was
  * submitted after the read arrived. If that entry commits, this replica was still the leader when the read arrived. The
- * read then sees every write that was acknowledged before the read was sent. All reads of a turn wait for the same
- * entry, which also carries the turn's writes. A single-voter group cannot have another leader, so it serves reads
- * immediately. */
+ * read then sees every write that was acknowledged before the read was sent.
+ *
+ * All reads that arrive in one event loop iteration wait for the same entry, which also carries that iteration's
+ * writes. A group with one voter cannot have another leader, so it serves reads immediately. */
 #ifndef STORE_LEADER_READS_H
 #define STORE_LEADER_READS_H
 

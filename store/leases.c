@@ -14,8 +14,8 @@ typedef struct lease {
     bool live;
     uint64_t boot;
     mesh_ms until;
-    /* reported: the router has reported its feature level, which is stored in `level`. incomplete: when it did so,
-     * the router was still waiting for the feature level of one of its peers. */
+    /* `reported` is true once the router has reported its feature level, which is stored in `level`. `incomplete` is
+     * true if, at the time of that report, the router did not yet know the level of one of its peers. */
     bool reported, incomplete;
     uint32_t level;
 } lease;

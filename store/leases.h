@@ -1,13 +1,14 @@
 /* Router leases: the failure detector that decides which routers are in the ring. Runs on the leader of shard 0.
  *
- * Every router periodically renews its lease. The ring is changed, through the log, when a lease expires, when a router
- * leaves, and when a router returns with a different boot ID. If this store itself stalls (a suspended process, a slow
- * disk), all leases are extended by that time, because no router could have renewed.
+ * Every router periodically renews its lease. The leader changes the ring, through the Raft log, when a lease expires,
+ * when a router leaves, and when a router returns with a different boot ID. If this store itself stalls (a suspended
+ * process, a slow disk), no router can renew, so all leases are extended by the length of the stall.
  *
- * The leases also determine the cluster level (mesh_ring_level). Each router reports the lowest feature level among
- * itself, the stores and the edges, and this store adds its push nodes. The level rises once every configured router
- * has sent a complete report, so a router or store that is down delays it. A new cluster waits at most
- * STORE_LEASES_FIRST_RING_MS for missing nodes, and then starts at the level of the nodes that are present. */
+ * The leases also determine the cluster's feature level (mesh_ring_level), which is the lowest level that any node
+ * supports. Each router reports the lowest level among itself, the stores and the edges. This store also counts the
+ * levels of its push nodes. The cluster's level rises only after every configured router has sent a complete report, so
+ * a router or store that is down delays the rise. A new cluster waits at most STORE_LEASES_FIRST_RING_MS for missing
+ * nodes, and then starts at the level of the nodes that are present. */
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 

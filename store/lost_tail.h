@@ -2,9 +2,11 @@
  *
  * An incomplete write at the end of the log has two possible causes, which look the same: a crash interrupted the
  * write, or the disk lost it after it was acknowledged. In the second case, new inbox entries would reuse positions
- * that devices have already seen, and the devices would skip them. A replica of a larger group receives the entries
- * again from the other replicas. A sole voter cannot, so it starts a new history ID (era) with its first log entry
- * (Genesis.renew), and every device of the shard resyncs. */
+ * that devices have already seen, and the devices would skip the new entries.
+ *
+ * If the Raft group has other voters, this replica receives the lost log entries again from them. A sole voter cannot.
+ * Instead it starts a new history ID (era) with its first log entry (Genesis.renew), and every device of the shard
+ * resyncs. */
 #ifndef STORE_LOST_TAIL_H
 #define STORE_LOST_TAIL_H
 

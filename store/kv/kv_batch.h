@@ -5,7 +5,9 @@
 #include "store/kv/kv.h"
 
 struct store_kv_batch {
-    mesh_buf rows; /* per row: u32 key size, u32 value size with KV_ADDED or KV_DELETED, key, value */
+    /* Each row is a u32 key size, a u32 value size, the key and the value. The value size can have the KV_ADDED bit
+     * set, or be KV_DELETED. */
+    mesh_buf rows;
     size_t count;
     bool needs_purge; /* set by store_kv_batch_needs_purge */
 };

@@ -1,12 +1,12 @@
 /* The compaction thread, which reclaims the disk space of deleted rows (store_kv_deleted).
  *
- * LevelDB deletes a row by writing a tombstone. Both stay on disk until a compaction merges their SSTables, and LevelDB
- * compacts only key ranges that receive new writes. An idle store would never reclaim the space.
+ * LevelDB deletes a row by writing a tombstone. The row and its tombstone stay on disk until a compaction merges their
+ * SSTables. LevelDB compacts only key ranges that receive new writes, so an idle store would never reclaim the space.
  *
  * This thread waits until deletions stop and then compacts one key range at a time. A range is limited to about
- * store_kv_compact_step, so that LevelDB can run its own compactions in between and a close does not wait long. A range
- * in which less than 1/KV_COMPACT_SHARE of the bytes were deleted is postponed, because compacting it would write more
- * than it frees.
+ * store_kv_compact_step() bytes, so that LevelDB can run its own compactions in between and closing the database does
+ * not take long. If less than 1/KV_COMPACT_SHARE of a range's bytes were deleted, the range is postponed, because
+ * compacting it would write more than it frees.
  *
  * The thread also runs the compactions that store/kv/kv_purge.c requests. */
 #include <stdlib.h>
@@ -62,7 +62,8 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes)
 
 /* ---- the thread ---- */
 
-/* LevelDB also rewrites the files at both ends of a range in full, so a step must span several files. */
+/* To compact a key range, LevelDB rewrites whole files, even those that only overlap the ends of the range. A step
+ * spans several files to keep that overhead small. */
 uint64_t store_kv_compact_step(const store_kv *kv)
 {
     return mesh_max(KV_COMPACT_BYTES, 4 * kv->base.table_bytes);
@@ -145,8 +146,8 @@ void *store_kv_compact_main(void *arg)
             pthread_mutex_unlock(&kv->lock);
             store_kv_purge_compact(kv);
             pthread_mutex_lock(&kv->lock);
-            /* Mark the purge as done even if it was interrupted. An interruption means that the database is closing.
-             * The list of slots to purge stays on disk, so the purge runs again after the next open. */
+            /* store_kv_purge_compact stops early if the database is closing. Marking the purge as done is still safe:
+             * the list of slots to purge stays on disk, so the purge runs again after the next open. */
             kv->merge = KV_MERGE_DONE;
             continue;
         }

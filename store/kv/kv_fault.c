@@ -1,9 +1,9 @@
-/* The SIGBUS handler for unreadable memory-mapped SSTables. It logs the file, exits, and leaves a marker that makes the
- * next open reject the database.
+/* The SIGBUS handler for unreadable memory-mapped SSTables. It records the file's name in a marker file, logs the name
+ * and exits. The next open rejects the database if the file is still unreadable.
  *
  * A bug in this program must not be mistaken for a disk failure. The handler therefore acts only on kernel-generated
  * errors (BUS_ADRERR) at an address where an SSTable is mapped. For any other SIGBUS it reinstalls the previous
- * handler, and the instruction faults again. It uses only async-signal-safe calls. */
+ * handler, and the instruction faults again. The handler uses only async-signal-safe calls. */
 #include "store/kv/kv_fault.h"
 
 #include <errno.h>
@@ -44,7 +44,8 @@ void store_kv_fault_mark(const char *file)
     }
 }
 
-/* Writes the path of the file recorded in the marker to file. Returns false if there is no marker. */
+/* Reads the marker in the directory `path`, and sets `file` to the full path of the unreadable file. Returns false if
+ * there is no marker. */
 static bool read_mark(const char *path, char file[NAME_SIZE])
 {
     mesh_buf name = { 0 };
@@ -172,8 +173,8 @@ static void on_sigbus(int number, siginfo_t *info, void *context)
     int was = errno;
     (void)sigaction(number, &before, NULL);
     if (info->si_code <= 0) {
-        /* A process sent the signal, so returning from the handler would not trigger it again. Raise it again for the
-         * previous handler. */
+        /* The signal came from a process, not from a faulting instruction, so it will not recur when this handler
+         * returns. Raise it again so that the previous handler receives it. */
         (void)raise(number);
     }
     errno = was;

@@ -69,8 +69,8 @@ static const char *check_record(const scanner *s, size_t at, size_t *length_p, u
     return has_checksum(s, at, length) ? NULL : "record checksum mismatch";
 }
 
-/* Returns true if the file ends inside the record at `at`. LevelDB treats that as a normal end of file only if the
- * last block is shorter than BLOCK, so the result is false otherwise. */
+/* Returns true if the file ends inside the record at `at` and the file's last block is shorter than BLOCK. LevelDB
+ * treats an incomplete record as a normal end of file only in such a short block. */
 static bool is_cut(const scanner *s, size_t at, size_t length)
 {
     size_t end = block_end(at, s->file.size);
@@ -78,10 +78,10 @@ static bool is_cut(const scanner *s, size_t at, size_t length)
            (end - at < HEADER || !is_whole(s, at));
 }
 
-/* Returns true if a valid logical record starts at `at`. The caller uses this to tell corruption from a torn write.
- * Every write is synced before the next one starts, so a valid record after a bad one proves that the bad one was
- * once durable. Middle and last fragments of a record do not count, because they may belong to the same torn write
- * as the bad record. */
+/* Returns true if a valid logical record starts at `at`. The caller looks for one after a bad record, to distinguish
+ * corruption from a torn write. Every write is synced before the next one starts, so a later valid record proves that
+ * the bad record was once durable. Middle and last fragments do not count, because they may belong to the same torn
+ * write as the bad record. */
 static bool begins_record(const scanner *s, size_t at)
 {
     size_t length;

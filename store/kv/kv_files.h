@@ -50,14 +50,15 @@ bool store_kv_files_in_use(const char *path);
  * reason to why. */
 bool store_kv_files_find_bad(const char *path, char *why, size_t why_size);
 
-/* Rejects a database that has lost rows but that LevelDB would open even with paranoid_checks:
- *   - A write-ahead log is missing. LevelDB treats it as empty.
- *   - A record in the last block of a write-ahead log has an invalid length. LevelDB treats it as a torn write,
- *     regardless of what follows. The last record is also rejected if only its length is damaged.
+/* Rejects a database that has lost rows but that LevelDB would open even with its paranoid_checks option:
+ *   - A write-ahead log is missing. LevelDB would treat it as empty.
+ *   - A record in the last block of a write-ahead log has an invalid length. LevelDB would treat it as a torn write,
+ *     regardless of what follows. This includes a last record that is intact except for its length.
  *   - A write-ahead log other than the newest ends in a torn write.
- *   - An SSTable is shorter than the manifest records.
- * Any other corruption of a write-ahead log is also rejected here, because LevelDB modifies files before it detects it.
- * Corrupt manifests are left for LevelDB to detect. Errors: MESH_CORRUPT; why contains the file and offset. */
+ *   - An SSTable is shorter than its size in the manifest.
+ * Any other corruption of a write-ahead log is also rejected here, because LevelDB would modify files before detecting
+ * the corruption. Corrupt manifests are left for LevelDB to detect. Errors: MESH_CORRUPT; why contains the file and
+ * offset. */
 MESH_MUST mesh_err store_kv_files_check(const char *path, char *why, size_t why_size);
 
 #endif

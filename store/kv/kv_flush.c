@@ -1,8 +1,8 @@
 /* The flush thread, which writes buffered rows (everything except Raft log entries) to LevelDB.
  *
- * Each write buffer (kv_part) is written as one synced batch in key order, which is the fastest order for LevelDB. A
- * buffer is written only after the log entries queued before its rows are durable, so that the rows on disk are
- * never ahead of the log.
+ * Each write buffer (kv_part) is written as one synced batch in key order, which is the fastest order for LevelDB. The
+ * thread first waits until all Raft log entries that were queued before the buffer's rows are durable. The rows on disk
+ * are therefore never ahead of the Raft log.
  *
  * Every LevelDB write is synced, because LevelDB does not sync a write-ahead log when it rotates to the next one. An
  * unsynced write could be lost while later rows survive. After a failed write the thread stops, and no later batch
@@ -31,8 +31,8 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
     return err == MESH_OK && part->log_file != 0 ? kv_log_delete_before(kv->path, part->log_file) : err;
 }
 
-/* Waits for work. Once buffered rows are STORE_KV_HOLD_MS old, wakes the loop thread so that it submits them for
- * flushing. The caller holds the lock. */
+/* Waits for work. When the oldest buffered row is STORE_KV_HOLD_MS old, wakes the event loop thread, which then submits
+ * the write buffer for flushing. The caller holds the lock. */
 static void wait_for_rows(store_kv *kv)
 {
     if (kv->held_since == 0 || kv->flush_due) {

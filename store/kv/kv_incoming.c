@@ -1,8 +1,8 @@
-/* Writes the incoming database, which receives a snapshot from another replica or a backup in a subdirectory of the
- * live database. store/kv/kv_switch.c then replaces the live database with it.
+/* Writes the incoming database: a second database, in a subdirectory of the live one, that receives a snapshot from
+ * another replica or from a backup. store/kv/kv_switch.c later replaces the live database with the incoming one.
  *
- * Each put is one synced batch, written on the caller's thread. After a crash, the database therefore contains a prefix
- * of the puts and the progress note of the last of them. */
+ * Each store_kv_incoming_put writes its rows and the caller's progress record (the "note") as one synced batch, on the
+ * caller's thread. After a crash, the database therefore holds every put up to some point, and the matching note. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,9 @@
 /* A merging iterator over four sources: the two write buffers that are not in LevelDB yet, the Raft log, and LevelDB.
  *
  * Each source has a cursor, and all cursors move in the same direction. The current row is the one with the smallest
- * key, or the largest when moving backward. If several sources have the same key, the newest wins, and a tombstone in
- * it hides the others. When the direction changes, all cursors seek again from the current key. */
+ * key, or the largest when moving backward. If several sources have the same key, the newest source wins. If that
+ * source has a tombstone, the key is skipped. When the direction changes, all cursors seek again from the current
+ * key. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,8 +61,9 @@ static void seek_entry(store_kv_iter *it, mesh_slice key)
     } else if (store_omap_compare(key, key_of_entry(last, bytes)) > 0) {
         set_log_cursor(it, it->backward ? last : 0);
     } else {
-        /* key lies between the first and last log keys, but may be longer or shorter than a log key. Pad or truncate it
-         * to get an index. Then move one entry further if that index is on the wrong side of key. */
+        /* `key` lies between the first and last log keys, but may be longer or shorter than a log key. Pad or truncate
+         * it to get an entry index. Padding gives an entry after `key`, and truncating gives one before it. Move by one
+         * entry if the seek needs the other side. */
         memset(bytes, 0, sizeof bytes);
         memcpy(bytes, key.data, mesh_min(key.size, sizeof bytes));
         uint64_t index = mesh_get_u64be(bytes + 2);
@@ -129,7 +131,8 @@ static bool in_range(const store_kv_iter *it, mesh_slice key)
            (it->prefix.size == 0 || memcmp(key.data, it->prefix.data, it->prefix.size) == 0);
 }
 
-/* Returns the source with the next key, preferring the newest. Advances older sources that have the same key. */
+/* Returns the source that has the next key. If several sources have that key, returns the newest and advances the
+ * others past the key. */
 static unsigned choose(store_kv_iter *it)
 {
     unsigned best = NOTHING;
@@ -154,7 +157,8 @@ static bool read_entry(store_kv_iter *it)
     return it->entry_error == MESH_OK;
 }
 
-/* Selects the next visible row, skipping tombstones. All cursors must be at or beyond the target key. */
+/* Selects the next visible row, skipping tombstones. The caller must already have moved every cursor to or past the key
+ * at which the search starts. */
 static void settle(store_kv_iter *it)
 {
     it->at = choose(it);
@@ -232,8 +236,8 @@ void store_kv_iter_destroy(store_kv_iter **it_p)
     if (it == NULL) {
         return;
     }
-    /* LevelDB skips blocks that it cannot read. Check the status here so that such an error fails the handle even if
-     * the caller did not check it. */
+    /* LevelDB skips blocks that it cannot read. store_kv_iter_status detects this and marks the store_kv as failed, so
+     * call it here in case the caller never did. */
     (void)!store_kv_iter_status(it);
     leveldb_iter_destroy(it->db);
     it->kv->iterators--;

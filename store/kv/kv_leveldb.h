@@ -36,20 +36,20 @@ typedef struct kv_pending { /* one queued batch */
     size_t places_cap;
 } kv_pending;
 
-/* A write buffer (a "part") whose rows are flushed to LevelDB together. The event loop thread fills it, and it is
+/* A write buffer, whose rows are flushed to LevelDB together. The event loop thread fills the buffer, which becomes
  * immutable once the flush starts. */
 typedef struct kv_part {
     struct kv_part *next;
     store_omap *map;      /* the latest version of each row */
     kv_pending *batches;  /* the batches that own the rows in the map */
     size_t bytes;         /* total size of these batches */
-    uint64_t first, last; /* write tickets of its first and last batch; 0 if the buffer is empty */
-    uint64_t after;       /* the buffer is flushed only after log entries up to this write ticket are durable */
+    uint64_t first, last; /* tickets (see store_kv_write) of the first and last batch; 0 if empty */
+    uint64_t after;       /* The flush waits until the Raft log batches up to this ticket are durable. */
     uint64_t log_file;    /* Raft log files below this number can be deleted after the flush; 0 if there are none */
 } kv_part;
 
 #define KV_COMPACT_PREFIX 3                  /* length of a key prefix: table and slot */
-#define KV_COMPACT_BYTES (16u * 1024 * 1024) /* minimum of store_kv_compact_step */
+#define KV_COMPACT_BYTES (16u * 1024 * 1024) /* smallest value that store_kv_compact_step returns */
 
 typedef struct kv_deleted { /* bytes deleted under one key prefix */
     uint32_t prefix;
@@ -76,9 +76,9 @@ struct store_kv {
     kv_part *leaving;      /* the write buffer being flushed, or NULL; reads check it after `filling` */
     kv_part *left;         /* flushed write buffers that an iterator may still reference */
     kv_part *spare_part;   /* an empty write buffer for reuse, or NULL */
-    kv_log_places *places; /* index of the Raft log */
-    /* Number of the first Raft log file that is still needed. 0 if the log is still stored as LevelDB rows
-     * (kv_log_begin.c). */
+    kv_log_places *places; /* locates each Raft log entry by its index */
+    /* Number of the first Raft log file that is still needed. 0 while the log is stored as LevelDB rows instead of in
+     * its own files (kv_log_begin.c). */
     uint64_t log_file;
     bool new_file;         /* the next entry goes into a new file */
     kv_slots purge_slots;  /* slots with deleted text to purge (kv_purge.c) */
@@ -88,8 +88,9 @@ struct store_kv {
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
     unsigned iterators, views;
-    /* `viewed` counts the views (LevelDB snapshots) created so far. `viewed_at_purge_start` is its value when the
-     * running purge started. If they differ, a new view may have kept deleted text on disk. */
+    /* `viewed` counts the views (LevelDB snapshots) created so far, and `viewed_at_purge_start` is that count at the
+     * start of the running purge. If the two differ, a view created during the purge may have kept deleted text on
+     * disk. */
     uint64_t viewed, viewed_at_purge_start;
     uint64_t merge_ms;       /* time budget of the purge */
     uint64_t purge_rate_max; /* as in store_kv_options */
@@ -98,15 +99,16 @@ struct store_kv {
     store_kv_counts counts; /* all counters except syncs and log_sync_us */
     int fd;
     pthread_t writer, flusher, compactor;
-    /* the Raft log files; used by the writer thread, and by the loop thread only while the writer is idle */
+    /* The Raft log files. The writer thread uses them. The loop thread may use them only while the writer is idle. */
     kv_log *log;
-    /* the LevelDB batch being flushed; used by the flush thread, and by the loop thread only while no flush is
-     * running */
+    /* The LevelDB batch being flushed. The flush thread uses it. The loop thread may use it only while no flush is
+     * running. */
     leveldb_writebatch_t *group;
     /* The remaining fields are shared by all threads and protected by `lock`. */
     pthread_mutex_t lock;
     pthread_cond_t wake; /* wakes the writer thread: entries are queued */
-    /* Wakes the flush thread when rows are queued, or when the log entries that precede them have become durable. */
+    /* Wakes the flush thread when rows are queued, or when the log entries that must be written before those rows have
+     * become durable. */
     pthread_cond_t flush;
     pthread_cond_t progress; /* wakes the loop thread: a sync or flush has completed or failed */
     kv_pending *todo;        /* first batch that the writer thread has not started to write */
@@ -139,7 +141,7 @@ MESH_MUST mesh_err store_kv_settle(const char *path, char *why, size_t why_size)
 MESH_MUST mesh_err store_kv_mark_finished(const char *path);
 bool store_kv_is_finished(const char *path);
 void store_kv_path_concat(char out[STORE_KV_PATH], const char *path, const char *suffix); /* out = path + suffix */
-/* Fails the handle with err, unless it has already failed. */
+/* Marks kv as failed with err. If kv has already failed, it keeps its first error. */
 void store_kv_fail(store_kv *kv, mesh_err err);
 
 /* ---- background threads ---- */
@@ -153,7 +155,7 @@ void store_kv_wake_loop(store_kv *kv); /* wakes the loop thread; call with the l
 
 /* ---- kv_compact.c ---- */
 
-/* Returns the SSTable bytes that one compaction step covers. */
+/* Returns how many bytes of SSTables one compaction step should cover. */
 uint64_t store_kv_compact_step(const store_kv *kv);
 void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix);
 /* Compacts the key range from prefix first through prefix last. A prefix is KV_COMPACT_PREFIX bytes long. */
@@ -166,8 +168,8 @@ MESH_MUST mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size)
 /* If the batch deletes message text, marks the affected slots for purging. The updated list of slots is added to the
  * batch, so that it survives a crash. */
 void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
-/* Returns the compaction rate, in bytes per second, that is needed to purge `bytes` within within_ms. If within_ms
- * is 0, returns the default background rate. The result never exceeds max, unless max is 0. */
+/* Returns the compaction rate, in bytes per second, that is needed to purge `bytes` within within_ms. The rate is at
+ * least the default background rate, which also applies if within_ms is 0. A nonzero `max` caps the result. */
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms, uint64_t max);
 void store_kv_purge_compact(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
 

@@ -50,8 +50,8 @@ static uint64_t get_u64le(const uint8_t *from)
     return mesh_get_u32le(from) | (uint64_t)mesh_get_u32le(from + 4) << 32;
 }
 
-/* Computes the checksum of the frame header and the entry headers, which contain the checksums of their payloads.
- * Returns false if the entries overrun the frame. */
+/* Computes one checksum over the frame header and all entry headers. Payloads are not included, because each entry
+ * header has its payload's checksum. Returns false if the entries overrun the frame. */
 static bool header_checksum(const store_kv_crc *crc, const uint8_t *frame, const kv_log_head *head, uint32_t *sum)
 {
     *sum = store_kv_crc_of(crc, 0, frame + 4, KV_LOG_HEAD - 4);
@@ -127,7 +127,8 @@ static mesh_err make_file(const kv_log *log, uint64_t number)
     return fd >= 0 && close(fd) == 0 ? mesh_file_sync(log->dir) : mesh_file_error();
 }
 
-/* Opens the current log file for writing. First creates the next file, empty, so that a lost file can be detected. */
+/* Opens the current log file for writing. Before that, it creates an empty file with the next number, so that losing
+ * the current file would leave a detectable gap in the numbers. */
 static mesh_err begin_file(kv_log *log)
 {
     mesh_err err = make_file(log, log->number + 1);
@@ -190,9 +191,9 @@ mesh_err kv_log_sync(kv_log *log)
     size_t before = log->end;
     mesh_err err = write_frame(log);
     if (err == MESH_NO_SPACE) {
-        /* Remove the partly written frame, which was certainly not acknowledged. If it stayed, the next open could not
-         * know that, and would report that the end of the log may be lost. A failure of ftruncate has no other
-         * consequence, so it is ignored. */
+        /* Remove the partly written frame, which was never acknowledged. Otherwise the next open would find the frame
+         * and report that acknowledged entries may be lost. If ftruncate fails, that false report is the only
+         * consequence, so the result is ignored. */
         (void)!ftruncate(log->fd, (off_t)before);
     }
     mesh_buf_clear(&log->frame);
@@ -276,9 +277,9 @@ mesh_err kv_log_delete_before(const char *dir, uint64_t first)
 
 /* ---- open and close ---- */
 
-/* Resumes appending after the last complete frame, and first writes that frame again. The frame may exist only in the
- * page cache, because the previous process was killed or its sync failed. Syncing alone is not enough: after a failed
- * sync, the kernel no longer treats the pages as dirty. */
+/* Rewrites the last complete frame, and resumes appending after it. If the previous process was killed or its sync
+ * failed, that frame may exist only in the page cache. Syncing without rewriting is not enough: after a failed sync,
+ * the kernel no longer treats the pages as dirty. */
 static mesh_err continue_file(kv_log *log, const kv_log_end *end, char *why, size_t why_size)
 {
     log->number = end->number;

@@ -14,12 +14,13 @@
  *   u32 frame size in bytes, u64 file number, u64 index of the first entry, u32 number of entries
  *   for each entry: u32 size, u32 CRC-32C, payload
  *   1 to 8 bytes of 0xff, padding the frame to a multiple of 8
- * A frame replaces all entries from its first index onward. This is how Raft truncates a follower's log.
+ * A frame whose first entry has index N replaces all previously written entries from N onward. This is how Raft
+ * truncates a follower's log.
  *
  * Opening the log handles these failures:
  *   - The very last frame is incomplete: the file ends inside it, or one of its sectors is all zeros. A crash can cause
- *     this. The frame is truncated. A disk that lost an acknowledged write leaves the same damage, so the caller is
- *     notified first (kv_log_lost_tail).
+ *     this, so kv_log_open removes the frame. However, a disk that lost an acknowledged write leaves the same damage,
+ *     so kv_log_open first notifies the caller (kv_log_lost_tail).
  *   - The last frame is complete in the page cache, but its sync failed, and the kernel does not retry such pages.
  *     Opening the log therefore always rewrites the last frame.
  *   - Everything else is MESH_CORRUPT: a missing file or entry, a checksum mismatch, or a valid frame after a bad one.
@@ -47,13 +48,14 @@ typedef struct kv_log_place {
     uint32_t at, size;    /* at: file offset of the entry's header. size: size of its payload. */
 } kv_log_place;
 
-/* Verifies all existing log files. An open calls this before LevelDB modifies anything. Missing files are detected
- * later, because the number of the first file is stored in LevelDB. Errors: MESH_CORRUPT, MESH_IO; why contains the
- * file name. */
+/* Verifies all existing log files. Opening the database calls this before LevelDB modifies anything. Missing files are
+ * detected later, because the number of the first file is stored in LevelDB. Errors: MESH_CORRUPT, MESH_IO; why
+ * contains the file name. */
 MESH_MUST mesh_err kv_log_check(const char *dir, char *why, size_t why_size);
 
-/* This callback must durably record that entries may be missing from the end of the log, because kv_log_open is about
- * to remove the evidence. reason contains the file name. If the callback returns an error, kv_log_open fails. */
+/* kv_log_open calls this before it removes an incomplete last frame. The callback must durably record that entries may
+ * be missing from the end of the log, because the frame is the only evidence. `reason` contains the file name. If the
+ * callback returns an error, kv_log_open fails. */
 typedef mesh_err kv_log_lost_tail(void *arg, const char *reason);
 
 typedef struct kv_log_source {
@@ -84,9 +86,9 @@ MESH_MUST mesh_err kv_log_restart(kv_log *log, uint64_t *number_p);
 /* Deletes the files with numbers below first. */
 MESH_MUST mesh_err kv_log_delete_before(const char *dir, uint64_t first);
 
-/* Truncates the very last frame if it is damaged in any way. Salvage calls this on a copy of the database. A bad frame
- * that is followed by valid ones, and any other corruption, is left for the open to reject. cut describes what was
- * removed ("" if nothing), or the error. Errors: MESH_CORRUPT, MESH_IO. */
+/* Removes the very last frame if it is damaged in any way. Salvage calls this on a copy of the database. Any other
+ * corruption, such as a bad frame followed by valid ones, is left for kv_log_open to reject. `cut` receives a
+ * description of what was removed ("" if nothing), or of the error. Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size);
 
 /* ---- index of entry positions ---- */
@@ -94,8 +96,8 @@ MESH_MUST mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size);
 void kv_log_places_destroy(kv_log_places **places_p);
 uint64_t kv_log_places_first(const kv_log_places *places); /* first > last if the log is empty */
 uint64_t kv_log_places_last(const kv_log_places *places);
-/* Records the position of an entry, replacing any entries with the same or a higher index. An index that leaves a gap
- * after the last entry starts a new log. */
+/* Records the position of an entry, replacing any entries with the same or a higher index. If `index` would leave a gap
+ * after the last entry, all recorded positions are dropped and the log starts again at `index`. */
 void kv_log_places_put(kv_log_places *places, uint64_t index, kv_log_place place);
 /* Records that the entry at index is now on disk, at `place`. `bytes` is the in-memory payload that was written.
  * Does nothing if the entry has since been replaced by one with another payload. */

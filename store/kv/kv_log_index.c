@@ -12,7 +12,8 @@
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_log_priv.h"
 
-#define SLACK 4096 /* The array is shifted only after more than this many items at its front have become unused. */
+/* Unused items at the front of the `items` array are reclaimed only when there are more than this many. */
+#define SLACK 4096
 
 struct kv_log_places {
     char *dir;
@@ -91,8 +92,8 @@ void kv_log_places_cut_head(kv_log_places *places, uint64_t first)
     places->gone += cut;
     places->n -= cut;
     places->first = first;
-    /* Close the file that is open for reading. It may be deleted now, and an open descriptor would keep its disk
-     * space in use. */
+    /* Close the file that is open for reading. That file may be about to be deleted, and an open descriptor would keep
+     * its disk space in use. */
     close_file(places);
     if (places->gone > SLACK && places->gone > places->n) {
         memmove(places->items, places->items + places->gone, places->n * sizeof *places->items);
@@ -157,8 +158,9 @@ static bool read_at(int fd, uint8_t *to, size_t size, off_t at)
     return true;
 }
 
-/* Returns the error code for a failed read. Unless the process ran out of descriptors or memory, the file is considered
- * damaged and is marked as unreadable for the next open. */
+/* Returns the error code for a failed read. After a disk error, or if the file is missing or too short, marks the file
+ * as unreadable for the next open and returns MESH_CORRUPT. Any other failure, such as running out of descriptors or
+ * memory, is MESH_IO. */
 static mesh_err cannot_read(const char *path)
 {
     if (errno != EIO && errno != ENOENT && errno != 0) {

@@ -29,7 +29,8 @@ typedef struct loader {
 
 static void take_frame(loader *l, const kv_log_head *head)
 {
-    if (l->gap) { /* the lost frames may have replaced any earlier entry */
+    /* Damaged frames were skipped. They may have replaced any entry loaded so far, so discard those entries. */
+    if (l->gap) {
         kv_log_places_cut_head(l->places, kv_log_places_last(l->places) + 1);
         l->gap = false;
     }
@@ -77,8 +78,8 @@ static bool is_cut(const loader *l)
 }
 
 /* Returns true if a sector of the last frame was never written. After a power failure, a file can have its new length
- * but contain zeros in place of some data. A frame's header and padding are nonzero, and no entry contains a whole
- * sector of zeros. */
+ * but contain zeros in place of some data. A written sector is never all zeros: a frame's header and padding are
+ * nonzero, and no entry contains a whole sector of zeros. */
 static bool has_blank_sector(const loader *l)
 {
     for (size_t at = l->end, end; at < l->file.size; at = end) {
@@ -273,9 +274,9 @@ mesh_err kv_log_load(const kv_log_source *source, const store_kv_crc *crc, kv_lo
                      l.file.size);
         }
     }
-    /* An empty file must follow the last used file. If that file is missing, check the file after it. If that one
-     * exists, the missing file had entries. If it does not, the missing file was probably still empty, although both
-     * files may have been lost. */
+    /* An empty file, number l.number, must follow the last used file. If it is missing but file l.number + 1 exists,
+     * the missing file had entries. If both are missing, file l.number was probably still empty, although both files
+     * may have been lost. */
     bool intact_end = !l.gap && used >= source->first && !exists(dir, l.number + 1);
     if (err == MESH_OK) {
         err = kv_log_path(l.path, dir, l.number) ? load_file(&l, false) : MESH_IO;

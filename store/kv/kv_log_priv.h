@@ -22,7 +22,7 @@ bool kv_log_frame_read(const store_kv_crc *crc, uint64_t number, mesh_slice byte
 void kv_log_frame_write(const store_kv_crc *crc, uint8_t *frame, const kv_log_head *head);
 
 bool kv_log_path(char path[KV_LOG_PATH], const char *dir, uint64_t number); /* false if the path is too long */
-/* parses a file name; 0 if it is not a log file */
+/* Returns the number in a log file's name, or 0 if `name` is not a log file. */
 uint64_t kv_log_number(const char *name);
 
 kv_log_places *kv_log_places_new(const char *dir);

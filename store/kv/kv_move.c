@@ -1,6 +1,6 @@
-/* Moves database files out of and into a store's directory, for a switch or a quarantine.
+/* Moves database files out of and into a store's directory, to replace the database or to quarantine it.
  *
- * The file CURRENT is what makes a directory a database. It is moved out first and moved in last, with syncs in
+ * LevelDB recognizes a database by its file CURRENT. That file is moved out first and moved in last, with syncs in
  * between, so a directory that contains CURRENT always contains all other files. */
 #include "store/kv/kv_move.h"
 

@@ -2,8 +2,10 @@
  *
  * The store's directory itself is never renamed, because it may be a mount point or a symbolic link to another disk.
  * Instead, all of its files are renamed one by one; subdirectories stay. A marker file lets the next open resume after
- * a crash (store/kv/kv_plan.h). Marker names end in .log so that an older version, which does not know them, treats a
- * directory without CURRENT as corrupt rather than new.
+ * a crash (store/kv/kv_plan.h).
+ *
+ * Marker names end in .log so that an older version of parley mistakes a marker for a data file. If a move has left
+ * the directory without CURRENT, that version then reports corruption instead of creating a new database.
  *
  * Errors: MESH_IO, MESH_NO_SPACE; errno holds the reason. */
 #ifndef STORE_KV_MOVE_H
@@ -21,9 +23,9 @@ MESH_MUST mesh_err store_kv_move_out(const char *path);
 /* Renames the marker file to record that files now move in (KV_ARRIVING) instead of out (KV_LEAVING). Call it after
  * all old files have been moved out. */
 MESH_MUST mesh_err store_kv_move_reverse(const char *path);
-/* Moves all files from the subdirectory `from` of path into path, and deletes the marker file (state KV_STILL). path
- * must be empty of data unless this call resumes an interrupted move. Also returns MESH_CORRUPT if path has data
- * files but no CURRENT. */
+/* Moves all files from the subdirectory `from` into `path`, and deletes the marker file. The state becomes KV_STILL.
+ * Unless this call resumes an interrupted move, `path` must contain no data files; if it does, the result is
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_kv_move_in(const char *path, const char *from);
 MESH_MUST mesh_err store_kv_move_stop(const char *path); /* deletes the marker files */
 

@@ -12,15 +12,16 @@
 #include "store/kv/kv_leveldb.h"
 
 #define KV_BLOOM_BITS 10
-/* SSTables have half the size of the write buffer, within these bounds. Large files let max_open_files cover a large
- * replica. A store with a small buffer keeps small files, whose compactions need less free disk space. */
+/* The SSTable size is half of LevelDB's write buffer size, within these bounds. With large files, even a large replica
+ * stays within max_open_files. A store with a small buffer gets small files, whose compactions need less free disk
+ * space. */
 #define KV_TABLE_MIN (2u * 1024 * 1024)
 #define KV_TABLE_MAX (32u * 1024 * 1024)
 
-/* Returns true if a LevelDB error message of the form "IO error: FILE: REASON" means that the disk cannot read an
- * existing file, which counts as corruption. A failed write produces the same message, so this function reads the
- * file to tell the two apart. The REASON "Invalid argument" for an SSTable means that the file was truncated, which
- * also counts as corruption. */
+/* Returns true if a LevelDB error message, "IO error: FILE: REASON", means that the disk cannot read an existing file.
+ * That counts as corruption. A failed write produces the same message, so this function reads FILE to distinguish the
+ * two cases. Also returns true if FILE is an SSTable and REASON is "Invalid argument", which means that the file was
+ * truncated. */
 static bool cannot_be_read(const char *message)
 {
     static const char begin[] = "IO error: ";
@@ -87,7 +88,9 @@ static mesh_err check_files(const char *path, store_kv_log_damage *damage, char 
         snprintf(why, why_size, "%s/CURRENT is missing, but %s exists", path, found);
         return MESH_CORRUPT;
     }
-    return MESH_OK; /* a new database; LevelDB reports any other error */
+    /* There are no data files, so LevelDB will create a new database. If the directory is unusable, LevelDB reports
+     * that itself. */
+    return MESH_OK;
 }
 
 /* Checks the permissions that LevelDB needs: write access to the directory and LOCK, and read access to the other

@@ -5,15 +5,15 @@
 static kv_step next_while_moving(const kv_places *places, bool finished)
 {
     if (places->db) {
-        /* The file CURRENT is moved out first and moved in last. Since it is present, the move either has not begun
-         * or is complete, and only the marker file remains to be deleted. */
+        /* The directory contains the file CURRENT, which is moved out first and moved in last. The move therefore
+         * either has not begun or is complete, and only the marker file remains to be deleted. */
         return KV_STOP_MOVING;
     }
     if (places->moving == KV_ARRIVING) {
         return KV_MOVE_IN;
     }
-    /* Files were being moved out. With a finished incoming database, the move belongs to a switch, so continue it.
-     * Otherwise it belongs to a quarantine, so roll it back. */
+    /* Files were being moved out. If a finished incoming database exists, the move was making room for it, so continue.
+     * Otherwise the move was part of a quarantine, so roll it back. */
     return finished ? KV_MOVE_OUT : KV_MOVE_BACK;
 }
 

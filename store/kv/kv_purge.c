@@ -2,15 +2,15 @@
  *
  * LevelDB keeps an overwritten or deleted value until a compaction merges it with the newer version or tombstone, and
  * it compacts only key ranges that receive new writes. The loop thread therefore records the slots in which text was
- * replaced or deleted, and the compaction thread (store/kv/kv_compact.c) compacts every table that can hold text for
- * these slots. Whole slots are compacted because the text may also be in rows that the deleting batch does not touch,
+ * replaced or deleted. The compaction thread (store/kv/kv_compact.c) then compacts these slots in every table that can
+ * hold text. Whole slots are compacted because the text may also be in rows that the deleting batch does not touch,
  * such as a draft or a previously deleted inbox row.
  *
- * The row \0D stores the bitmap of these slots until their compaction completes. After a crash, the compaction is
- * repeated.
+ * The row with the key \0D stores the bitmap of these slots until their compaction completes. After a crash, the
+ * compaction is repeated.
  *
- * LevelDB retains old values while a snapshot can see them. The purge therefore does not start while a view exists for
- * a snapshot transfer or a backup. */
+ * Snapshot transfers and backups read from a view (a LevelDB snapshot). LevelDB retains the old values that a view can
+ * see, so the purge does not start while a view exists. */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,10 +24,10 @@
 
 /* The tables that can contain user-written text or names, in ascending order (docs/internals/storage-keys.md). */
 #define TEXT_TABLES "HSXYchikmopqxz"
-/* The tables that hold copies of chat entries from other shards. The purge compacts these tables for all slots,
- * because it cannot know which slots hold deleted copies. A copy is stored under its chat's slot. Trimming an inbox
- * deletes the copy without marking that slot for purging, and a later batch that moves or expires the inbox does not
- * touch the slot either. */
+/* The tables that hold copies of chat entries from other shards. The purge compacts these tables for all slots, because
+ * it cannot know which slots hold deleted copies. A copy is stored under the slot of its chat, not of the inbox that
+ * refers to it. Trimming the inbox deletes the copy without marking the chat's slot for purging. A later batch that
+ * moves or expires the inbox does not mark the chat's slot either. */
 #define COPY_TABLES "XY"
 /* Key prefix of the outbox table. Outbox keys contain no slot, but the two bytes after the prefix are zero, so the
  * purge treats them as slot 0. */
@@ -185,8 +185,8 @@ static uint64_t current_wal(const store_kv *kv)
     return newest;
 }
 
-/* Flushes LevelDB's memtable to an SSTable, which starts a new write-ahead log, by compacting an empty key range.
- * LevelDB 1.23 drops this request if another thread writes at the same moment, so retry until the log number
+/* Flushes LevelDB's memtable to an SSTable by compacting an empty key range. LevelDB 1.23 skips the flush if another
+ * thread writes at the same moment. A successful flush starts a new write-ahead log, so retry until the log number
  * changes. */
 static void flush_memtable(store_kv *kv)
 {
@@ -202,11 +202,13 @@ static void flush_memtable(store_kv *kv)
 
 /* Forces LevelDB to rewrite every SSTable that has rows in this range.
  *
- * LevelDB compacts an SSTable only together with an overlapping one from the level above. If the text and its tombstone
- * are in the same SSTable and nothing newer overlaps it, the file would never be rewritten. To create a newer SSTable
- * that covers the range, delete two unused keys at its ends. LevelDB would discard these two tombstones immediately
- * unless an older snapshot exists, so take a snapshot first. The snapshot does not keep the deleted text alive, because
- * it is taken after the text was deleted. */
+ * LevelDB compacts an SSTable only together with an overlapping one from the level above. If deleted text and its
+ * tombstone are in the same SSTable and nothing newer overlaps it, that SSTable would never be rewritten. This function
+ * therefore deletes two unused keys, one at each end of the range. Their tombstones create a newer SSTable that
+ * overlaps the whole range.
+ *
+ * LevelDB would discard the two tombstones immediately unless an older snapshot exists, so a snapshot is taken first.
+ * It does not keep the deleted text alive, because it is taken after the text was deleted. */
 static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
 {
     char from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX], *message = NULL;
@@ -306,7 +308,8 @@ void store_kv_purge_compact(store_kv *kv)
     }
     if (more) {
         rewrite_range(kv, ranges[n - 1].first, ranges[n - 1].last);
-        rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8); /* log entries that a rebuild stored as rows */
+        /* Also rewrite the rows in which a rebuild saved Raft log entries (store/replica/tail.h). */
+        rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8);
         /* Flush again, which makes LevelDB delete obsolete files that an iterator was still using during the
          * compaction. */
         flush_memtable(kv);

@@ -1,9 +1,9 @@
-/* Quarantines a corrupt or stale database. The store then starts empty and recovers its rows from another replica, and
- * an operator can inspect the old files.
+/* Quarantines a corrupt or stale database by moving its files to a subdirectory, where an operator can inspect them.
+ * The store then starts empty and recovers its rows from another replica.
  *
- * A crash during the move must not leave an empty directory that looks like a first start, so the LOST marker is made
- * durable before any file moves. After such a crash, the next open moves the files back, finds the same bad database,
- * and the quarantine starts over. */
+ * A crash during the move must not leave an empty directory that looks like a first start. The marker file LOST is
+ * therefore made durable before any file moves. After such a crash, the next open moves the files back and finds the
+ * same bad database, so the quarantine starts over. */
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
@@ -19,12 +19,13 @@
 #include "store/kv/kv_move.h"
 
 #define LOST "/LOST"
-#define LOST_BESIDE ".lost" /* where the previous version expects the marker */
+/* The previous version of parley expects the LOST marker next to the directory, at <path>.lost. */
+#define LOST_BESIDE ".lost"
 #define QUARANTINE "quarantine-"
 #define SAME_STAMP_MAX 10
 
-/* Counts the directory entries that start with prefix. Names that end in ".old" are skipped. They hold leftovers of
- * an unfinished database switch and belong to a quarantine that is already counted. */
+/* Counts the directory entries that start with prefix, except those that end in ".old". A quarantine <name> keeps the
+ * leftovers of an unfinished database switch in <name>.old, and must count only once. */
 static size_t count_names(const char *dir_name, const char *prefix)
 {
     size_t n = 0;

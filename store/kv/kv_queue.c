@@ -125,8 +125,8 @@ void store_kv_queue_close(store_kv *kv)
 
 /* ---- durability tracking ---- */
 
-/* Releases the batches of log entries that are synced, up to ticket `synced`. From now on, these entries are read from
- * the log files instead of memory. */
+/* Releases the synced batches of log entries, which are those with tickets up to `synced`. From now on, their entries
+ * are read from the log files instead of memory. */
 static void settle_entries(store_kv *kv, uint64_t synced)
 {
     while (kv->entries != NULL && kv->entries->ticket <= synced) {
@@ -250,7 +250,8 @@ mesh_err store_kv_wait(store_kv *kv, uint64_t ticket)
 
 /* The effect of a batch on the Raft log. New entries replace all existing entries from the first new index onward. */
 typedef struct log_change {
-    /* put: first index written. gone, gone_last: first and last index deleted. Each is 0 if there is none. */
+    /* `put` is the first index written. `gone` and `gone_last` are the first and last index deleted. Each is 0 if there
+     * is none. */
     uint64_t put, gone, gone_last;
     size_t entries; /* number of entries written */
     bool rows;      /* the batch also has rows that are not log entries */
@@ -298,8 +299,8 @@ static void put_entries(store_kv *kv, kv_pending *p, const log_change *c)
             kv_log_places_put(kv->places, index++, place);
         }
     }
-    /* Append to the queue under the lock. The writer thread follows `next` and could otherwise process this batch
-     * twice. */
+    /* Link the batch and update `todo` under one lock. Otherwise the writer thread could reach the batch through
+     * `next`, and then write it a second time when `todo` is set to it. */
     pthread_mutex_lock(&kv->lock);
     *(kv->entries_last != NULL ? &kv->entries_last->next : &kv->entries) = p;
     kv->entries_last = p;
@@ -346,8 +347,8 @@ static void put_rows(store_kv *kv, kv_pending *p)
     }
 }
 
-/* Drops the log entries before index `first`. Adds a row to batch with the number of the first log file that is
- * still needed. Earlier files are deleted once that row is durable. */
+/* Drops the log entries before index `first`. If that makes log files obsolete, adds a row to `batch` with the number
+ * of the first file that is still needed. The obsolete files are deleted once that row is durable. */
 static void cut_head(store_kv *kv, store_kv_batch *batch, uint64_t first)
 {
     uint64_t file = kv_log_places_file(kv->places, first);
@@ -402,8 +403,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     batch->rows = rows;
     batch->count = 0;
     if (c.entries > 0 || (cut && !front)) {
-        /* This batch appends log entries or truncates the log's tail, so it goes to the writer thread. It must
-         * contain no other rows, because those would become durable later than the log change. */
+        /* This batch appends log entries or truncates the log's tail, so it goes to the writer thread. It must contain
+         * only log rows, because any other row would become durable later than the log change. */
         assert(!c.rows);
         put_entries(kv, p, &c);
     } else {
@@ -415,8 +416,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
         }
     }
     if (clear) {
-        /* The batch has deleted the whole log. Wait until that is durable, because no new entry may be written
-         * before then. store_kv_error reports any failure. */
+        /* The batch has deleted the whole log. No new entry may be written until the deletion is durable, so wait for
+         * it. store_kv_error reports any failure. */
         (void)!store_kv_wait(kv, p->ticket);
     }
     return kv->next_ticket - 1;

@@ -1,8 +1,9 @@
 /* Turns off the compactions that LevelDB starts after point reads (seek compactions).
  *
- * LevelDB counts the reads that consult more than one SSTable, and compacts a table after about one such read per
- * 16 KiB of its size. It counts a read even if the Bloom filter rules the table out. Every new message looks up a
- * deduplication key that does not exist, so a large store would compact continuously.
+ * LevelDB counts the reads that consult more than one SSTable, and compacts an SSTable after about one such read per
+ * 16 KiB of its size. A read counts even if the Bloom filter rules the SSTable out. Every new message causes such a
+ * read, because it looks up a deduplication key that does not exist. A large store would therefore compact
+ * continuously.
  *
  * LevelDB has no option for this, so the linker redirects the calls of leveldb::Version::UpdateStats to the function
  * below (see the Makefile). Compactions that are triggered by a level's size or by long scans still run. */

@@ -1,11 +1,12 @@
-/* Replaces the live database with a fetched or restored one, and completes an interrupted switch at every open.
- * store/kv/kv_plan.c chooses the steps, and store/kv/kv_move.c moves the files.
+/* Replaces the live database with the incoming one, which was fetched from a replica or restored from a backup. This
+ * is called a switch. Every open first completes or rolls back an interrupted switch. store/kv/kv_plan.c chooses the
+ * steps, and store/kv/kv_move.c moves the files.
  *
  * An incoming database is complete if it contains the file FINISHED. That file is removed first when the directory is
  * deleted, so a partly deleted database never looks complete.
  *
  * Older versions kept the incoming and outgoing databases next to the store's directory. Such leftovers are first moved
- * inside and then handled by the same steps. */
+ * into the store's directory and then handled by the same steps. */
 #include <assert.h>
 #include <errno.h>
 #include <ftw.h>
@@ -117,8 +118,8 @@ static mesh_err move_inside(const char *path, const char *beside, const char *in
     if (rename(from, to) == 0) {
         return mesh_file_sync(path) == MESH_OK ? mesh_file_sync_parent(path) : MESH_IO;
     }
-    /* The rename failed. EXDEV means that the old directory is on another file system. If `path` has a database, the
-     * old directory is only a copy, so delete it instead of moving it. */
+    /* The rename failed. If the leftover directory is on another file system (EXDEV) and `path` has its own database,
+     * the leftover is only a copy, so delete it instead. */
     return errno == EXDEV && exists(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
 }
 

@@ -19,7 +19,8 @@
 void store_kv_wake_loop(store_kv *kv)
 {
     uint64_t one = 1;
-    ssize_t n = write(kv->fd, &one, sizeof one); /* EAGAIN: the counter is full, so the fd is readable anyway */
+    /* EAGAIN is harmless: it means that the eventfd's counter is full, so the fd is already readable. */
+    ssize_t n = write(kv->fd, &one, sizeof one);
     assert(n == (ssize_t)sizeof one || errno == EAGAIN);
     pthread_cond_broadcast(&kv->progress);
 }
@@ -66,7 +67,7 @@ static uint64_t take_group(store_kv *kv)
     return last;
 }
 
-/* Adds one write to the moving average. The caller holds the lock. */
+/* Adds the duration of one log write to the moving average. The caller holds the lock. */
 static void record_sync(store_kv *kv, uint64_t us)
 {
     kv->log_syncs++;

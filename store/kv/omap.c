@@ -11,8 +11,8 @@
 #include "mesh/rand.h"
 
 #define SLAB_NODES 256
-/* Size of the cache of insertion points; a power of two. It holds the last node of each series of keys that differ
- * only in their trailing number. */
+/* Number of items in the cache of insertion points; a power of two. The cache holds the most recently written node of
+ * each key series (see NUMBER). */
 #define SERIES 16384
 /* Keys that differ only in this many trailing bytes form a series, such as the messages of one chat. */
 #define NUMBER 8
@@ -128,7 +128,7 @@ void store_omap_clear(store_omap *map)
     memset(map->filter, 0, sizeof map->filter);
 }
 
-/* ---- hashes: a collision only costs a search of the tree, so they need no secret key ---- */
+/* ---- hashes (unkeyed, because a collision only costs a search of the tree) ---- */
 
 static uint64_t mix(uint64_t hash, uint64_t part)
 {
@@ -151,7 +151,8 @@ typedef struct filter_bits {
     uint64_t mask;
 } filter_bits;
 
-/* Returns the key's bits in the Bloom filter. `hash` must be series_hash(key), which omits up to 15 trailing bytes. */
+/* Returns the key's bits in the Bloom filter. `hash` must be series_hash(key). That hash omits up to 15 trailing bytes
+ * of the key, so they are mixed in here. */
 static filter_bits filter_bits_of(uint64_t hash, mesh_slice key)
 {
     for (size_t back = sizeof hash; back <= 2 * sizeof hash && back <= key.size; back += sizeof hash) {
@@ -304,8 +305,8 @@ typedef struct spot {        /* the result of a key lookup: the key's node, or t
     store_omap_node **link;  /* the empty child pointer or root pointer at which to insert the key */
 } spot;
 
-/* Fast path for a lookup. `last` is the cached node whose key differs from `key` only in its trailing number. If
- * `key` equals that node's key or belongs directly after it, fills *at and returns true. */
+/* Fast path for a lookup. `last` is the cached node of the series that `key` belongs to, or NULL. If `key` equals that
+ * node's key or sorts directly after it, fills *at and returns true. */
 static bool find_behind(store_omap_node *last, uint64_t begin, mesh_slice key, spot *at)
 {
     if (last == NULL || key.size <= NUMBER || last->key.size != key.size || last->begin != begin) {

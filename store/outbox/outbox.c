@@ -24,7 +24,7 @@ static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row,
 }
 
 /* Dispatches a new outbox item to each route that has recipients for it. The item is sent immediately if the route's
- * queue is empty and its window has room, and is queued otherwise. */
+ * queue is empty and the route is below its limit of unacknowledged deliveries. Otherwise it is queued. */
 static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_pending_entry *pending,
                      mesh_time now, mesh_out *out)
 {
@@ -306,7 +306,7 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->split = store_split_new(fsm->ring, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_stall_check = MESH_NEVER;
-    /* Derive the first delivery number from the log index. A late response to an earlier leader's delivery then
+    /* Derive the first delivery number from the log index, so that a late response to an earlier leader's delivery
      * never matches a delivery of this leader. */
     ob->last_number = (uint32_t)(fsm->applied << 12);
     ob->arena = mesh_arena_new();

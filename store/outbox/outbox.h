@@ -1,11 +1,15 @@
 /* The transactional outbox: delivers each committed chat entry to the inbox of every member (fan-out).
  *
- * Each log entry writes one outbox row that lists its items (chat, seq). Once all of them are delivered, an OutboxDone
- * in the log deletes the row. Recipients are grouped by route: the router that owns their slot together with the shard
- * that stores their inbox. Each route delivers in log order. A newly committed item is sent immediately. An item that
- * must wait is kept in memory as an ID only and is read from its row later. Ordering and exactly-once delivery do not
- * depend on the outbox, because the inbox checks each delivery's `prev`, the seq of the entry that must precede it.
- * Deliveries may therefore be retried, delayed or duplicated.
+ * Each Raft log entry writes one outbox row that lists the items to deliver, as (chat, seq) pairs. Once all of them are
+ * delivered, an OutboxDone message in the log deletes the row.
+ *
+ * Recipients are grouped by route: the router that owns their slot together with the shard that stores their inbox.
+ * Each route delivers in log order. A newly committed item is sent immediately if possible. Otherwise only its ID is
+ * kept in memory, and the item is read from its row later. A delivery is "open" from when it is sent until it is
+ * acknowledged.
+ *
+ * Ordering and exactly-once delivery do not depend on the outbox, because the inbox checks each delivery's `prev`, the
+ * seq of the entry that must precede it. Deliveries may therefore be retried, delayed or duplicated.
  *
  * Flow control. A blocked route does not delay the others:
  *   - While a router is down, all deliveries on its routes wait.
@@ -15,11 +19,12 @@
  *
  * Failure handling:
  *   - No response, or the router is busy: retry with exponential backoff.
- *   - The inbox reports a gap: an older open delivery of the chat will fill it. If there is none, send the missing
- *     entries and then repeat the delivery.
- *   - A router crashes or users move: their new route takes over the old route's pending deliveries.
- *   - This store crashes: the next leader reloads all rows. It skips local users who already have a later entry of
- *     the chat, because that entry's delivery supersedes this one. Remote users who have the entry respond with DUP. */
+ *   - The inbox reports a gap: if an older delivery of the chat is still open, it will fill the gap. Otherwise, send
+ *     the missing entries and then repeat the delivery.
+ *   - A router crashes or users move: the users' new route takes over the old route's pending deliveries.
+ *   - This store crashes: the next leader reloads all rows. It skips a user whose inbox is in this shard and already
+ *     has a later entry of the chat, because the later delivery supersedes this one. An inbox in another shard that
+ *     already has the entry responds with DUP. */
 #ifndef STORE_OUTBOX_H
 #define STORE_OUTBOX_H
 
@@ -27,7 +32,8 @@
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 
-/* Once this many items are pending, sends fail with FAULT_BUSY. This also bounds the number of IDs queued in memory. */
+/* Once this many items are pending, requests to send a message fail with FAULT_BUSY. This also bounds the number of
+ * item IDs queued in memory. */
 #define STORE_OUTBOX_BACKLOG_MAX 1000000
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
 #define STORE_OUTBOX_OPEN_MAX 16384                /* maximum unacknowledged deliveries per route (the window) */
@@ -38,8 +44,8 @@
  * acknowledgement. */
 #define STORE_OUTBOX_PROBES 4
 #define STORE_OUTBOX_STALL_MS 1500
-/* Shorter stall timeout. It applies if a route's router has reached STORE_OUTBOX_FLIGHT_MAX while other routes
- * through that router have items to send. */
+/* Replaces STORE_OUTBOX_STALL_MS for a route that may be blocking others: its router has STORE_OUTBOX_FLIGHT_MAX bytes
+ * in flight, and other routes through that router have items to send. */
 #define STORE_OUTBOX_STALL_FULL_MS 500
 #define STORE_RESEND_MS 1000 /* response timeout of a delivery; doubles up to 8 times this value */
 
@@ -58,8 +64,8 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
                             mesh_out *out);
 void store_outbox_up(store_outbox *ob, mesh_peer router, mesh_time now, mesh_out *out);
 void store_outbox_down(store_outbox *ob, mesh_peer router);
-/* Call after a slot moves to another shard, which takes over the slot's pending deliveries. This shard drops those
- * deliveries: immediately if they were sent, and otherwise when they reach the front of the queue. */
+/* Call after a slot moves to another shard, which takes over the slot's pending deliveries. This shard drops the
+ * deliveries that it has already sent immediately, and each queued one when it reaches the front of its queue. */
 void store_outbox_slots(store_outbox *ob);
 void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out); /* fsm->ring changed */
 /* Loads rows, sends queued deliveries and retries those that are due. Returns the next deadline. */

@@ -1,8 +1,7 @@
-/* Sends a user's inbox the chat entries that it is missing and that are no longer in the outbox. The entries are
- * read from the chat. Such a gap occurs when the inbox's shard was restored or salvaged and lost entries that it had
- * acknowledged.
+/* Fills gaps in a user's inbox. If the inbox's shard was restored or salvaged, it may have lost chat entries that it
+ * had acknowledged. Those entries are no longer in the outbox, so they are read from the chat and sent again.
  *
- * The outbox does not wait for acknowledgements of these entries. If the inbox accepts the delivery that follows
+ * The outbox does not wait for acknowledgements of the resent entries. If the inbox accepts the delivery that follows
  * them, they must have arrived. */
 #include <string.h>
 
@@ -60,9 +59,9 @@ static uint64_t lowest_next(const lagging *who, size_t n, uint64_t end)
     return seq;
 }
 
-/* Sends chat entry `seq` to all users in `who` that need it next. If the entry no longer exists
- * (store_entry_log_missing), it is skipped, and the following entry is sent with `prev` pointing to the last entry that
- * the user has. Returns the bytes sent. */
+/* Sends chat entry `seq` to all users in `who` that need it next, and returns the bytes sent. If the entry no longer
+ * exists (store_entry_log_missing), it is skipped. The following entry then has `prev` set to the last entry that the
+ * user has, so the inbox sees no gap. */
 static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, lagging *who, size_t n, mesh_out *out)
 {
     Mesh__Recipient *users = mesh_arena_alloc(ob->arena, n * sizeof *users);

@@ -1,12 +1,13 @@
 /* Per-route queues and flow control for the outbox.
  *
- * A route is one router and one destination shard. It sends its items in order, like a sliding window: items before its
- * cursor are open (sent but not acknowledged), and items after it are queued.
+ * A route is one router and one destination shard. It sends its items in order, with a sliding window: the oldest items
+ * are open (sent but not acknowledged), and the rest are queued.
  *
  * Failure handling:
- *   - No acknowledgement for STORE_OUTBOX_STALL_MS: the cursor rewinds, and only STORE_OUTBOX_PROBES deliveries stay
- *     open. Each acknowledgement then widens the window by one, which doubles it every round trip (slow start).
- *   - The link goes down: the cursor rewinds to the oldest open delivery.
+ *   - No acknowledgement for STORE_OUTBOX_STALL_MS: only the oldest STORE_OUTBOX_PROBES deliveries stay open, and the
+ *     others return to the queue. Each acknowledgement then widens the window by one, which doubles the window every
+ *     round trip (slow start).
+ *   - The link goes down: all open deliveries return to the queue.
  *   - Users move to another router or shard: their new route also takes over the old route's pending items. */
 #include <stdlib.h>
 #include <string.h>

@@ -124,10 +124,9 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     return err == MESH_OK ? entry : NULL;
 }
 
-/* Removes the fields ref_count and ref_imported from the entry while another shard may run a release of feature
- * level 5. That release assumes that `before` is the last field of a serialized inbox row, and sets it by
- * overwriting the row's last 8 bytes. It serializes fields that it does not know after `before`, so it would
- * overwrite these two. */
+/* Returns the entry without ref_count, ref_imported and ref_hidden while another shard may run a release of feature
+ * level 5. That release updates the field `before` of a serialized inbox row by overwriting the row's last 8 bytes.
+ * However, it serializes unknown fields, such as these, after `before`, so it would overwrite them instead. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 {
     if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) >= STORE_GROUP_LEVEL_REFERENCES ||
@@ -143,11 +142,11 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 
 /* ---- recipients ---- */
 
-/* Returns the seq of the oldest chat entry that entry `seq` modifies, for example by an edit. Former members who
- * received the modified entry must be sent entry `seq` too. Returns UINT64_MAX if no former member needs it.
+/* Entry `seq` may modify earlier entries, as an edit does. Returns the seq of the oldest entry that it modifies. Former
+ * members who received a modified entry must be sent entry `seq` too. Returns UINT64_MAX if no former member needs it.
  *
- * Returns 1 if the entry erases a user, deletes the chat or announces an expiry, because that can affect every
- * entry. */
+ * Returns 1 if entry `seq` erases a user, deletes the chat or announces that messages have expired, because that can
+ * affect every entry. */
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -186,8 +185,9 @@ static bool announces_expiry(store_outbox *ob, const char *chat, uint64_t seq)
  * that user's shard, but adds nothing to the inbox.
  *
  * A former member on this shard normally needs no delivery, because an inbox here reads the chat's own rows and has no
- * copies. There are two exceptions: the inbox still lacks entries from the membership, which ended at seq `span_end`,
- * or the entry announces that messages have expired. */
+ * copies. There are two exceptions:
+ *   - The inbox still lacks some entries up to `span_end`, the seq at which the user's membership ended.
+ *   - Entry `seq` announces that messages have expired. */
 static void add_former(store_outbox *ob, const char *chat, const char *user, uint64_t seq, uint64_t span_end)
 {
     uint64_t last = 0, ignored;

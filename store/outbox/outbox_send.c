@@ -89,8 +89,8 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 /* ---- sending ---- */
 
 /* Selects the recipients for the next attempt of delivery d. A long recipient list is sent in pages, and this page
- * starts after the user d->page_after. If all remaining recipients have since moved to other routes, the page
- * repeats the last confirmed recipient, because a Deliver message needs at least one. */
+ * starts after the user d->page_after. If all later recipients have since moved to other routes, the page would be
+ * empty. A Deliver message needs at least one recipient, so the page then repeats the last confirmed one. */
 static void select_page(store_delivery *d, const store_share *share, Mesh__Deliver *deliver)
 {
     size_t first = 0;
@@ -118,13 +118,13 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* Set `era` (this shard's history ID) only if this store's ring is up to date. With `era` set, the router may
-     * forward the entry to sessions without sending an append request to the store.
+    /* `era` is this shard's history ID. If it is set, the router may forward the entry to sessions without sending an
+     * append request to the store. That is safe only if this store's ring is up to date. With an outdated ring, the
+     * delivery may go to a router that no longer owns the user, and the user's new router would miss the entry.
      *
-     * This store knows that its ring is outdated if a router with a newer ring has attached users on this shard. The
-     * delivery may then go to a router that no longer owns the user, and the user's new router would miss the entry.
-     * Without `era`, the router must send an append request, which the store rejects if that router no longer owns the
-     * user's slot. */
+     * The ring is known to be outdated if a router has attached users on this shard with a newer epoch (fence_max). In
+     * that case `era` stays 0. The router must then send an append request, which the store rejects if that router no
+     * longer owns the user's slot. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -202,9 +202,9 @@ void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 
 /* ---- responses ---- */
 
-/* Finds the next open delivery after d that is for the same chat. Returns it if an inbox rejected it because earlier
- * entries were missing, and otherwise returns NULL. The caller retries that delivery at once, because d may have
- * supplied the missing entry. */
+/* Returns the chat's next open delivery after d, but only if an inbox rejected that delivery because earlier entries
+ * were missing. Otherwise returns NULL. The caller retries the returned delivery at once, because d may have supplied
+ * the missing entry. */
 static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d)
 {
     store_delivery *next = ob->routes[d->route].n_gaps > 0 ? d->after : NULL;
@@ -270,8 +270,8 @@ static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 static void retry_later(store_outbox *ob, store_delivery *d, bool further, mesh_time now)
 {
     d->retry = further ? RETRY_MS : mesh_backoff_next(RETRY_MS, WAIT_MAX, d->retry);
-    /* The router has responded, so reset the response timeout. The next attempt doubles this value to
-     * STORE_RESEND_MS. */
+    /* The router has responded, so reset the response timeout. Each attempt doubles the timeout, so starting at half
+     * gives the next attempt STORE_RESEND_MS. */
     d->timeout = STORE_RESEND_MS / 2;
     due_at(ob, d, now.mono + d->retry);
 }

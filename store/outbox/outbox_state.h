@@ -32,8 +32,8 @@ struct store_delivery {
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
     mesh_ms retry;       /* current backoff after a negative response; 0 if none */
-    /* For detecting progress while inboxes are missing earlier entries. When they last reported that, all of them had
-     * the chat's entries up to seq `reached` - 1. 0 if they never reported it. */
+    /* One more than the seq up to which all inboxes had the chat's entries when they last reported missing entries; 0
+     * if they never did. A later report with a higher seq means that they are making progress. */
     uint64_t reached;
     bool gap;    /* the last response reported that an inbox is missing earlier entries */
     bool filled; /* the entries that the inboxes were missing have already been sent */
@@ -44,8 +44,8 @@ struct store_delivery {
     char chat[];
 };
 
-/* A route: one router and one destination shard. The queued IDs are in ascending order, in waiting[first .. first +
- * n). */
+/* A route: one router and one destination shard. Its queue is the n item IDs that start at waiting[first], in ascending
+ * order. */
 typedef struct store_outbox_route {
     store_delivery *oldest, *newest; /* ends of the list of open deliveries */
     size_t n_open;
@@ -96,7 +96,7 @@ store_outbox_row *store_outbox_row_new(store_outbox *ob, uint64_t index, size_t 
 store_outbox_row *store_outbox_row_of(store_outbox *ob, uint64_t id);
 /* Call once all items of a newly loaded or written outbox row are queued or sent. */
 void store_outbox_row_read(store_outbox *ob, store_outbox_row *row);
-/* Takes a reference to item `id` of the row, for one more route on which the item is pending. */
+/* Adds one reference to item `id` of the row. An item has one reference for each route on which it is pending. */
 void store_outbox_hold(store_outbox_row *row, uint64_t id);
 void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
@@ -105,8 +105,8 @@ MESH_MUST mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_sl
                                        const Store__OutboxRow **row_p);
 /* Returns the item with this ID, valid until another row is read. On corruption, returns NULL and sets fsm->error. */
 const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
-/* Removes the text of an edit that a recipient of the entry must not see (store_entry_resolve_send). The entry then
- * borrows from arena. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
+/* Removes the entry's text if it was edited after one of its recipients left the chat (store_entry_resolve_send). The
+ * entry then borrows from arena. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 MESH_MUST mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Mesh__Entry *entry);
 /* Reads a chat entry into the arena. Returns NULL if it does not exist, or on corruption, which also sets
  * fsm->error. */
@@ -114,9 +114,9 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
 /* Returns a version of the entry that every shard of the cluster can store. That is the entry itself, or a copy in
  * the arena without the fields that an older release does not support. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry);
-/* Returns the recipients of an entry, grouped by route. `only` selects one route, or is STORE_SPLIT_ALL. inbox_seqs
- * is NULL or has one element per chat member. An edit or deletion also goes to the former members who may have a
- * copy of the message (Recipient.update_only). */
+/* Returns the recipients of an entry, grouped by route. `only` selects one route, or is STORE_SPLIT_ALL. inbox_seqs is
+ * NULL, or holds the entry's position in each chat member's inbox. An edit or deletion also goes to the former members
+ * who may have a copy of the message (Recipient.update_only). */
 store_share *store_outbox_share(store_outbox *ob, const char *chat, uint64_t seq, size_t only,
                                 const uint64_t *inbox_seqs, size_t *n_p);
 /* Returns one route's recipients for a delayed or repeated delivery. It omits users whose inbox already has a later
@@ -134,8 +134,8 @@ store_share *store_outbox_share_notices(store_outbox *ob, const Mesh__Entry *ent
 /* Returns the entry with only the notices for this route's recipients. An entry without notices is returned
  * unchanged. */
 Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
-/* For an item that is sent late or again: returns the recipients on this route who still need it, and sets *entry_p to
- * the entry to send. Returns NULL if there are none, or on corruption. */
+/* Prepares an item for a delayed or repeated delivery. Returns the recipients on this route who still need the item,
+ * and sets *entry_p to the entry to send. Returns NULL if there are none, or on corruption. */
 const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,
                                       Mesh__Entry **entry_p);
 
@@ -149,7 +149,7 @@ bool store_outbox_may_send(const store_outbox *ob, size_t route);
 /* Appends the item to the route's queue. The caller must have called store_outbox_hold for it, and id must be the
  * highest so far. */
 void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id);
-/* Moves all but the oldest `kept` open deliveries back to the route's queue. */
+/* Keeps the route's `kept` oldest open deliveries, and moves the others back to its queue. */
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
 void store_outbox_detect_stalls(store_outbox *ob, mesh_time now);
@@ -158,8 +158,8 @@ void store_outbox_detect_stalls(store_outbox *ob, mesh_time now);
 bool store_outbox_advance(store_outbox *ob, mesh_time now, mesh_out *out);
 void store_outbox_routes_start(store_outbox *ob); /* builds the routes from the current ring */
 void store_outbox_routes_ring(store_outbox *ob);  /* updates the routes after a ring change */
-/* For the metrics: returns the timestamp of the oldest item that waits to be sent if `waiting` is set, and otherwise of
- * the oldest unacknowledged delivery. Returns 0 if there is none. */
+/* Returns a timestamp for the metrics. If `waiting` is true, it is that of the oldest item that has not been sent yet.
+ * Otherwise it is that of the oldest unacknowledged delivery. Returns 0 if there is none. */
 uint64_t store_outbox_oldest(store_outbox *ob, bool waiting);
 
 /* ---- outbox_send.c: deliveries ---- */

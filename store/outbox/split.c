@@ -15,7 +15,8 @@ typedef struct address {
 typedef struct route_ends {
     mesh_peer router;
     uint32_t shard;
-    /* Links the routes to one shard: the index of the previously created one, plus 1; 0 if there is none. */
+    /* The routes to one shard form a linked list. This is 1 + the index of the next older route to the same shard, or 0
+     * if there is none. */
     uint32_t older;
 } route_ends;
 

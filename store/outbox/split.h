@@ -21,8 +21,8 @@ typedef struct store_split store_split;
 store_split *store_split_new(const mesh_ring *ring, const uint64_t *eras);
 void store_split_destroy(store_split **split_p);
 
-/* Returns the number of the route through router to shard. router is MESH_NO_PEER if no router owns the slot. Routes
- * are numbered from 0 in the order of their first use, so that unused combinations of router and shard take no
+/* Returns the number of the route through `router` to `shard`. For a slot that no router owns, pass MESH_NO_PEER.
+ * Routes are numbered from 0 in the order of their first use, so that unused combinations of router and shard take no
  * memory. */
 size_t store_split_route(store_split *split, mesh_peer router, uint32_t shard);
 /* Returns the number of the route for the users of this slot, according to the current ring. */
@@ -34,9 +34,9 @@ uint32_t store_split_shard(const store_split *split, size_t route);
 /* Starts grouping a new set of recipients. Only the recipients on route `only` are kept; pass STORE_SPLIT_ALL to keep
  * all. */
 void store_split_begin(store_split *split, size_t only);
-/* Adds a recipient. user must stay valid while the shares are in use. inbox_seq is the entry's position in the user's
- * inbox, or 0 if it is not there yet. Returns the recipient, which is valid until the next call, or NULL if its route
- * is not kept. */
+/* Adds a recipient. `user` must stay valid while the result of store_split_end is in use. inbox_seq is the entry's
+ * position in the user's inbox, or 0 if it is not there yet. Returns the recipient, which is valid until the next call,
+ * or NULL if store_split_begin selected another route. */
 Mesh__Recipient *store_split_add(store_split *split, const char *user, uint64_t prev, uint64_t inbox_seq);
 /* Returns the recipients grouped by route, as one store_share for each route that has any. The result is valid until
  * the next store_split_begin. */
