@@ -34,9 +34,9 @@ typedef struct edge_api_key {
 typedef struct edge_api_keys { /* the set of API keys; a zero-initialized struct is an empty set */
     edge_api_key all[EDGE_API_KEYS_MAX];
     size_t n;
-    /* The users that revoked keys acted as, oldest first. These IDs stay reserved because they still own the chats
-     * that the keys created. The key file has a line "#reserved TENANT/USER" for each ID, which older versions read
-     * as a comment. */
+    /* The default users of revoked keys, oldest first. These IDs stay reserved because they still own the chats that
+     * the keys created. The key file has a line "#reserved TENANT/USER" for each ID. Older versions of parley read that
+     * line as a comment. */
     mesh_qid reserved[EDGE_API_KEYS_MAX];
     size_t n_reserved;
 } edge_api_keys;
@@ -46,18 +46,18 @@ bool edge_api_key_has_prefix(mesh_slice text);
 /* Authenticates the text of a key. Returns the matching key, or NULL. */
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text);
 const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL if not found */
-/* Returns true if any key acts as the user qid (an ID with its tenant prefix) by default. With any_case, user IDs
- * are compared case-insensitively. */
+/* Returns true if qid (a user ID with its tenant prefix) is the default user of any current key. If any_case is true,
+ * user IDs are compared case-insensitively. */
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case);
 /* Returns true if the given user is the default user of a current or revoked key. */
 bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);
-/* Removes `key`, which is one of `keys`, and keeps its user reserved. If EDGE_API_KEYS_MAX users are reserved already,
- * the oldest is released. */
+/* Removes `key`, which must point into `keys`. The key's default user stays reserved (see `reserved` above). If that
+ * list already has EDGE_API_KEYS_MAX IDs, the oldest ID is dropped. */
 void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key);
 
 /* Reads the key file into *keys. A missing file counts as empty.
- * Errors: MESH_IO if it is unreadable; MESH_MALFORMED if line *line is invalid or repeats a name; MESH_FULL if there
- * are too many keys. On an error, *keys is unchanged. */
+ * Errors: MESH_IO if the file is unreadable; MESH_MALFORMED if a line is invalid or repeats a key name (*line is set to
+ * its number); MESH_FULL if there are too many keys. On an error, *keys is unchanged. */
 MESH_MUST mesh_err edge_api_keys_read(const char *path, edge_api_keys *keys, unsigned *line);
 /* Appends the contents of the key file. */
 void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out);

@@ -15,8 +15,9 @@
 typedef struct edge_jwks_found {
     size_t added;
     size_t skipped;
-    bool secret;             /* the set has an HS256 key, so it must be kept secret */
-    char why[EDGE_JWKS_WHY]; /* why parsing failed or the last key was skipped; never contains key material */
+    bool secret; /* the set has an HS256 key, so it must be kept secret */
+    /* The reason why parsing failed, or why the last skipped key was skipped. Never contains key material. */
+    char why[EDGE_JWKS_WHY];
 } edge_jwks_found;
 
 /* Adds the keys in `text` (at most EDGE_JWKS_BYTES_MAX bytes) to `keys`.

@@ -25,7 +25,7 @@ typedef bool edge_jwks_fetched(void *arg, mesh_slice text);
 
 /* Starts fetching. Returns NULL if no URL is configured. Logs invalid settings once, and each failed fetch. */
 edge_jwks_fetch *edge_jwks_fetch_new(mesh_loop *loop, const mesh_conf *conf, edge_jwks_fetched *fetched, void *arg);
-/* Starts a fetch. Returns false, and does nothing, if fetch is NULL or already running. */
+/* Starts a fetch. Returns false, and does nothing, if `fetch` is NULL or a fetch is already running. */
 bool edge_jwks_fetch_now(edge_jwks_fetch *fetch);
 bool edge_jwks_fetch_is_running(const edge_jwks_fetch *fetch); /* false if fetch is NULL */
 /* Call this before destroying the loop. Aborts a fetch in progress, which can take about a second. */

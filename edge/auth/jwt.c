@@ -13,8 +13,8 @@
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 
-/* Upper bound for time claims, in seconds (the year 33658). A larger value is a time in milliseconds given by mistake,
- * and such a token would never expire. */
+/* Upper bound for time claims, in seconds (the year 33658). A larger value means that the issuer used milliseconds by
+ * mistake. Read as seconds, such a value would give a token that never expires. */
 #define SECONDS_MAX 1e12
 
 static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
@@ -64,9 +64,9 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
 
 bool edge_jwt_lacks_key(edge_jwt_reason reason)
 {
-    /* A token signed with an unknown key can fail in three ways: its key ID (kid) is unknown, no key has its
-     * algorithm, or its signature matches no key. The last happens if the token or one of the current keys has no
-     * kid. */
+    /* A token signed with an unknown key can fail in three ways: its key ID (kid) is unknown, no key has its algorithm,
+     * or its signature is wrong. The signature error occurs if the token or a current key has no kid, because that key
+     * is then tried without comparing kids. */
     return reason == EDGE_JWT_KID || reason == EDGE_JWT_ALGORITHM || reason == EDGE_JWT_SIGNATURE;
 }
 
@@ -114,7 +114,8 @@ static bool well_formed(const char *token)
 
 /* ---- decoding and header ---- */
 
-/* Returns the size of the string, number or other single character at the start of some JSON text. */
+/* Returns the size of the JSON string or number at the start of `text`. Returns 1 if `text` starts with anything
+ * else. */
 static size_t element_size(const char *text, size_t n)
 {
     size_t i = 1;
@@ -131,8 +132,8 @@ static size_t element_size(const char *text, size_t n)
     return i;
 }
 
-/* Copies JSON text, and turns each integer that jansson cannot represent into a string. A user ID of more than 63 bits
- * thus keeps all its digits. */
+/* Copies JSON text, and turns each integer that is too large for jansson into a string. This preserves all digits of a
+ * numeric user ID that needs more than 63 bits. */
 static void quote_big_integers(const char *text, size_t n, mesh_buf *out)
 {
     for (size_t i = 0, size; i < n; i += size) {
@@ -209,8 +210,8 @@ static bool is_login_type(const json_t *typ)
     return typ == NULL || (name != NULL && (strcasecmp(name, "JWT") == 0 || strcasecmp(name, "at+jwt") == 0));
 }
 
-/* Validates the token's header and signature. Sets *app_signed to true if the application signed the token with the
- * server's own key. Otherwise *signer describes the JWK Set key that signed it. */
+/* Validates the token's header and signature. Sets *app_signed to true if the application itself signed the token,
+ * using the server's token.key. If *app_signed is false, *signer describes the JWK Set key that signed the token. */
 static edge_jwt_reason validate_header(const json_t *head, const json_t *claims, const edge_jwt_rules *rules,
                                        mesh_slice text, mesh_slice signature, bool *app_signed,
                                        edge_jwt_keys_signer *signer)
@@ -231,10 +232,10 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* Decide whether the application itself signed the token. That is certain if a token.key verified it. The local
-     * JWK Set file may also contain a secret in the format of a token.key, which is either the application's
-     * previous key or an identity provider's key. A token signed with such a secret counts as the application's if
-     * it has no iss claim, because providers always set that claim. */
+    /* Decide whether the application itself signed the token. It did if a token.key verified the signature. A secret in
+     * the local JWK Set file that looks like a token.key is ambiguous: it may be the application's previous key or an
+     * identity provider's key. Providers always set the iss claim, so a token signed with such a secret counts as the
+     * application's if it has no iss claim. */
     *app_signed = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
                   (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {
@@ -316,8 +317,8 @@ static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, cha
     allowed += strspn(allowed, " ");
     bool any = allowed[0] == '\0' || strcmp(allowed, "*") == 0;
     size_t n = strcspn(allowed, " ");
-    /* The first name in `allowed`. The spare byte keeps an overlong name too long after truncation, so that it stays
-     * invalid. */
+    /* The first tenant name in `allowed`. The buffer has one extra byte, so that truncation cannot shorten an overlong
+     * name to a valid length. */
     char only[MESH_TENANT_MAX + 2];
     (void)snprintf(only, sizeof only, "%.*s", (int)n, allowed);
     bool single = !any && allowed[n + strspn(allowed + n, " ")] == '\0';
@@ -372,7 +373,8 @@ static bool is_issuer(const json_t *claims, const char *issuer)
 
 #define DIGITS_SIZE 24
 
-/* Returns the user ID in a claim, or NULL. An integer, which some providers issue, is written to `digits`. */
+/* Returns the user ID in a claim, or NULL. Some providers issue integer IDs. Such an ID is formatted as text in
+ * `digits`, and `digits` is returned. */
 static const char *read_user(const json_t *claim, char digits[DIGITS_SIZE])
 {
     if (!json_is_integer(claim)) {
@@ -387,9 +389,9 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
                                        const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
     bool app_signed = provider == NULL;
-    /* `restricts` is true if the claims `rights` and `device` are enforced. The application uses these claims to
-     * restrict its own tokens. They are also enforced for a token signed with an HS256 key from the local JWK Set
-     * file, because that key may be the application's previous token.key. */
+    /* The application restricts its own tokens with the claims `rights` and `device`. `restricts` is true if these
+     * claims are enforced for this token. They are also enforced if an HS256 key from the local JWK Set file signed the
+     * token, because that key may be the application's previous token.key. */
     bool restricts = app_signed || (provider->secret && provider->set.local);
     char digits[DIGITS_SIZE];
     const char *user = read_user(json_object_get(claims, app_signed ? "sub" : rules->user_claim), digits);

@@ -20,7 +20,8 @@
 #define EDGE_JWT_TOO_LONG_FORMAT "token is %zu bytes long; the limit is %d"
 #define EDGE_JWT_KEY_MIN EDGE_JWT_KEYS_SECRET_MIN /* minimum bytes in token.key, excluding trailing whitespace */
 #define EDGE_NAME_MAX (4 * MESH_USER_NAME_MAX)
-/* value of the `crit` header in one-time codes, so that other JWT verifiers reject the codes */
+/* One-time login codes have this value in their `crit` header. Other JWT verifiers do not know the value, so they
+ * reject the codes. */
 #define EDGE_JWT_ONCE "once"
 
 typedef struct edge_jwt_claims {
@@ -77,7 +78,8 @@ typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in e
                                EDGE_JWT_EXPIRED,
                                EDGE_JWT_OTHER_USER,
                                EDGE_JWT_OTHER_DEVICE,
-                               /* Set by the caller: the token names a user ID that is reserved for an API key. */
+                               /* Set by the caller: the token's user ID is reserved for an API key, and this token may
+                                * not act as that user. */
                                EDGE_JWT_APP,
                                /* set when the store that holds the user's data reports that the token is revoked */
                                EDGE_JWT_REVOKED,
@@ -99,15 +101,16 @@ bool edge_jwt_lacks_key(edge_jwt_reason reason);
  * *reason and leaves *out unchanged. */
 MESH_MUST mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms, edge_jwt_claims *out,
                                   edge_jwt_reason *reason);
-/* Returns true if the token may be signed with a key that the server has not loaded: its key ID (kid) is unknown or
- * absent, and every current key fails to verify it. If the kid is known, returns false without verifying the token. */
+/* Returns true if the token might be signed with a key that the server has not loaded. That is the case if the token's
+ * key ID (kid) is unknown or absent, and no current key verifies the signature. If the kid is known, returns false
+ * without checking the signature. */
 bool edge_jwt_needs_new_key(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms);
 
 /* ---- edge/auth/jwt_sign.c ---- */
 
-/* Reads a token.key file and appends its text without trailing whitespace.
- * Errors: MESH_IO if it is unreadable (see errno); MESH_MALFORMED if it is shorter than EDGE_JWT_KEY_MIN;
- * MESH_UNSUPPORTED if it is a public key. */
+/* Reads a token.key file and appends its text to `key`, without trailing whitespace.
+ * Errors: MESH_IO if the file is unreadable (see errno); MESH_MALFORMED if the text is shorter than EDGE_JWT_KEY_MIN;
+ * MESH_UNSUPPORTED if the text is a public key. */
 MESH_MUST mesh_err edge_jwt_read_key(const char *path, mesh_buf *key);
 const char *edge_jwt_key_error(mesh_err err); /* describes an error of edge_jwt_read_key */
 
@@ -119,10 +122,10 @@ char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, cons
                       int64_t ttl_s);
 
 enum { EDGE_JWT_AS_CODE = 1 << 0, EDGE_JWT_AS_APP = 1 << 1 };
-/* Creates a token or a one-time code, which the caller frees. `flags` is a set of EDGE_JWT_AS_* bits; EDGE_JWT_AS_APP
- * adds the claim `app`. tenant and name may be NULL.
- * A code is meant for a login link. It cannot authenticate a session, but an edge exchanges it for a token
- * (edge/api/login.h). */
+/* Creates a token, which the caller frees. tenant and name may be NULL. `flags` is a set of these bits:
+ * - EDGE_JWT_AS_APP adds the claim `app`.
+ * - EDGE_JWT_AS_CODE creates a one-time code for a login link instead of a token. A code cannot authenticate a session,
+ *   but an edge exchanges it for a token (edge/api/login.h). */
 char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,
                      int64_t ttl_s, unsigned flags);
 

@@ -13,8 +13,8 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-/* Maximum keys in a set, which bounds the verification time. A token.key counts as 4 keys, because it is added in
- * several forms; see edge_jwt_keys_add_text. */
+/* Maximum number of keys in a set. The limit bounds the time needed to verify a token. A token.key counts as up to 4
+ * keys, because it is added in several forms; see edge_jwt_keys_add_text. */
 #define EDGE_JWT_KEYS_MAX 24
 #define EDGE_JWT_KEYS_SECRET_MIN 32 /* minimum bytes in an HS256 key (RFC 7518, 3.2) */
 #define EDGE_JWT_KEYS_RSA_MIN 2048  /* minimum RSA key size in bits (RFC 7518, 3.3) */
@@ -44,12 +44,12 @@ MESH_MUST mesh_err edge_jwt_keys_add_text(edge_jwt_keys *keys, mesh_slice secret
  * never used to sign new ones. */
 MESH_MUST mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice secret);
 
-/* Where the keys of a JWK Set came from, and the restrictions on the tokens that they sign. */
+/* The origin of a JWK Set, and the restrictions on tokens that are signed with its keys. */
 typedef struct edge_jwt_keys_set {
     bool local;          /* read from the operator's file, not fetched from a provider */
     const char *tenants; /* tenants that the keys may sign for, space separated; empty or "*" allows all */
-    /* If true, a token must have one of `audience_claims`. If false, only the aud claim is checked, and a token may
-     * omit it. */
+    /* If true, a token must have one of the claims listed in `audience_claims`. If false, only the aud claim is
+     * checked, and a token may omit that claim. */
     bool audience_required;
     /* names of the claims that may hold the audience, space separated, in order of precedence */
     const char *audience_claims;
@@ -77,9 +77,9 @@ typedef enum edge_jwt_keys_verdict {
 typedef struct edge_jwt_keys_signer { /* describes the JWK Set key that verified a signature */
     edge_jwt_keys_set set;
     bool secret; /* the key is an HS256 secret */
-    /* True if the key may be a previous token.key: it is in the local JWK Set file, has no key ID, and consists of
-     * 64 hex digits. Operators kept the previous token.key in that file before the setting
-     * edge.token_previous_key_file existed. */
+    /* True if the key may be a previous token.key: it is in the local JWK Set file, has no key ID, and consists of 64
+     * hex digits. Before the setting edge.token_previous_key_file existed, operators kept the previous token.key in the
+     * JWK Set file. */
     bool like_token_key;
 } edge_jwt_keys_signer;
 

@@ -21,7 +21,8 @@ static bool has(const uint8_t *bytes, size_t n, const char *word)
     return memmem(bytes, n, word, strlen(word)) != NULL;
 }
 
-/* Detects a public key. If one were used as the HS256 secret, anyone could sign tokens (RFC 8725, 2.1). */
+/* Returns true if the bytes look like a public key. If a public key were used as the HS256 secret, anyone could sign
+ * tokens (RFC 8725, 2.1). */
 static bool is_public(const uint8_t *bytes, size_t n)
 {
     return has(bytes, n, "-----BEGIN PUBLIC KEY") || has(bytes, n, "-----BEGIN RSA PUBLIC KEY") ||

@@ -72,9 +72,9 @@ static mesh_err read_previous(const char *path, edge_jwt_keys *keys)
     return err;
 }
 
-/* Returns true if the operator has explicitly set edge.token_audience to a non-empty value. Tokens signed with a JWK
- * Set key must then have an audience. Without the setting the audience is optional, because existing installations
- * may rely on tokens that have none. */
+/* Returns true if the operator has explicitly set edge.token_audience to a non-empty value. In that case, a token
+ * signed with a JWK Set key must name an audience. Otherwise the audience is optional, because existing installations
+ * may rely on tokens without one. */
 static bool has_audience(const mesh_conf *conf)
 {
     return mesh_conf_is_explicit(conf, "edge.token_audience") && mesh_conf_str(conf, "edge.token_audience")[0] != '\0';

@@ -23,9 +23,9 @@ static bool verify(const char *hash, const char *password)
     return crypto_pwhash_argon2id_str_verify(hash, password, strlen(password)) == 0;
 }
 
-/* Verifies a password in each of its Unicode forms: NFC, NFD and as typed. New hashes are computed from the NFC
- * form, but an older hash can be of any form that a client sent. For a wrong password, the number of attempts
- * depends only on the password itself, so the response time reveals nothing about the account. */
+/* Verifies a password in each of its Unicode forms: NFC, NFD and as typed. New hashes use the NFC form, but an older
+ * hash uses whichever form the client sent. For a wrong password, the number of forms tried depends only on the
+ * password, so the response time reveals nothing about the account. */
 static bool verify_any_form(const char *hash, const char *typed)
 {
     char *nfc = edge_unicode_normalize(typed, EDGE_UNICODE_NFC);

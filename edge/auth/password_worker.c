@@ -1,10 +1,10 @@
 /* Runs password jobs in a worker thread and reports their completion to the event loop.
  *
  * The thread has idle priority, so that message delivery gets the CPU first. The kernel can therefore suspend the
- * thread at any point and for any length of time, and the event loop must never wait for it. For this reason the
- * thread is permanent: with one thread per job, the loop would block while joining it. For the same reason the
- * thread signals through an eventfd: with uv_async_send, libuv's loop would wait for the sending thread to finish
- * that call. */
+ * thread at any point and for any length of time, so the event loop must never wait for it. This has two consequences:
+ * - The thread is permanent. With one thread per job, the loop would block while joining each thread.
+ * - The thread signals the loop through an eventfd. With uv_async_send, the loop would wait for the thread to finish
+ *   that call. */
 #include "edge/auth/password_worker.h"
 
 #include <assert.h>
@@ -28,7 +28,7 @@ struct edge_password_worker {
     atomic_bool stop;       /* asks the thread to exit */
     sem_t next;             /* semaphore that wakes the thread for a job or for `stop` */
     edge_password_job *job; /* the current job; NULL while the worker is idle */
-    atomic_bool done;       /* the job is complete, and the loop owns it again */
+    atomic_bool done;       /* the job is complete, so the event loop may access it again */
 };
 
 static void *run(void *arg)

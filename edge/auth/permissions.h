@@ -1,6 +1,6 @@
 /* Permissions of a session. A user's token grants all user permissions unless one of its claims restricts them. An API
- * key grants the permissions that it was created with. edge/auth/request_types.h lists the one that each request needs.
- */
+ * key grants the permissions that it was created with. edge/auth/request_types.h lists the permission that each request
+ * type needs. */
 #ifndef EDGE_PERMISSIONS_H
 #define EDGE_PERMISSIONS_H
 
@@ -13,17 +13,18 @@ typedef enum edge_right {
     EDGE_RIGHT_READ = 1 << 0,   /* read chats, history and members */
     EDGE_RIGHT_SEND = 1 << 1,   /* send and change messages */
     EDGE_RIGHT_MANAGE = 1 << 2, /* change chats, members, rules and the user's public profile */
-    EDGE_RIGHT_OWN = 1 << 3,    /* change private state (receipts, drafts, settings); API keys get it with `manage` */
+    /* change private state (receipts, drafts, settings); for API keys, `manage` includes this permission */
+    EDGE_RIGHT_OWN = 1 << 3,
     EDGE_RIGHT_IMPORT = 1 << 5, /* API keys only: import messages with their original timestamps */
     EDGE_RIGHT_AS = 1 << 4,     /* API keys only: act as any user of the tenant */
     EDGE_RIGHT_USERS = 1 << 6,  /* API keys only: create users and revoke their tokens */
     EDGE_RIGHT_EXPORT = 1 << 7, /* API keys only: export a user's data */
     EDGE_RIGHT_ERASE = 1 << 8,  /* API keys only: erase a user's data */
     EDGE_RIGHT_ADMIN = 1 << 10, /* API keys only: act on every chat of the tenant without being a member */
-    EDGE_RIGHT_ACCOUNT = 1 << 9 /* change the password, log out, delete the account; API keys get it with `users` */
+    EDGE_RIGHT_ACCOUNT = 1 << 9 /* change the password, log out, delete the account; part of `users` for API keys */
 } edge_right;
 
-/* Combined permissions for request types that need `admin` together with `read` or `manage`. A key that has only
+/* Combined permissions for request types that need `admin` together with `read` or `manage`. An API key that has only
  * `admin` can neither read messages nor change anything. */
 #define EDGE_RIGHT_ADMIN_READ ((edge_right)(EDGE_RIGHT_ADMIN | EDGE_RIGHT_READ))
 #define EDGE_RIGHT_ADMIN_MANAGE ((edge_right)(EDGE_RIGHT_ADMIN | EDGE_RIGHT_MANAGE))

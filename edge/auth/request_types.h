@@ -20,9 +20,9 @@ typedef enum edge_request_flag {
     EDGE_REQUEST_ID_OPTIONAL = 1 << 0,
     /* Over HTTP, the request needs no token. */
     EDGE_REQUEST_PUBLIC = 1 << 1,
-    /* The next two flags control the audit log. By default, when an API key acts as its own user, a successful write
-     * is logged and a successful read is not. If the key has the `admin` permission, every request is logged
-     * regardless of these flags. */
+    /* The next two flags control the audit log of requests made with an API key. By default, when the key acts as its
+     * default user, successful writes are logged and successful reads are not. If the key acts as another user or has
+     * the `admin` permission, every request is logged regardless of these flags. */
     EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2,  /* this read is logged even if it succeeds */
     EDGE_REQUEST_AUDIT_AS_READ = 1 << 3, /* this write is not logged if it succeeds */
     /* This read carries a secret that must stay out of URLs, so GET is rejected. */
@@ -240,8 +240,10 @@ typedef struct edge_request_type {
     edge_request_class request_class;
     unsigned flags;       /* edge_request_flag bits */
     const char *response; /* for OpenAPI: the member of Event.body that the client gets on success */
-    const char *required; /* for OpenAPI: the required fields, separated by spaces; the last may be a choice, "a|b" */
-    const char *summary;  /* for OpenAPI; copied into JSON unescaped */
+    /* For OpenAPI: the required fields, separated by spaces. The last item may be a choice between two fields, as in
+     * "chat|to". */
+    const char *required;
+    const char *summary; /* for OpenAPI; copied into JSON unescaped */
 } edge_request_type;
 
 /* Returns the row for a Client__Request__BodyCase, or NULL if there is none. Every decoded request has a row. */

@@ -37,8 +37,8 @@ void edge_channel_fini(edge_core *core)
     free(all);
 }
 
-/* Moves the channel to `phase`, which ends at `due`. If a store read is in flight, its response will be ignored, so
- * the viewers whose permission it was checking are queued for the next read. */
+/* Moves the channel to `phase`, which ends at the time `due`. If a store read is in flight, its response will be
+ * ignored. Any permission checks in that read are therefore queued again for the next read. */
 static void set_phase(edge_channels *all, edge_channel *channel, edge_channel_phase phase, mesh_ms due)
 {
     if (channel->phase == EDGE_CHANNEL_READING) {
@@ -161,9 +161,9 @@ static void start_read(const mesh_turn *turn, edge_core *core, edge_channel *cha
         set_phase(core->channels, channel, EDGE_CHANNEL_PAUSED, now + EDGE_CHANNEL_RETRY_MS);
         return;
     }
-    /* Send Follow, which subscribes this edge to the router's announcements of new posts, if the subscription is
-     * missing or due for renewal. Follow is sent before the read, so each post is either in the read's response or
-     * announced later. */
+    /* Follow subscribes this edge to the router's announcements of new posts. Send it if the subscription is missing or
+     * due for renewal. Because Follow is sent before the read, no post is missed: each post is either in the read's
+     * response or announced later. */
     if (channel->known && (channel->followed != channel->router || now >= channel->follow_at)) {
         channel->followed = channel->router;
         channel->follow_at = now + EDGE_CHANNEL_POLL_MS;
@@ -172,8 +172,8 @@ static void start_read(const mesh_turn *turn, edge_core *core, edge_channel *cha
     set_phase(core->channels, channel, EDGE_CHANNEL_READING, now + EDGE_CHANNEL_READ_MS);
     channel->corr = edge_pending_corr(core);
     mesh_table_put(core->channels->by_corr, mesh_table_u64(&channel->corr), channel);
-    /* Forget the posts announced so far, because the response to this read reports the channel's latest seq.
-     * Announcements that arrive from now on raise `head` again. */
+    /* Reset `head`, the latest seq known to exist. Earlier announcements no longer matter, because the response to this
+     * read reports the channel's latest seq. Announcements that arrive from now on raise `head` again. */
     channel->head = channel->seq;
 
     char *users[EDGE_CHANNEL_CHECK_MAX];

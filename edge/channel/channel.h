@@ -17,26 +17,26 @@
 #define EDGE_CHANNEL_POLL_MS 2000
 #define EDGE_CHANNEL_READ_MS 2000  /* timeout for reading a channel from its store */
 #define EDGE_CHANNEL_RETRY_MS 250  /* delay before a failed store read is retried */
-#define EDGE_CHANNEL_READS_MAX 256 /* store reads in flight per edge; other channels wait for their turn */
+#define EDGE_CHANNEL_READS_MAX 256 /* maximum store reads in flight per edge; further reads are queued */
 #define EDGE_CHANNEL_CHECK_MAX 500 /* maximum users whose access to the channel is checked in one store read */
 
 void edge_channel_init(edge_core *core, edge_viewer_changed *on_change);
 void edge_channel_fini(edge_core *core); /* all viewers must have left */
 
-/* Starts to send the chat's posts to s, if the chat is a channel that the user may read. The caller owns `viewer`,
- * which must be either zeroed or left as an earlier call set it. Has no effect if the client does not support
- * channels. */
+/* Starts sending the chat's posts to session s, if the chat is a channel that the user may read. The caller owns
+ * `viewer`, zeroes it before the first call, and may pass it again in later calls. Has no effect if the client does not
+ * support channels. */
 void edge_channel_watch(edge_core *core, edge_viewer *viewer, edge_session *s, const char *chat);
 void edge_channel_leave(edge_core *core, edge_viewer *viewer); /* has no effect if the viewer is not watching */
-/* Returns the seq of the latest channel entry that the viewer's client is known to be aware of, or 0 if there is
- * none. */
+/* Returns the seq of the latest channel entry that the viewer's client knows about, as far as the edge can tell.
+ * Returns 0 if there is none. */
 uint64_t edge_channel_position(const edge_viewer *viewer);
 
 /* Handles a router's announcements of new posts, and schedules a read of each affected channel. */
 void edge_channel_heads(edge_core *core, const Mesh__Hints *hints);
-/* Returns the channel `chat` if this edge watches it and has applied at least `removals` member removals to its
- * viewers. Otherwise returns NULL. If removals are missing, a removed user may still be a viewer, so the function also
- * schedules a read of the channel from its store. */
+/* Returns the channel `chat`, or NULL if this edge does not watch it. `removals` is the store's count of members
+ * removed from the channel. If the edge has applied fewer removals, a removed user may still be a viewer. The function
+ * then also returns NULL, and schedules a read of the channel from its store. */
 edge_channel *edge_channel_find_current(edge_core *core, const char *chat, uint64_t removals);
 /* Handles msg and returns true if it is the response to a channel read. */
 bool edge_channel_response(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg);

@@ -47,17 +47,18 @@ typedef struct edge_channel {
     uint64_t corr;      /* correlation ID of the read in flight */
     mesh_peer router;   /* the router of the last read */
     mesh_peer followed; /* the router at which the edge subscribed to new posts, or MESH_NO_PEER */
-    /* when to renew that subscription, and when to read the member and reaction counts again */
+    /* follow_at is when to renew the subscription at the router. counts_at is when to read the member and reaction
+     * counts again. */
     mesh_ms follow_at, counts_at;
 
     bool known;    /* the store has confirmed that the chat is a channel; the fields below are then valid */
     uint64_t seq;  /* the last entry sent to the viewers */
     uint64_t head; /* the last entry that is known to exist */
-    /* The store counts the members removed from the channel. This is the count up to which the edge has applied those
-     * removals to the viewers. */
+    /* The store counts the members removed from the channel. This field is the number of those removals that the edge
+     * has applied to the viewers. */
     uint64_t removals;
-    /* Some entries, such as a change of the rules, require a new permission check of all viewers. Entries up to this
-     * seq have been handled, and must not trigger that check again. */
+    /* Some entries, such as a change of the chat's rules, require a new permission check of all viewers. Entries up to
+     * checked_seq are already handled, and must not trigger another check. */
     uint64_t checked_seq;
     uint32_t member_count;
     struct edge_channel_reacted {

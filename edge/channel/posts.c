@@ -70,9 +70,9 @@ static bool set_has(user_set set, const edge_viewer *viewer)
     return bsearch(&viewer->session->user, set.users, set.n, sizeof *set.users, by_id) != NULL;
 }
 
-/* Removes viewers from the channel, and sends their clients a `posts` event with `ended`. Affects the viewers in
- * `state` whose user is in `users`. `users` is NULL if the chat is not a channel; all viewers in `state` are then
- * removed, and only those that knew the chat as a channel get the event. */
+/* Removes the viewers in `state` whose user is in `users`, and sends their clients a `posts` event with `ended` set. If
+ * the chat is not a channel, `users` is NULL and all viewers in `state` are removed. In that case, only the viewers
+ * with `in_channel` set get the event. */
 static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *channel, edge_viewer_state state,
                         const user_set *users)
 {
@@ -93,9 +93,9 @@ static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *ch
     event_fini(&ended);
 }
 
-/* Stops sending posts to the users that the store reports as removed, and queues a new permission check for them.
- * They are not dropped at once, because a removed user may have joined again, or the channel may be readable by
- * non-members. */
+/* Stops sending posts to the users that the store reports as removed, and queues a new permission check for them. Their
+ * viewers stay in the channel until that check, because a removed user may have joined again, or the channel may be
+ * readable by non-members. */
 static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const Mesh__ChannelPage *page)
 {
     if (page->n_removed == 0) {
@@ -111,10 +111,10 @@ static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const 
     }
 }
 
-/* Returns true if every viewer needs a new permission check, because users may have lost access without being listed
- * in page->removed. This is the case after a `rules` entry. That entry may have restricted a public channel to its
- * members. It may also mean that the chat was a group for a while, and the store does not record removals from
- * groups. */
+/* Returns true if every viewer needs a new permission check, because users may have lost access without being listed in
+ * page->removed. That can happen after a `rules` entry (a change of the chat's rules) in two ways. The entry may have
+ * restricted a public channel to its members. Or the chat was temporarily a group, and the store does not record
+ * removals from groups. */
 static bool needs_recheck(const edge_channel *channel, const Mesh__ChannelPage *page)
 {
     uint64_t skipped_to = page->n_entries > 0 ? page->entries[0]->seq - 1 : page->last_seq;
@@ -148,8 +148,8 @@ static void add_messages(mesh_arena *arena, edge_channel *channel, const Mesh__C
         channel->seq = entry->seq;
     }
     if (posts->n_messages == 0) {
-        /* Skip to the channel's latest seq. The page has no new entries, so any entries before that seq were deleted
-         * by retention. */
+        /* The page has no new entries, so retention has deleted any unsent entries up to page->last_seq. Skip past
+         * them. */
         channel->seq = page->last_seq;
     }
 }
@@ -217,8 +217,9 @@ static void send_posts(const mesh_turn *turn, edge_core *core, edge_channel *cha
          viewer = next) {
         next = TAILQ_NEXT(viewer, link);
         if (edge_sendq_size(&viewer->session->queue) > EDGE_SENDQ_MAX) {
-            /* This client reads too slowly, so skip the event and treat the viewer as new. When it is activated
-             * again, the client gets the channel's last_seq and can detect the gap, even if no further post arrives. */
+            /* This client reads too slowly, so skip the event and treat the viewer as new. When the viewer is activated
+             * again, the client gets the channel's last_seq. The client can thus detect the gap even if no further post
+             * arrives. */
             edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
             mesh_stats_add(core->stats, EDGE_METRIC_CHANNEL_SKIPPED, 1);
         } else {
@@ -251,8 +252,8 @@ static void admit(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 static void apply_no_channel(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 {
     for (edge_viewer_state state = EDGE_VIEWER_CHECKING; state < EDGE_VIEWER_STATES; state++) {
-        /* The store says that the chat is not a channel, so remove its viewers. Keep those in state JOINING until the
-         * next read, because they may have arrived after the store responded. */
+        /* The store reports that the chat is not a channel, so remove the viewers. Viewers in state JOINING stay until
+         * the next read, because they may have opened the chat after the store responded. */
         end_viewers(turn, core, channel, state, NULL);
     }
     channel->known = false;
@@ -286,8 +287,8 @@ void edge_posts_apply(const mesh_turn *turn, edge_core *core, edge_channel *chan
         end_viewers(turn, core, channel, EDGE_VIEWER_CHECKING, &denied);
     }
     edge_viewer_move_all(channel, EDGE_VIEWER_RECHECKING, EDGE_VIEWER_ACTIVE);
-    /* Send the posts only if no viewer is waiting for another permission check. Otherwise the next read returns the
-     * same entries again. */
+    /* If any viewer is HELD (waiting for another permission check), send no posts yet. No post is lost, because the
+     * next read returns the same entries again. */
     if (TAILQ_EMPTY(&channel->viewers[EDGE_VIEWER_HELD])) {
         send_posts(turn, core, channel, page);
     }

@@ -230,8 +230,9 @@ void edge_codec_push_put(edge_codec_push *push, edge_codec_kind kind, uint64_t i
             mesh_buf_puts(encoded, "{\"type\":\"message\"");
             edge_json_print_fields(&push->message->base, encoded);
             if (push->message->seq == 0) {
-                /* Write "seq":0, which the encoder omits as a default value. A message with seq 0 is a notice about
-                 * a channel, and clients without the feature "channels" ignore it only if the field is present. */
+                /* The encoder omits "seq":0 as a default value, so write it here. A message with seq 0 is a notice
+                 * about a channel. Clients without the feature "channels" ignore such a notice only if it has the seq
+                 * field. */
                 mesh_buf_puts(encoded, ",\"seq\":0");
             }
             mesh_buf_puts(encoded, ",\"inbox_seq\":");

@@ -34,7 +34,8 @@ void edge_codec_put_event(edge_codec_kind kind, const Client__Event *event, mesh
 void edge_codec_put_request(edge_codec_kind kind, const Client__Request *request, mesh_buf *out); /* for tests */
 
 /* Caches the encoding of a `message` event for fan-out to many sessions. Everything except inbox_seq is encoded once
- * per codec. Zero-initialize it; it can be reused for successive messages and keeps its buffers. */
+ * per codec. Zero-initialize the struct. It can be reused for successive messages, and keeps its buffers between
+ * them. */
 typedef struct edge_codec_push {
     const Client__Message *message;
     mesh_buf encoded[2]; /* indexed by edge_codec_kind; filled on first use */

@@ -17,7 +17,8 @@ static size_t skip_blanks(mesh_slice line, size_t at)
     return at;
 }
 
-/* Returns the offset of the quote that ends the string at `at`, or at least line.size if there is none. */
+/* `at` is the offset of a string's opening quote. Returns the offset of the closing quote, or at least line.size if
+ * there is none. */
 static size_t string_end(mesh_slice line, size_t at)
 {
     for (at++; at < line.size && line.data[at] != '"'; at++) {
@@ -26,7 +27,8 @@ static size_t string_end(mesh_slice line, size_t at)
     return at;
 }
 
-/* Parses the request ID that starts at offset `at`. The value must be a complete integer. */
+/* Parses the request ID that starts at offset `at`. Returns 0 unless the value is a valid integer ID followed by "," or
+ * "}". */
 static uint64_t read_id(mesh_slice line, size_t at)
 {
     uint64_t id = 0;

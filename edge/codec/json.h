@@ -9,7 +9,8 @@
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
-#define EDGE_JSON_METADATA_DEPTH 16 /* nesting limit of metadata; lower, so that it fits inside a frame */
+/* Nesting limit of metadata. It is lower than EDGE_JSON_DEPTH because metadata is itself nested inside a frame. */
+#define EDGE_JSON_METADATA_DEPTH 16
 /* Maximum number of commas and opening brackets in a frame. This approximates the number of JSON values, and so
  * bounds the parser's memory. The largest `chat.import` request has about 18,000. */
 #define EDGE_JSON_ELEMENTS 32768
@@ -35,18 +36,18 @@ MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescri
                                    ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as,
                                    edge_json_error *error);
 
-/* The fast path of edge_json_parse. Returns NULL unless the line is a valid frame in the usual form: at most 8 KiB,
- * `type` first or after `id`, only known fields, and no metadata, whitespace, \u escape, null, empty array or empty
- * object. */
+/* The fast path of edge_json_parse. Returns NULL unless the line is a valid frame in the usual form. Such a frame has
+ * at most 8 KiB and only known fields, and `type` comes first or right after `id`. It contains no metadata, whitespace,
+ * \u escape, null, empty array or empty object. */
 ProtobufCMessage *edge_json_quick(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                                   uint64_t *id_p);
-/* Convert the JSON string of a fixed64 or an enum value. Return false if it is invalid. */
+/* These two functions parse a JSON string as a fixed64 or an enum value. They return false if the string is invalid. */
 bool edge_json_fixed64(const char *s, uint64_t *out);
 bool edge_json_enum(const char *s, const ProtobufCEnumDescriptor *desc, int *out);
 size_t edge_json_item_size(const ProtobufCFieldDescriptor *field); /* bytes per item of a repeated field */
 
-/* Like edge_json_parse, for the fields of an HTTP request of the given type. They must not include `type` or `id`.
- * Adds the unknown fields to `ignored`. */
+/* Like edge_json_parse, but for an HTTP request of the given type. `fields` is a JSON object with the request's fields,
+ * and must not include `type` or `id`. Adds the unknown fields to `ignored`. */
 MESH_MUST mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena,
                                           Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
                                           edge_json_error *error);
@@ -64,7 +65,8 @@ const char *edge_json_target_id(const Client__Request *request);
 /* Returns true if the client explicitly set this string field to "", rather than omitting it. */
 bool edge_json_is_explicit_empty(const char *text);
 
-/* Returns true if the string field holds JSON text, which JSON frames carry as an object. */
+/* Returns true if this protobuf string field holds JSON text. In a JSON frame, such a field appears as an object, not
+ * as a string. */
 bool edge_json_is_object_field(const ProtobufCFieldDescriptor *field);
 /* Rewrites a JSON object with sorted keys and without whitespace, into arena. Returns NULL if `text` is not an object,
  * or is nested deeper than EDGE_JSON_METADATA_DEPTH. */
@@ -81,7 +83,8 @@ void edge_asyncapi(mesh_buf *out);
 void edge_json_print(const ProtobufCMessage *message, mesh_buf *out);
 /* Appends `,"name":value` for each field that does not have its default value. */
 void edge_json_print_fields(const ProtobufCMessage *message, mesh_buf *out);
-/* Appends `,"ignored_fields":[...]`, and `,"ignored_more":N` if the list is incomplete. count must not be 0. */
+/* Appends `,"ignored_fields":[...]`, and `,"ignored_more":N` if the list is incomplete. ignored->count must not be
+ * 0. */
 void edge_json_print_ignored(const edge_json_ignored *ignored, mesh_buf *out);
 void edge_json_print_uint(uint64_t v, mesh_buf *out);
 void edge_json_print_string(const char *s, mesh_buf *out); /* appends s, quoted and escaped */

@@ -9,8 +9,9 @@
 void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const char *name)
 {
     if (ignored->count < EDGE_JSON_IGNORED_MAX) {
-        /* Replace invalid UTF-8 in the name, and truncate it to fit. The first step reads three bytes more than can
-         * be stored. If it splits a multi-byte character, the truncation therefore removes the damaged part. */
+        /* Replace invalid UTF-8 in the name, and then truncate the name to fit. The repair step reads three bytes more
+         * than can be stored. If that read ends inside a multi-byte character, the damaged character is among the extra
+         * bytes, which the truncation removes. */
         uint8_t valid[MESH_UTF8_REPAIRED_MAX(EDGE_JSON_IGNORED_NAME + 3) + 1];
         size_t n = strnlen(name, EDGE_JSON_IGNORED_NAME + 3);
         valid[mesh_utf8_repair((const uint8_t *)name, n, n, valid)] = '\0';
@@ -19,7 +20,7 @@ void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const
     ignored->count++;
 }
 
-/* Returns true for the top-level fields that every HTTP request has in addition to those of its message. */
+/* Returns true for the top-level fields that any HTTP request may have, whatever its type. */
 static bool is_common(const char *key)
 {
     static const char *const names[] = { "type", "id", "as", "as_name", "strict" };
@@ -30,9 +31,9 @@ static bool is_common(const char *key)
     return i < sizeof names / sizeof *names;
 }
 
-/* Records each key of `object`, at any depth, that `desc` does not define. `path` is the prefix for their names:
- * empty at the top level, and otherwise ending with a dot. The recursion is bounded because no message in the schema
- * contains itself. */
+/* Records each key of `object`, at any depth, that `desc` does not define. `path` is prepended to each recorded name.
+ * It is empty at the top level, and otherwise ends with a dot. The recursion is bounded because no message in the
+ * schema contains itself. */
 static void find_in(edge_json_ignored *ignored, json_t *object, const ProtobufCMessageDescriptor *desc,
                     const char *path)
 {

@@ -12,7 +12,9 @@
 struct json_t;
 
 typedef struct edge_json_ignored {
-    bool strict;  /* the caller sets the default, and the request's field `strict` overrides it */
+    /* If true, an ignored field causes the request to be rejected. The caller sets the default, and the request's field
+     * `strict` overrides it. */
+    bool strict;
     size_t count; /* all ignored fields, including those that are not listed; the caller sets it to 0 */
     char names[EDGE_JSON_IGNORED_MAX][EDGE_JSON_IGNORED_NAME + 1]; /* valid UTF-8, such as "attachments[0].url" */
 } edge_json_ignored;

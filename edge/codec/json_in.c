@@ -29,8 +29,8 @@ __attribute__((format(printf, 3, 4))) static bool refuse(edge_json_error *error,
     return false;
 }
 
-/* Checks the limits on nesting depth and element count before jansson parses the line. jansson itself would allow 2,048
- * levels, and it allocates about 170 bytes for each "{}". */
+/* Checks the limits on nesting depth and element count before jansson parses the line. The check is needed because
+ * jansson allows 2,048 levels of nesting, and allocates about 170 bytes for each "{}". */
 static bool scan(mesh_slice line, unsigned depth_max, edge_json_error *error)
 {
     unsigned depth = 0;
@@ -267,8 +267,8 @@ static bool read_fields(reader *r, json_t *object, const ProtobufCMessageDescrip
     return true;
 }
 
-/* Looks up a JSON type name among the members of the oneof `body`. The "." in a type name stands for the first "_" of
- * the member's name. */
+/* Looks up a JSON type name among the members of the oneof `body`. The "." in a type name replaces the first "_" of the
+ * member's name: "chat.create" is chat_create. */
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type)
 {
     char name[32];

@@ -155,8 +155,9 @@ static inline bool is_default(const ProtobufCFieldDescriptor *field, const void 
     }
 }
 
-/* Returns true if some fields of the message are written even when their value is 0. This applies to chats, members and
- * settings. The exception is a chat that is marked `unavailable`: its values are unknown, so they are omitted. */
+/* Returns true if some fields of this message are written even when their value is 0. Such messages are chat summaries,
+ * members, and a user's presence settings. A chat marked `unavailable` is an exception: its values are unknown, so they
+ * are omitted. */
 static bool writes_zeros(const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *of = message->descriptor;

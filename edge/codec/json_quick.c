@@ -1,13 +1,16 @@
-/* Parses compact JSON frames in one pass, straight into their structs. It reports no errors: it declines every frame
- * that is invalid or unusual, and jansson then parses that frame (edge/codec/json_in.c). A frame that it accepts must
- * give the same message as with jansson; tests/fixtures/edge/json_reference.c checks this. */
+/* The fast path of the JSON decoder: parses compact frames in one pass, directly into their structs. It reports no
+ * errors. Instead, it leaves every invalid or unusual frame to the jansson parser (edge/codec/json_in.c). For any frame
+ * that the fast path accepts, both parsers must produce the same message; tests/fixtures/edge/json_reference.c checks
+ * this. */
 #include <assert.h>
 #include <string.h>
 
 #include "edge/codec/json.h"
 #include "mesh/utf8.h"
 
-#define LINE_MAX_BYTES 8192 /* a line of this size cannot exceed the element limits, so they need no check */
+/* Maximum line size. A line this short cannot exceed the limits on array items and JSON values, so this parser does not
+ * check them. */
+#define LINE_MAX_BYTES 8192
 #define DEPTH_MAX 8
 #define FIELDS_MAX 64 /* maximum fields per message: each has one bit in the mask `seen` */
 #define DIGITS_MAX 15 /* maximum digits of an integer; keeps it below EDGE_JSON_INT_MAX */
@@ -131,8 +134,8 @@ static bool parse_key(parser *p, char **key_p)
     return parse_string(p, key_p) && take(p, ':');
 }
 
-/* Returns the field named `key`, or NULL. Keys usually arrive in the order of the schema, so the fields after the last
- * one in `seen` are tried first. */
+/* Returns the field named `key`, or NULL. `seen` has one bit for each field already parsed. Keys usually arrive in the
+ * order of the schema, so the search starts after the highest of those fields. */
 static const ProtobufCFieldDescriptor *find_field(const ProtobufCMessageDescriptor *desc, const char *key,
                                                   uint64_t seen)
 {
@@ -183,7 +186,8 @@ static bool parse_object(parser *p, const ProtobufCMessageDescriptor *desc, Prot
     return take(p, '}');
 }
 
-/* Parses the members after `type`. They are the fields of the body, and the frame's `id` unless that came first. */
+/* Parses the JSON members that follow `type`: the fields of the body, and possibly the frame's `id`. has_id is true if
+ * `id` came before `type`. */
 static bool parse_body(parser *p, ProtobufCMessage *body, bool has_id, uint64_t *id_p)
 {
     uint64_t seen = 0;
@@ -198,12 +202,13 @@ static bool parse_body(parser *p, ProtobufCMessage *body, bool has_id, uint64_t 
         }
         has_id = has_id || is_id;
     }
-    /* If the body has its own field named `id`, leave the frame to the jansson parser. That parser stores the value
-     * both in the frame and in the body, whereas this one sets only the frame's ID. */
+    /* If the frame has an `id` and the body type also has a field named `id`, leave the frame to the jansson parser.
+     * That parser stores the value in both places, but this parser sets only the frame's ID. */
     return take(p, '}') && (!has_id || protobuf_c_message_descriptor_get_field_by_name(body->descriptor, "id") == NULL);
 }
 
-/* Returns true if the line is valid UTF-8 without control characters, which compact JSON never contains. */
+/* Returns true if the line is valid UTF-8 and has no control characters. Compact JSON never contains control
+ * characters. */
 static bool is_text(mesh_slice line)
 {
     if (mesh_utf8_is_plain(line.data, line.size)) {

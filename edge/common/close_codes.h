@@ -1,7 +1,11 @@
 /* WebSocket close codes and HTTP status codes for errors. docs/reference/errors.md lists the same codes.
  *
- * The range tells the client what to do: 40xx do not retry, 41xx back off, 42xx reconnect to another edge now, 43xx get
- * a new token. 1009 is defined by RFC 6455, 7.4.1. */
+ * The range of a close code tells the client what to do:
+ *   40xx  do not retry
+ *   41xx  back off, then retry
+ *   42xx  reconnect to another edge now
+ *   43xx  get a new token
+ * Code 1009 is defined by RFC 6455, 7.4.1. */
 #ifndef EDGE_CLOSE_CODES_H
 #define EDGE_CLOSE_CODES_H
 
@@ -15,7 +19,7 @@ typedef enum edge_close {
     EDGE_CLOSE_SILENT = 4101,        /* the client sent nothing for the time given by edge_session_silence */
     EDGE_CLOSE_SLOW = 4102,          /* the send queue overflowed, or made no progress for two heartbeats */
     EDGE_CLOSE_FLOOD = 4103,         /* the client kept exceeding the rate limit; see EDGE_LIMITED_MAX */
-    /* The edge has just started, and does not know yet whether all nodes support this user ID's format. */
+    /* The edge has just started, and does not know yet whether all nodes support the format of the client's user ID. */
     EDGE_CLOSE_UNAVAILABLE = 4104,
     EDGE_CLOSE_DRAINING = 4200, /* this edge is shutting down */
     EDGE_CLOSE_UNAUTHORIZED = 4300,

@@ -1,5 +1,5 @@
-/* Protocol feature negotiation (`hello.features`). A client that lists no features gets the original protocol. Later
- * additions are sent only to sessions that list the matching feature. */
+/* Protocol feature negotiation (`hello.features`). A client that lists no features gets the original protocol. Events
+ * and fields that were added later are sent only to sessions that list the matching feature. */
 #ifndef EDGE_FEATURES_H
 #define EDGE_FEATURES_H
 
@@ -18,7 +18,7 @@ typedef enum edge_feature {                         /* bits of edge_session.feat
 } edge_feature;
 
 unsigned edge_features_read(const Client__Hello *hello);
-/* Lists the server's features in welcome, if the client listed any of its own. */
+/* Lists the server's features in `welcome`, but only if the client listed at least one feature in `hello`. */
 void edge_features_put(unsigned features, Client__Welcome *welcome);
 
 #endif

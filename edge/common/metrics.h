@@ -90,6 +90,8 @@ typedef enum edge_metrics {
 } edge_metrics;
 
 mesh_stats *edge_metrics_new(void);
-void edge_metrics_record_response(mesh_stats *stats, mesh_ms took); /* records one mesh response time */
+/* Adds one sample to the response time histogram. `took` is how long the edge waited for the response to a request that
+ * it sent to a router. */
+void edge_metrics_record_response(mesh_stats *stats, mesh_ms took);
 
 #endif

@@ -1,5 +1,5 @@
-/* Loads time zone names from tzdata. Without the file, every well-formed name is accepted, and push nodes fall back to
- * UTC for names that they cannot resolve. */
+/* Loads time zone names from the tzdata file. If the file is missing, the edge accepts every well-formed name. Push
+ * nodes use UTC for any name that they cannot resolve. */
 #include "edge/common/timezones.h"
 
 #include "mesh/file.h"

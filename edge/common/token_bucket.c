@@ -12,10 +12,11 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
                            uint32_t *after_ms)
 {
     assert(rate > 0 && burst > 0);
-    /* Never move the bucket's time backwards. `now` can be earlier than the last update, because the event loop may
-     * have read the clock before it handled the input that caused that update. */
+    /* Never move the bucket's time backwards. `now` can be earlier than the last update: the event loop may read the
+     * clock, handle input that updates the bucket, and then pass the older reading here. */
     now = now > limit->at ? now : limit->at;
-    /* The level is in thousandths of a request, so `rate` requests per second add `rate` to it every millisecond. */
+    /* `rate` is in requests per second, which equals thousandths of a request per millisecond. The level is in
+     * thousandths, so it rises by `rate` every millisecond. */
     int64_t full = burst * 1000;
     mesh_ms passed = now - limit->at;
     limit->level = passed >= 2 * full / rate + 1 ? full : limit->level + passed * rate;

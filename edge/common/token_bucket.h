@@ -16,8 +16,8 @@ typedef struct edge_token_bucket {
 } edge_token_bucket;
 
 void edge_token_bucket_init(edge_token_bucket *limit, int64_t burst, mesh_ms now); /* starts full */
-/* Refills the bucket at `rate` requests per second, up to `burst`. Returns true if the balance is at least `cost`,
- * or if the bucket is full. Otherwise returns false and sets *after_ms to the time until the balance will be enough,
+/* Refills the bucket at `rate` requests per second, up to `burst`. Returns true if the balance is at least `cost`. A
+ * full bucket covers any cost. If the result is false, *after_ms is set to the time until the balance will be enough,
  * which is at least 1 ms. */
 bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
                            uint32_t *after_ms);

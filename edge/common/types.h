@@ -4,17 +4,17 @@
 
 #include <stdint.h>
 
-/* Maximum size of one WebSocket message. It leaves room for 10 attachments and for MESH_TEXT_MAX code points in their
- * longest JSON form, which is a 12-byte escaped surrogate pair. */
+/* Maximum size of one WebSocket message. It leaves room for 10 attachments and a text of MESH_TEXT_MAX code points. In
+ * JSON, one code point takes up to 12 bytes (an escaped surrogate pair). */
 #define EDGE_FRAME_MAX (1280u * 1024)
 /* Maximum size of one WebSocket message before hello. It is small because the client is unauthenticated; a token has at
  * most 16 KiB. */
 #define EDGE_HELLO_FRAME_MAX (20u * 1024)
-/* Maximum total size of the tokens from WebSocket handshakes that the edge keeps while it waits for `hello`. Above
- * it, a handshake with a token is rejected. */
+/* The edge keeps the token from each WebSocket handshake until the client sends `hello`. This is the maximum total size
+ * of those tokens. At the limit, further handshakes with a token are rejected. */
 #define EDGE_HELLO_TOKENS_MAX ((size_t)64 * 1024 * 1024)
 #define EDGE_FRAMES_PER_MESSAGE 256 /* maximum frames in one WebSocket message */
-/* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries, and reads them from the store
+/* Maximum bytes queued for one socket. Above this limit, the edge drops new inbox entries. It reads them from the store
  * again once half of the queue has been written. Responses to requests are still queued, up to EDGE_SENDQ_HARD_MAX. */
 #define EDGE_SENDQ_MAX (1024u * 1024)
 #define EDGE_HELLO_MS 10000   /* time for a new client to send hello */

@@ -1,5 +1,5 @@
-/* Unicode normalization and segmentation, by utf8proc. A store must not use that library to apply a log entry,
- * because its results depend on its version, and replicas with different versions would diverge. */
+/* Unicode normalization and segmentation, using utf8proc. A store must not use utf8proc to apply a log entry. The
+ * results depend on the library version, so replicas with different versions would diverge. */
 #ifndef EDGE_UNICODE_H
 #define EDGE_UNICODE_H
 
@@ -8,8 +8,8 @@
 
 typedef enum edge_unicode_form { EDGE_UNICODE_NFC, EDGE_UNICODE_NFD } edge_unicode_form;
 
-/* Returns the text in the given form, or an unchanged copy if it is not valid UTF-8. The caller frees the result. No
- * other copy remains in memory, so the text may be a secret. */
+/* Returns a copy of the text in the given normalization form, or an unchanged copy if the text is not valid UTF-8. The
+ * caller frees the result. Temporary buffers are wiped, so the text may be a secret. */
 char *edge_unicode_normalize(const char *text, edge_unicode_form form);
 
 /* Counts the characters that a user sees: grapheme clusters (UAX #29). The text must be valid UTF-8. */

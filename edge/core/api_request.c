@@ -103,13 +103,15 @@ static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s
     }
 }
 
-/* Saves the names of the ignored fields for the response. In strict mode, responds with an error and returns false. */
+/* Saves the names of the request's ignored fields for the response. In strict mode, an ignored field is an error: the
+ * function sends the error response and returns false. */
 static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_json_ignored *ignored)
 {
     if (ignored->count == 0) {
         return true;
     }
-    /* Clear the names from an earlier call. A request that waited for its token's revocation check is parsed twice. */
+    /* A request that waited for its token's revocation check is parsed twice, so clear any names saved the first
+     * time. */
     mesh_buf_clear(&s->web->ignored);
     edge_json_print_ignored(ignored, &s->web->ignored);
     if (ignored->strict) {
@@ -144,7 +146,7 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     return !accept_ignored(turn, core, s, &ignored) || edge_stall_reject(turn, core, s, request) ? NULL : request;
 }
 
-/* Like parse, but for a request with a user token, where `as` may name only the token's own user. */
+/* Like parse, but for a request with a user token. The request's `as` field may name only the token's own user. */
 static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, edge_session *s,
                                         const edge_api_request *call)
 {
@@ -189,7 +191,8 @@ static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *
     }
 }
 
-/* Whether the request may create an entry that needs the sender's display name from the user's store. */
+/* Returns true if the sender's display name must be fetched from the user's store: the session has no name yet, and the
+ * request may create a chat entry. */
 static bool needs_display_name(const edge_session *s, const Client__Request *request)
 {
     edge_right right = edge_request_types_permissions(request);

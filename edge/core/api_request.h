@@ -14,18 +14,18 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-/* Returns true if `token` is a valid token or API key. Also returns true if its signing key is unknown but the edge
- * can still fetch that key (edge/core/key_wait.h). A request needs such a token to send a body larger than
- * EDGE_HELLO_FRAME_MAX. `address` is the client address, as in edge_api_request. */
+/* Returns true if `token` is a valid token or API key. Also returns true if the token's signing key is unknown but can
+ * still be fetched (edge/core/key_wait.h). A request may have a body larger than EDGE_HELLO_FRAME_MAX only if it passes
+ * this check. `address` is the client address, as in edge_api_request. */
 bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
-/* Handles the HTTP requests and WebSocket messages that were held while the edge fetched token verification keys,
- * once that fetch is over (edge/core/key_wait.h). Call this in every event loop iteration. Returns the next
- * deadline. */
+/* While the edge fetches token verification keys, it holds the HTTP requests and WebSocket messages that need them
+ * (edge/core/key_wait.h). This function handles that input once the wait is over. Call it in every event loop
+ * iteration. Returns the next deadline. */
 mesh_ms edge_api_request_release_held(edge_core *core, mesh_time now, mesh_out *out);
-/* Stores the next HTTP response that is ready in *reply. In every event loop iteration, call this until it returns
- * false. */
+/* If an HTTP response is ready, stores it in *reply and returns true. In every event loop iteration, call this until it
+ * returns false. */
 bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);
 /* Reports that the connection of a request has closed. */
 void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out);

@@ -34,8 +34,8 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-/* Builds the context for one call into the core. `out` is NULL if the call sends nothing to the mesh, as when rejecting
- * input or starting to drain. */
+/* Builds the context for one call into the core. `out` is NULL if the call sends nothing to other nodes, such as a call
+ * that rejects input or starts draining. */
 static mesh_turn turn_of(const edge_core *core, mesh_time now, mesh_out *out)
 {
     return (mesh_turn){ now, out, core->arena };

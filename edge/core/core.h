@@ -53,7 +53,7 @@ void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys);
  * Sec-WebSocket-Protocol entry, or NULL. Returns MESH_FULL if the edge is full or draining. */
 MESH_MUST mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
                                   edge_session_id *session_p);
-/* Sets the client address of the session; see edge_conn_limit_key. */
+/* Sets the session's client address. `address` is the hash that edge_conn_limit_key returns. */
 void edge_core_set_address(edge_core *core, edge_session_id session, uint64_t address);
 /* Returns the session's current message size limit: EDGE_HELLO_FRAME_MAX before hello, EDGE_FRAME_MAX after it. */
 size_t edge_core_input_max(const edge_core *core, edge_session_id session);
@@ -70,8 +70,9 @@ void edge_core_pong(edge_core *core, edge_session_id session, mesh_time at);
  * Call this for each session that edge_core_next_ready returns. */
 bool edge_core_take_silent(edge_core *core, edge_session_id session);
 
-/* Gets the next session, round robin, that has data to write or must be closed. Returns false if there is none. After
- * edge_core_wrote, a session is returned again as soon as it has more to write. */
+/* Selects the next session that has data to write or must be closed, in round-robin order. Returns false if there is
+ * none. After the caller reports a write with edge_core_wrote, that session is selected again as soon as it has more to
+ * write. */
 bool edge_core_next_ready(edge_core *core, edge_session_id *session_p);
 /* Returns the session's next outgoing WebSocket message, which is valid until the next call on core. The I/O layer
  * must report the bytes that it writes with edge_core_wrote. If *close_code is not 0, the I/O layer must close the

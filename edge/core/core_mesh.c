@@ -148,8 +148,8 @@ void edge_core_down(edge_core *core, mesh_peer peer, mesh_time now, mesh_out *ou
 void edge_core_up(edge_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)
 {
     if (core->up[peer]) {
-        /* The router was already up, so it has restarted and lost its sessions and requests. Handle that as a
-         * disconnect first. */
+        /* A second "up" event for the same router means that the router has restarted and lost its sessions and
+         * requests. Handle the restart as a disconnect first. */
         edge_core_down(core, peer, now, out);
     }
     core->up[peer] = true;

@@ -89,8 +89,8 @@ void edge_dispatch_held(const mesh_turn *turn, edge_core *core, edge_session *s)
     mesh_slice rest = mesh_buf_slice(&held), frame;
     uint64_t id;
     while (s->state != EDGE_CLOSED && edge_auth_gate_next(&rest, &id, &frame)) {
-        /* One of the released requests was a `refresh`, which started another token check. Hold the remaining
-         * requests again. */
+        /* If s->gate is set again, an earlier request in this loop was a `refresh` that started another token check.
+         * The remaining requests must wait for that check. */
         if (s->gate != NULL) {
             edge_auth_gate_hold(turn, core, s, id, frame);
         } else {

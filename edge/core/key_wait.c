@@ -13,8 +13,8 @@ typedef struct held {
     TAILQ_ENTRY(held) link;
     edge_api_request call; /* for a WebSocket message, `caller` is 0 and only `body` is set */
     edge_session_id session;
-    /* True if this input arrived while a key fetch was already running. That fetch may be too early to return the
-     * token's key. */
+    /* True if this input arrived while a key fetch was already running. That fetch may have started before the provider
+     * published the token's key. */
     bool late;
     size_t size;
     uint8_t bytes[];
@@ -150,9 +150,9 @@ mesh_ms edge_key_wait_turn(const mesh_turn *turn, edge_core *core, edge_key_wait
         next = TAILQ_NEXT(h, link);
         bool key_missing = core->key_missing;
         release(turn, core, &h->call, h->session);
-        /* If the token's signing key is still unknown, `release` sets key_missing to request another key fetch. Undo
-         * that request if the fetch that just ended started after this input arrived, because fetching again would not
-         * find the key either. */
+        /* If the token's signing key is still unknown, `release` sets key_missing to request another key fetch. That
+         * helps only `late` input. For other input, the last fetch started after the input arrived, so another fetch
+         * would not find the key either. Undo the request in that case. */
         if (!h->late) {
             core->key_missing = key_missing;
         }

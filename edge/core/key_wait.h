@@ -1,9 +1,10 @@
 /* Holds client input whose token matches no known key, while the edge fetches the identity provider's keys (the JWK
  * Set). This lets the edge accept even the first token that the provider signs with a new key.
  *
- * Input is held only if a fetch is running or the rate limit allows one now. When the fetch ends, or after
- * EDGE_KEY_WAIT_MS, the edge handles the input in its original order, as if it had just arrived. The same input is
- * never held twice. If the limits below are reached, new input is handled at once, so its token is rejected. */
+ * Input is held only if a fetch is running, or if the rate limit on fetches allows one now. When the fetch ends, or
+ * after EDGE_KEY_WAIT_MS, the edge handles the input in its original order, as if it had just arrived. The same input
+ * is never held twice. If the queue is full (see the limits below), new input is handled at once, and its token is
+ * rejected because the key is still unknown. */
 #ifndef EDGE_KEY_WAIT_H
 #define EDGE_KEY_WAIT_H
 
@@ -22,15 +23,15 @@ typedef enum edge_key_fetch {
 
 void edge_key_wait_init(edge_core *core);
 void edge_key_wait_fini(edge_core *core);
-/* Reports the state of the key fetch. Call this in every event loop iteration, before edge_key_wait_turn. */
+/* Sets the current state of the key fetch. Call this in every event loop iteration, before edge_key_wait_turn. */
 void edge_key_wait_set_fetch(edge_core *core, edge_key_fetch fetch);
 /* Returns true if new input may be held now, which requires that a key fetch is running or allowed. */
 bool edge_key_wait_is_open(const edge_core *core);
 
 /* If the signing key of `token` has to be fetched, holds a copy of the HTTP request and returns true. */
 bool edge_key_wait_hold_call(const mesh_turn *turn, edge_core *core, const edge_api_request *call, const char *token);
-/* Checks whether `first`, the first request in `frames`, is a `hello` or `refresh` whose token's signing key has to
- * be fetched. If so, holds a copy of `frames`, sets s->waits_for_key and returns true. */
+/* `first` is the first request in `frames`. If it is a `hello` or `refresh` whose token needs a key fetch, this
+ * function holds a copy of `frames`, sets s->waits_for_key and returns true. */
 bool edge_key_wait_hold_first(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *first,
                               mesh_slice frames);
 /* Holds a further message from a session that is already waiting for a key, to preserve the order of its messages.
