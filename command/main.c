@@ -14,9 +14,10 @@
 #endif
 
 /* To add a subcommand:
- *   1. Write cmd_<name>.c in one of the three folders, with `int cmd_<name>_run(int argc, char **argv)`. argv[0] is
- *      the subcommand's name. Return the exit status: 0 on success, 1 on failure, CMD_EXIT_USAGE on a usage error.
- *   2. Add a row to a group, with the name, the function and the text for `parley help`. It declares the function.
+ *   1. Write cmd_<name>.c in command/node, command/operator or command/talk, and define
+ *      `int cmd_<name>_run(int argc, char **argv)` there. argv[0] is the subcommand's name. Return the exit status:
+ *      0 on success, 1 on failure, CMD_EXIT_USAGE on a usage error.
+ *   2. Add a ROW below, with the name, the function and the text for `parley help`. The ROW also declares the function.
  *   3. Regenerate docs/reference/commands.md and add a test in tests/live. */
 #define COMMANDS(GROUP, ROW)                                                                                           \
     GROUP("Set up")                                                                                                    \

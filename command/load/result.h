@@ -32,7 +32,7 @@ typedef enum load_count {
 
 typedef enum load_latency { LOAD_ACK, LOAD_DELIVERY, LOAD_LOGIN, LOAD_HISTORY, LOAD_LAG, LOAD_LATENCIES } load_latency;
 
-/* What happened in one second. The percentiles are those of the latency that the thresholds apply to. */
+/* The values that the timeline records for each second. The percentiles refer to load_result_main_latency. */
 typedef enum load_series {
     LOAD_SERIES_SCHEDULED,
     LOAD_SERIES_ACKNOWLEDGED,
@@ -58,7 +58,7 @@ extern const char *const load_latency_names[LOAD_LATENCIES];
 extern const char *const load_series_names[LOAD_SERIES];
 extern const load_percentile load_percentiles[LOAD_PERCENTILES];
 
-typedef struct load_problem { /* an error response or a lost connection; only printable ASCII */
+typedef struct load_problem { /* An error response or a lost connection. Both strings contain only printable ASCII. */
     char name[32], message[256];
     uint64_t count;
 } load_problem;
@@ -72,7 +72,8 @@ typedef struct load_result {
     load_plan plan; /* after a merge, users, subscribers and rate are sums */
     unsigned processes;
     int64_t started_ms; /* Unix time */
-    double seconds;     /* from the start to the end of the schedule, or to the last ack if that came later */
+    /* The time from the start of the test until the schedule ended or the last ack arrived, whichever was later. */
+    double seconds;
     double connect_s, setup_s;
     double cpu; /* the share of one core that the generator used; after a merge, the highest share */
     bool generator_bound, interrupted;
@@ -94,14 +95,17 @@ typedef struct load_thresholds {
 
 load_result *load_result_new(const load_plan *plan);
 void load_result_destroy(load_result **r_p);
-/* Counts a problem. Problems that differ only in their numbers are one problem. */
+/* Counts a problem. Problems whose messages differ only in their digits are counted together, except for
+ * disconnects. */
 void load_result_problem(load_result *r, const char *name, const char *message, uint64_t count);
-bool load_result_is_limit(const load_problem *problem);       /* a rate limit or quota */
-load_point *load_result_point(load_result *r, size_t second); /* extends the timeline; NULL beyond its limit */
-load_latency load_result_main_latency(const load_result *r);  /* the latency that the thresholds apply to */
+bool load_result_is_limit(const load_problem *problem); /* a rate limit or quota */
+/* Returns the timeline's point for `second`, adding points as needed. Returns NULL if second >= LOAD_POINTS_MAX. */
+load_point *load_result_point(load_result *r, size_t second);
+load_latency load_result_main_latency(const load_result *r); /* the latency that the thresholds apply to */
 double load_result_ms(const load_result *r, load_latency latency, double share);
 double load_result_rate(const load_result *r, load_count count); /* per second */
-/* Decides from the CPU share and the schedule lag whether the generator, not the cluster, limited the test. */
+/* Returns true if the load generator, not the cluster, limited the test: the generator used too much CPU or fell too
+ * far behind its schedule. */
 bool load_result_is_generator_bound(const load_result *r);
 bool load_result_is_intact(const load_result *r); /* nothing was lost, duplicated, reordered or corrupted */
 /* Adds the result of another process. Returns false and changes nothing if it ran another scenario, or if the two runs

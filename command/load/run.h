@@ -8,7 +8,8 @@
 
 typedef struct load_run load_run;
 
-/* Takes the driver, whose users are named <prefix>0, <prefix>1 ... and are not connected yet. Borrows `prefix`. */
+/* Takes ownership of the driver and borrows `prefix`. The driver's users must be named <prefix>0, <prefix>1 ... and
+ * must not be connected yet. */
 load_run *load_run_new(const load_plan *plan, driver **d_p, const char *prefix, bool quiet);
 void load_run_destroy(load_run **run_p);
 /* Connects all clients and creates the chats. Returns false after printing an error. */

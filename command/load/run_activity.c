@@ -1,5 +1,5 @@
-/* The requests that a chat app sends besides messages. They are not retried. A user's first device is the one in use:
- * it shows the user's chats and reads the messages. */
+/* Simulates the requests that a chat app sends besides messages. These requests are not retried. Each simulated user
+ * opens chats and reads messages only on the first device. */
 #include "command/load/run_state.h"
 
 /* The chance of each request, in percent per message */

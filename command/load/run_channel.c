@@ -1,8 +1,9 @@
-/* The viewers of a channel. `posts` events are best effort, so a viewer fills gaps from the history, as an app does.
- * The verifier sees each post at the moment at which the viewer appends it to its copy of the channel. */
+/* Simulates the viewers of a channel. The server may drop `posts` events, so a viewer fetches missing posts from the
+ * history, as an app does. A post counts as delivered when the viewer appends it to its copy of the channel. */
 #include "command/load/run_state.h"
 
-#define SILENCE_US 2000000 /* after the last ack, a viewer waits this long for live posts before it fetches them */
+/* A viewer waits this long after the test's last ack, and then fetches any missing posts from the history. */
+#define SILENCE_US 2000000
 
 static void append(load_run *run, driver_conn *c, const Client__Message *message, uint64_t now)
 {

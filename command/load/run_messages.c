@@ -1,5 +1,5 @@
-/* Sends the scheduled messages, retries them, and passes their acks and deliveries to the verifier. A message's
- * client_msg_id is "<slot>.<number>", which identifies it in every delivery. */
+/* Sends the scheduled messages, retries them, and passes their acks and deliveries to the verifier. Every delivery
+ * carries the client_msg_id "<slot>.<number>": the message's index in the verifier's table and its serial number. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,8 +34,8 @@ void load_run_pump(load_run *run, driver_conn *c, uint64_t now)
     if (c->state != DRIVER_LIVE || now < client->paused_us || run->phase == LOAD_SETTLING) {
         return;
     }
-    /* After an error, send only one message to find out whether the rate limit still applies. The edge would treat a
-     * full window of rejected requests as a flood. */
+    /* After an error, send only one message to find out whether the rate limit still applies. If the client sent WINDOW
+     * messages and all were rejected, the edge would treat them as a flood. */
     unsigned window = client->paused_us != 0 ? 1 : WINDOW;
     for (load_message *m = client->first; m != NULL && window > 0; m = m->next, window--) {
         m->request = m->request != 0 ? m->request : send_message(run, c, m);

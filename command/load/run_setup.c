@@ -1,8 +1,8 @@
-/* Creates the chats of a test. Setup requests are numbered, and each is idempotent, so it is retried until it succeeds.
+/* Creates the chats of a test. Setup requests are numbered. Each is idempotent, so it is retried until it succeeds.
  *
- * Request n creates chat n. A channel needs further requests, which run in stages: add the other posters, promote each
- * to admin, and add the subscribers in batches. The posters take turns, which spreads the batches over their rate
- * limits and quotas. */
+ * Request n creates chat n. A channel needs further requests, which run in stages: add the other posters (the users
+ * who will post), promote each to admin, and add the subscribers in batches. The posters take turns sending the
+ * batches, so that the batches do not all count against one user's rate limit and quotas. */
 #include <stdio.h>
 
 #include "command/load/run_state.h"

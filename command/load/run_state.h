@@ -19,9 +19,9 @@ typedef struct load_client {
     load_message *first, *last; /* the messages that await an ack, oldest first */
     uint64_t paused_us;         /* the client sends nothing before this time; 0 if it is not paused */
     uint64_t last_seq[2];       /* highest seq received in the direct chat [0], and in the group or channel [1] */
-    uint64_t history_request, history_us; /* the history request in flight; 0 if there is none */
-    /* Channel viewers only: `have` is the seq of the last post received, and `head` is the highest seq known to exist.
-     */
+    /* The ID of the history request in flight (0 if there is none), and the time from which its latency is measured. */
+    uint64_t history_request, history_us;
+    /* Channel viewers only. `have` is the seq of the last post received. `head` is the highest seq known to exist. */
     uint64_t have, head;
     bool viewing, away;
 } load_client;
@@ -100,8 +100,9 @@ uint64_t load_run_retry_us(const load_run *run, const Client__Error *error);
 
 /* ---- run_activity.c ---- */
 
-void load_run_focus(load_run *run, driver_conn *c);      /* subscribes a new session to typing, presence and posts */
-void load_run_act(load_run *run, const load_message *m); /* the requests that accompany a message in the mix */
+void load_run_focus(load_run *run, driver_conn *c); /* subscribes a new session to typing, presence and posts */
+/* Randomly sends the typing, history and presence requests that accompany message `m`. */
+void load_run_act(load_run *run, const load_message *m);
 void load_run_read(load_run *run, driver_conn *c, const Client__Message *message, bool group);
 void load_run_history(load_run *run, driver_conn *c, unsigned chat, uint64_t after, uint64_t since_us);
 

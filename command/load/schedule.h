@@ -1,7 +1,7 @@
 /* Decides when messages are due, and which rates --find-max tries.
  *
- * The schedule is open-loop: a message's time depends only on its number, never on responses. Latency is measured from
- * that time, so a stall counts against every message that was due during it. */
+ * The schedule is open-loop: a message's due time depends only on its position in the schedule, never on responses.
+ * Latency is measured from the due time, so a stall adds to the latency of every message due during the stall. */
 #ifndef CMD_LOAD_SCHEDULE_H
 #define CMD_LOAD_SCHEDULE_H
 

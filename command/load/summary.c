@@ -62,7 +62,8 @@ static void put_steps(const load_result *r, mesh_buf *out)
         mesh_buf_printf(out, "%-12.0f %9.0f %9.1f  %s%s\n", s->rate, s->achieved, s->p99_ms,
                         s->passed ? "passed" : "failed", s->generator_bound ? " (generator is the bottleneck)" : "");
         failed = failed || !s->passed;
-        bound = s->passed ? bound : s->generator_bound; /* the last failed step has the lowest failed rate */
+        /* Only the last failed step decides `bound`, because that step has the lowest rate that failed. */
+        bound = s->passed ? bound : s->generator_bound;
     }
     if (r->max_rate > 0) {
         mesh_buf_printf(out, "maximum      %s%.0f messages/s\n", bound || !failed ? "at least " : "", r->max_rate);

@@ -1,8 +1,10 @@
 /* Verifies that each acknowledged message arrives at each device once, in the order of its chat.
  *
- * A message occupies a slot until it is acknowledged and has reached all of its devices. Memory therefore depends on
- * the backlog, not on the length of the test. Messages are identified by their own numbers, not by the server's seq.
- * This detects a message that was stored twice, and an acknowledged message whose seq was reused after a failover. */
+ * A message occupies a slot in a table until it is acknowledged and has reached all of its devices. Memory use
+ * therefore depends on the backlog, not on the length of the test.
+ *
+ * The verifier numbers the messages itself instead of identifying them by the server's seq. It can therefore detect a
+ * message that was stored twice, and an acknowledged message whose seq was reused after a failover. */
 #ifndef CMD_LOAD_VERIFY_H
 #define CMD_LOAD_VERIFY_H
 
@@ -32,8 +34,8 @@ typedef struct load_verify {
     load_message **slots, *free;
     uint32_t n_slots, cap, limit, words;
     uint64_t last_number;
-    uint64_t awaiting_ack;     /* open messages that are not acknowledged */
-    uint64_t awaiting_devices; /* outstanding deliveries of open, acknowledged messages */
+    uint64_t awaiting_ack;     /* messages that are neither acked nor closed */
+    uint64_t awaiting_devices; /* outstanding deliveries of messages that are acked and not closed */
     load_verify_counts counts;
 } load_verify;
 
@@ -43,8 +45,8 @@ void load_verify_fini(load_verify *v);
 
 /* Starts tracking a message. Returns NULL if all slots are in use. */
 load_message *load_verify_open(load_verify *v, uint32_t devices);
-/* These two functions record the server's response to a tracked message. Call at most one of them, once. The slot
- * may be reused after load_verify_acked. */
+/* These two functions record the server's response to a tracked message. Make at most one such call per message. After
+ * load_verify_acked, the slot `m` may be reused for another message. */
 void load_verify_acked(load_verify *v, load_message *m, uint64_t seq);
 void load_verify_rejected(load_verify *v, load_message *m);
 
@@ -53,8 +55,9 @@ typedef struct load_delivery {
     uint32_t device; /* the device's position in the chat, below load_message.devices */
 } load_delivery;
 
-/* Records a delivery. *last_seq is the highest seq that this device has received in this chat. Returns the message if
- * it is open and this is its first arrival at the device, or else NULL. The result is valid until load_verify_open. */
+/* Records a delivery. *last_seq is the highest seq that this device has received in this chat. Returns the message,
+ * which is valid until the next load_verify_open. Returns NULL if the message is closed or the delivery is a
+ * duplicate. */
 const load_message *load_verify_delivered(load_verify *v, load_delivery delivery, uint64_t *last_seq);
 
 /* Gives up on all open messages, counting them as lost or unacknowledged. Returns the counts since the last call. */

@@ -14,9 +14,9 @@
 #include "mesh/log.h"
 #include "mesh/os_user.h"
 
-/* Opens the audit log for appending. If root creates the file, it hands the file to the directory's owner, who must
- * be able to write to it later. Symbolic links are not followed, because the directory's owner could use one to make
- * root write to another file. */
+/* Opens the audit log for appending. If this process runs as root and creates the file, it gives the file to the
+ * directory's owner, who must be able to write to it later. Symbolic links are not followed, because the directory's
+ * owner could use one to make root write to another file. */
 static int open_file(const char *dir, const char *path)
 {
     const int flags = O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC;

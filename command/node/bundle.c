@@ -64,8 +64,8 @@ typedef struct named_file {
     unsigned readers;
 } named_file;
 
-/* Sets *file to entry i of a list that has all webhooks and then all settings. Returns false if i is past the end. For
- * an entry that names no file, file->readers is 0. */
+/* Iterates over the files that the config may name: `i` counts through the webhooks first, and then through the
+ * settings. Returns false if `i` is past the end. If item `i` names no file, file->readers is 0. */
 static bool file_at(const mesh_conf *conf, unsigned i, named_file *file)
 {
     if (i < mesh_conf_webhooks(conf)) {
@@ -85,7 +85,7 @@ static bool file_at(const mesh_conf *conf, unsigned i, named_file *file)
     } else if (strncmp(setting->name, "push.", 5) == 0) {
         file->readers = 1u << MESH_PUSH;
     }
-    /* Edges also use these certificates to call the moderation webhook. */
+    /* Besides push nodes, edges read push.ca_file, because they call the moderation webhook. */
     file->readers |= strcmp(setting->name, "push.ca_file") == 0 ? 1u << MESH_EDGE : 0;
     return true;
 }
@@ -154,7 +154,7 @@ static bool copy_file(void *arg, const char *name, unsigned readers)
     return err == MESH_OK;
 }
 
-/* Writes one bundle, and counts it in bundles_of for each of its nodes. */
+/* Writes the bundle at `path`, and increments bundles_of[node] for each node in the bundle. */
 static bool write_bundle(const char *dir, const char *path, unsigned bundles_of[MESH_NODES_MAX])
 {
     cmd_bundle bundle;

@@ -16,7 +16,7 @@
 
 typedef struct cmd_bundle {
     const char *dir;                             /* borrowed */
-    mesh_conf *conf;                             /* its paths are as written in the file */
+    mesh_conf *conf;                             /* relative paths in this config are not resolved */
     const mesh_node_conf *nodes[MESH_NODES_MAX]; /* the nodes of this host */
     size_t n_nodes;
     unsigned roles; /* bit 1 << R for each mesh_role R of those nodes */
@@ -27,9 +27,9 @@ typedef struct cmd_bundle {
 bool cmd_bundle_open(cmd_bundle *bundle, const char *dir, const char *conf_dir);
 void cmd_bundle_close(cmd_bundle *bundle);
 
-/* Calls `visit` for each file that belongs in the bundle, whether it exists or not, except for the config and the node
- * keys. `name` is the file's relative path. `readers` has bit 1 << R for each role R of this host that reads the file.
- * If `visit` returns false, stops and returns false. */
+/* Calls `visit` for each file that belongs in the bundle, even if the file does not exist. Skips the config and the
+ * node keys. `name` is the file's relative path. `readers` has bit 1 << R set for each role R on this host that reads
+ * the file. If `visit` returns false, stops and returns false. */
 typedef bool cmd_bundle_visit(void *arg, const char *name, unsigned readers);
 bool cmd_bundle_files(const cmd_bundle *bundle, cmd_bundle_visit *visit, void *arg);
 /* Returns true if nodes work without this file. */

@@ -67,8 +67,8 @@ static size_t check_file(const char *conf_path, const char *setting, const char 
     return gone;
 }
 
-/* This function and the check functions below return the number of problems found. They skip files that this process
- * cannot read, because the node that needs a file may run as another user or on another host. */
+/* The check functions below return the number of problems found. They skip files that this process cannot read, because
+ * the node that needs a file may run as another user or on another host. */
 
 static size_t check_certificate(const mesh_conf *conf, const char *conf_path)
 {

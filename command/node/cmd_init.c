@@ -9,7 +9,7 @@
 #include "command/node/data.h"
 #include "command/node/paths.h"
 
-#define SHARDS_MAX 16 /* maximum shards in the default layout */
+#define SHARDS_MAX 16 /* the maximum number of shards that default_size chooses */
 
 /* Returns the default size of a cluster on n hosts. n is 0 without --hosts. */
 static cmd_data_plan default_size(unsigned n)

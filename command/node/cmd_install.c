@@ -26,7 +26,7 @@ typedef struct installation {
     gid_t group; /* the group `parley`, in which all units run */
 } installation;
 
-/* The users of scripts/systemd/parley.sysusers. */
+/* The system user that runs each role, as defined in scripts/systemd/parley.sysusers. */
 static const char *const user_names[MESH_ROLES] = {
     [MESH_EDGE] = "parley-edge", [MESH_ROUTER] = "parley-router", [MESH_STORE] = "parley", [MESH_PUSH] = "parley-push"
 };
@@ -70,7 +70,8 @@ static bool is_local(const char *endpoint, bool loopback)
     if (strncmp(endpoint, "tcp://", 6) != 0 || mesh_host_split(endpoint + 6, &host) != MESH_OK) {
         return true;
     }
-    strcpy(host.port, "0"); /* the node may already be listening on its own port */
+    /* Test with any free port, because the node may already be listening on the configured port. */
+    strcpy(host.port, "0");
     struct addrinfo *all = mesh_host_find(&host);
     bool local = false;
     for (const struct addrinfo *one = all; one != NULL && !local; one = one->ai_next) {
@@ -129,7 +130,8 @@ static bool check_named_file(void *arg, const char *name, unsigned readers)
     return true;
 }
 
-/* Another cluster's config must not be replaced, because its stores cannot be read without its hash key. */
+/* Fails if the installed config belongs to another cluster. That config must not be replaced, because the other
+ * cluster's stores cannot be read without its cluster.hash_key. */
 static bool check_same_cluster(const installation *in)
 {
     char path[MESH_FILE_PATH], why[512] = "";
@@ -280,7 +282,7 @@ static bool put_files(installation *in)
            cmd_bundle_files(&in->bundle, put_named_file, in) && put_file(in, "cluster.conf", 0, 0640);
 }
 
-/* Returns true if the directory is empty, apart from what a new file system has. */
+/* Returns true if the directory is empty or contains only lost+found, as a new file system does. */
 static bool is_unused(const char *path)
 {
     DIR *dir = opendir(path);
@@ -296,8 +298,8 @@ static bool is_unused(const char *path)
     return unused;
 }
 
-/* Creates a role's data directory, and a systemd drop-in file that lets the role's units write there. If the directory
- * already exists, its owner is changed only if it is empty, as a new mount point is. */
+/* Creates a role's data directory, and a systemd drop-in file that lets the role's units write there. An existing
+ * directory with another owner is taken over only if it is empty, such as a new mount point. */
 static bool put_data_dir(const installation *in, mesh_role role)
 {
     char path[MESH_FILE_PATH], text[3 * MESH_SETTING_MAX];
@@ -358,7 +360,7 @@ static bool install(installation *in, bool start)
         cmd_args_fail("only root can install a bundle: use sudo");
         return false;
     }
-    /* `systemctl enable` also reloads the units, and with them the drop-ins. */
+    /* `systemctl enable` also reloads the units, so the new drop-in files take effect. */
     if (!check_same_cluster(in) || !create_users(in) || !put_data_dir(in, MESH_EDGE) || !put_data_dir(in, MESH_STORE) ||
         !put_files(in) || !run_units(in, "enable") || (start && !run_units(in, "start"))) {
         return false;

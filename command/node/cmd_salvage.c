@@ -12,9 +12,8 @@
 #include "mesh/alloc.h"
 #include "store/recovery/salvage.h"
 
-/* Loads the config at `path`. If `path` is NULL, looks for cluster.conf next to the store directory `from`. If
- * `from` is a quarantine directory inside a store directory, looks next to that store directory. Returns NULL if no
- * config can be loaded. */
+/* Loads the config at `path`. If `path` is NULL, looks for cluster.conf next to the store directory. `from` is either
+ * the store directory or a quarantine directory inside it. Returns NULL if no config can be loaded. */
 static mesh_conf *find_conf(const char *path, const char *from)
 {
     char *beside = NULL;

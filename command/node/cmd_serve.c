@@ -102,8 +102,8 @@ static bool port_is_free(const mesh_conf *conf)
     return !taken;
 }
 
-/* Returns true once a test message was delivered. A store without disk space cannot accept that message, which is no
- * reason to exit: it serves reads if it can, and resumes by itself when space is freed. */
+/* Sends a test message and returns true once it is delivered. Also returns true if the store has no disk space for the
+ * message. A full disk is no reason to exit: the store serves reads if it can, and resumes when space is freed. */
 static bool await_message(const char *dir, const mesh_conf *conf)
 {
     client_url url = cmd_data_edge(conf);
@@ -192,8 +192,8 @@ static bool default_media_dir(mesh_conf *conf, const char *dir)
     return ok;
 }
 
-/* Creates the data directory, but only if the client port is free. The new config records that port, and other
- * commands use it to find the edge. A port that belongs to another program must therefore not be recorded. */
+/* Creates the data directory, but only if the client port is free. The new config records the port, and other commands
+ * connect to it to reach the edge. If the port were in use, they would connect to another program. */
 static bool make_data(const char *dir, int port)
 {
     char why[512] = "", number[24];

@@ -21,7 +21,8 @@
 #include "mesh/link/link.h"
 
 #define TOKEN_KEY_BYTES 32
-/* Offset from the client port to the first of the loopback ports on which routers and stores listen. */
+/* Routers and stores listen on loopback ports that start this far above the client port, or this far below it if the
+ * client port is 60000 or higher. */
 #define PORTS_ABOVE 1000
 
 char *cmd_data_path(const char *dir, const char *name)
@@ -151,8 +152,8 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
-        /* The generated config is stricter than the built-in defaults, which stay lenient so that
-         * existing installations keep working. */
+        /* The generated config is stricter than the built-in defaults. The defaults stay lenient so that existing
+         * installations keep working. */
         if (!plan->lenient) {
             mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
                                  "    token_audience = \"parley\"\n"

@@ -26,7 +26,8 @@ typedef struct cmd_data_plan {
     bool one_process;         /* nodes communicate over inproc and need no keys */
     const char *media;        /* value of media.dir, or NULL */
     const cmd_layout *layout; /* hosts of the nodes; NULL if all run on this host */
-    bool lenient;             /* leave out the settings that are stricter than the built-in defaults */
+    /* omit from the generated config the settings that are stricter than the built-in defaults */
+    bool lenient;
 } cmd_data_plan;
 
 /* Returns "dir/name". The caller frees it. */
@@ -52,8 +53,8 @@ void cmd_data_warn_ineffective(const mesh_conf *conf);
  * printing an error. */
 char *cmd_data_token(const char *dir, const char *user, const char *tenant, const char *name, int64_t ttl_s);
 
-/* Like cmd_data_token, but valid for CMD_TOKEN_TTL_S and with the `app` claim, which allows acting as the user of an
- * API key. */
+/* Like cmd_data_token, but valid for CMD_TOKEN_TTL_S and with the `app` claim. With this claim, the token can also act
+ * as the user that an API key acts as (see edge/handler/app_user.h). */
 char *cmd_data_app_token(const char *dir, const char *user, const char *name);
 
 /* Like cmd_data_token, but returns a one-time login code for the web app, valid for CMD_CODE_TTL_S. */

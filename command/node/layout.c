@@ -12,7 +12,7 @@
 #include "mesh/alloc.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
-#define ZONES_FOR_REPLICATION 3 /* with fewer zones, one of them holds a majority of each shard */
+#define ZONES_FOR_REPLICATION 3 /* With fewer zones, a single zone would hold a majority of each shard's replicas. */
 
 static bool address_valid(const char *address)
 {
@@ -27,7 +27,7 @@ static bool address_valid(const char *address)
            address[strspn(address, NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZ._")] == '\0';
 }
 
-/* Parses one entry of the list, which it modifies. Leaves the zone empty if the entry has none. */
+/* Parses one entry of the host list, modifying `entry` in place. Leaves host->zone empty if the entry has no zone. */
 static bool parse_host(char *entry, cmd_layout_host *host)
 {
     char *zone = entry;

@@ -23,8 +23,8 @@ typedef struct cmd_layout {
  * false after printing an error. */
 bool cmd_layout_parse(const char *text, cmd_layout *layout);
 
-/* Returns the host of a role's node number `index`, counted from 0. Edges and routers are assigned to the hosts
- * round-robin. Stores and push nodes are assigned to the zones round-robin, and likewise to the hosts within a zone. */
+/* Returns the host for node number `index` (from 0) of a role. Edges and routers are assigned to the hosts round-robin.
+ * Stores and push nodes are assigned round-robin first to a zone, and then to a host in that zone. */
 const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *role, unsigned index);
 
 /* Checks that each shard has its replicas on different hosts and survives the loss of a zone. Returns false after

@@ -29,8 +29,8 @@ static int open_dir(const char *path, bool serves)
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-/* Takes the lock that allows only one server per directory. Retries on failure, because another process may hold the
- * lock for a moment in cmd_local_port. */
+/* Takes the lock that allows only one server per directory. Retries if the lock is busy, because another process may be
+ * holding it briefly in cmd_local_port to test whether a server is running. */
 static bool lock(int fd)
 {
     int rc = -1;

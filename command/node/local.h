@@ -5,7 +5,8 @@
 
 #include "mesh/conf/conf.h"
 
-/* File in DIR that holds the edge's actual port, since --port can override the config. */
+/* Path, relative to DIR, of the file that holds the edge's actual port. That port can differ from the one in the
+ * config, because --port overrides the config. */
 #define CMD_LOCAL_PORT "operator/port"
 
 /* Makes conf use the Unix sockets in dir/operator. conf is the single-process config loaded from dir. Call it once per
@@ -13,8 +14,8 @@
  * false after printing an error. */
 bool cmd_local_open(mesh_conf *conf, const char *dir, bool serves);
 
-/* Returns the client port of the `parley serve` that is running on dir, or 0 if none is running or it belongs to
- * another user. */
+/* Returns the client port of the `parley serve` that is running on dir. Returns 0 if no server is running there, or if
+ * the server runs as another user. */
 int cmd_local_port(const char *dir);
 
 #endif

@@ -1,5 +1,5 @@
-/* Runs one role in the calling thread by calling serve.c of edge/, router/, store/ or push/. cmd_node.c runs one role
- * per process, and cmd_serve.c one per thread. */
+/* Runs one role in the calling thread, through the role's serve.c in edge/, router/, store/ or push/. cmd_node.c uses
+ * this to run one role per process, and cmd_serve.c to run one role per thread. */
 #include "command/node/roles.h"
 
 #include "command/node/args.h"

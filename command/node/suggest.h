@@ -12,7 +12,7 @@ typedef struct cmd_suggest {
     size_t distance;   /* edits between typed and best */
 } cmd_suggest;
 
-/* Makes `name` the best candidate if it is near enough, and nearer than all earlier names. */
+/* Sets suggest->best to `name` if `name` is close enough to the typed word, and closer than all earlier names. */
 void cmd_suggest_consider(cmd_suggest *suggest, const char *name);
 
 #endif

@@ -123,7 +123,8 @@ int cmd_cluster_reload(cmd_cluster *c)
 {
     size_t outdated = count_outdated(c);
     for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
-        if (cmd_view_node(c->view, (mesh_peer)i)->config_differs) { /* the metrics below show the result */
+        /* The response is ignored, because the metrics polled below show whether the reload worked. */
+        if (cmd_view_node(c->view, (mesh_peer)i)->config_differs) {
             (void)cmd_operator_command(c->op, (mesh_peer)i, MESH__OPERATE_OP__OPERATE_RELOAD, name_of(c, (mesh_peer)i));
         }
     }
@@ -213,7 +214,8 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
     return fail(what, "transfer-leader", answer.done ? "timed out waiting for a new leader" : answer.detail);
 }
 
-/* Sends the next command needed to remove a store from its Raft group. A leader must transfer leadership first. */
+/* Sends the next command needed to remove a store from its Raft group. If the store is the leader, that command is a
+ * leadership transfer, which must precede the removal. */
 static cmd_operator_response request_removal(cmd_cluster *c, mesh_peer store)
 {
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);

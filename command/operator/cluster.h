@@ -41,8 +41,8 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */
 
-/* Selects the slots to move to a shard. If `count` is 0, the slots from `first` to `last` are moved. Otherwise
- * `count` slots are moved one by one, and each is taken from the shard that currently has the most slots. */
+/* Selects the slots to move to a shard. If `count` is 0, the slots from `first` to `last` are moved. Otherwise `count`
+ * slots are moved one by one, each from whichever other shard has the most slots at that moment. */
 typedef struct cmd_slots {
     mesh_slot first, last;
     unsigned count;

@@ -93,8 +93,8 @@ static void hint(void *arg, const char *what)
     printf("to do: %s\n", what);
 }
 
-/* Returns true if the edited copy of the config, at path `draft`, can be loaded. Cluster-wide inconsistencies are
- * printed but accepted, because a new shard is incomplete until all its stores have been added. */
+/* Returns true if the edited copy of the config, at path `draft`, can be loaded. Problems that mesh_conf_check finds
+ * are only printed, because a new shard is incomplete until all its stores have been added. */
 static bool check(const char *draft)
 {
     mesh_conf *conf = cmd_data_conf(draft);

@@ -33,7 +33,7 @@ char *cmd_cluster_fill(const char *command, const char *node)
 }
 
 /* Waits up to `ms` for the cluster to become healthy. Unless `all` is set, ignores problems caused by nodes that still
- * run with an older config, because restarting those nodes resolves them. */
+ * run with an older config, because the rolling restart will resolve those problems. */
 static bool wait_until_healthy(cmd_cluster *c, mesh_ms ms, bool all)
 {
     mesh_ms end = mesh_clock_now().mono + ms;
@@ -99,7 +99,8 @@ static mesh_peer next_of(const cmd_cluster *c, mesh_role role, const bool *done)
     for (size_t i = 0; i < mesh_conf_nodes(c->conf); i++) {
         if (done[i] || mesh_conf_node(c->conf, (mesh_peer)i)->role != role ||
             cmd_view_node(c->view, (mesh_peer)i)->newly_added) {
-            /* Skip nodes that are done or have another role. A newly added node already runs with the new config. */
+            /* Skip nodes that are done or have another role. Also skip newly added nodes, because they already run with
+             * the new config. */
             continue;
         }
         if (!cmd_view_node(c->view, (mesh_peer)i)->leader) {

@@ -11,8 +11,8 @@
 #define POLL_MS 50
 #define SHOW_MS 1000
 
-/* Returns the last slot of the shard with the most slots, not counting `shard`. Ties go to the lowest shard number.
- * Returns MESH_SLOTS if no other shard has a slot. */
+/* Finds the largest shard other than `shard`, by number of slots, and returns its last slot. Ties go to the lowest
+ * shard number. Returns MESH_SLOTS if no other shard has a slot. */
 static unsigned slot_of_largest_shard(const cmd_view *view, uint32_t shard)
 {
     unsigned slots[MESH_NODES_MAX] = { 0 };

@@ -158,8 +158,8 @@ static const struct {
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
 
-/* Checks that subcommand i applies to the cluster; only `status` works with `parley serve`. Returns false after
- * printing an error. */
+/* Checks that commands[i] can run on the cluster in dir. Only `status` works with the single-process `parley serve`.
+ * Returns false after printing an error. */
 static bool fits(size_t i, const char *dir)
 {
     mesh_conf *conf = cmd_data_conf_of(dir);

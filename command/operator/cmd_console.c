@@ -43,7 +43,7 @@ EMBED(cmd_console_figures, "web/console/figures.js");
 EMBED(cmd_console_tables, "web/console/tables.js");
 EMBED(cmd_console_texts, "web/console/texts.js");
 
-/* The files of the dashboard. They hold no data, so they are served without the key. */
+/* The static files of the dashboard. They hold no cluster data, so a request for them needs no secret (console.key). */
 typedef struct page_file {
     const char *path, *type, *text;
 } page_file;
@@ -59,8 +59,8 @@ static const page_file page_files[] = {
 typedef struct console {
     cmd_operator *op;
     const char *const *texts; /* metrics of each node from the last poll; borrowed from op */
-    /* A random secret that every request must include. It is part of the dashboard URL printed at startup, and keeps
-     * other users on this host from opening the dashboard. */
+    /* A random secret that every request for data must include. It is part of the dashboard URL printed at startup, and
+     * keeps other users on this host from reading the cluster's data. */
     char key[2 * KEY_BYTES + 1];
 } console;
 
@@ -74,8 +74,8 @@ static void put_cluster(console *c, mesh_buf *out)
     cmd_view_destroy(&view);
 }
 
-/* Appends the node metrics from the last poll. No new poll is needed, because the dashboard first requests /cluster,
- * which polls the nodes. */
+/* Appends the node metrics from the last poll, and polls only if none are cached. The cache is normally fresh, because
+ * the dashboard first requests /cluster, which polls the nodes. */
 static void put_metrics(console *c, mesh_buf *out)
 {
     size_t n = 0, nodes = mesh_conf_nodes(cmd_operator_conf(c->op));
@@ -106,7 +106,8 @@ static void put_push(console *c, const char *user, mesh_buf *out)
     char *text = NULL;
     size_t size = 0;
     FILE *to = open_memstream(&text, &size);
-    c->texts = NULL; /* Drop the cached metrics: cmd_push_why polls the nodes again, which frees them. */
+    /* Drop the pointer to the cached metrics, because cmd_push_why polls again and frees the old metrics. */
+    c->texts = NULL;
     const char *problem = to != NULL ? cmd_push_why(c->op, user, to) : "out of memory";
     if (to != NULL) {
         fclose(to);

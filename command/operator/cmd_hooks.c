@@ -36,7 +36,7 @@ typedef struct hooks_query {
     bool over, failed;
 } hooks_query;
 
-/* Returns true if `ms` is set and earlier than `than`. A time of 0 means unset. */
+/* Returns true if `ms` is set, and `than` is later or unset. A time of 0 means unset. */
 static bool is_earlier(uint64_t ms, uint64_t than)
 {
     return ms != 0 && (than == 0 || ms < than);
@@ -129,7 +129,7 @@ static const char *print_span(int64_t ms, char text[32])
     return text;
 }
 
-/* Prints all columns before STATE. */
+/* Prints the columns of a webhook's row, up to but not including the STATE column. */
 static void print_columns(const char *name, const hook_line *line, const char *backlog)
 {
     char ok[32], answer[32] = "-";
@@ -150,8 +150,8 @@ static void print_error(const hooks_query *a, const hook_line *line)
     putchar('\n');
 }
 
-/* Adds one edge's metrics for the moderation webhook to line. Returns true if the edge considers the webhook failing
- * and no longer waits for it. */
+/* Adds one edge's metrics for the moderation webhook to `line`. Returns true if the edge considers the webhook to be
+ * failing and has stopped waiting for its responses. */
 static bool add_edge(hook_line *line, const char *text)
 {
     const char *errors = text;
@@ -247,7 +247,8 @@ static int query_shards(cmd_operator *op, const cmd_view *view, const char *cons
     return 0;
 }
 
-/* Returns true if name is empty or names an event webhook. The moderation webhook has no backlog to retry. */
+/* Returns true if `name` is empty or names an event webhook. The moderation webhook is not accepted, because it has no
+ * backlog of events to retry. */
 static bool may_retry(const mesh_conf *conf, const char *name)
 {
     size_t i = 0;

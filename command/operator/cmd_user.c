@@ -61,7 +61,7 @@ static int run(const char *what, const char *dir, char *user, const char *to)
     Mesh__Revoke all = MESH__REVOKE__INIT;
     bool erases = strcmp(what, "erase") == 0;
     all.user = user;
-    /* Revoke the tokens first, which closes the user's sessions. Erasing the data would leave them open. */
+    /* Revoke the tokens first, which closes the user's sessions. Erasure alone would leave the sessions open. */
     if (erases && cmd_revoke_tokens(dir, &all) != 0) {
         return 1;
     }

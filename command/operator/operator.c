@@ -35,10 +35,11 @@ struct cmd_operator {
     mesh_ms opened, polled_at;
     uint64_t round; /* incremented for each poll and each command */
     bool polling;
-    bool *up;                  /* whether the link to each node is connected */
-    char **texts;              /* metrics text of each node */
-    cmd_operator_facts *facts; /* facts of each node; NULL unless they were requested */
-    int64_t shard;             /* the only shard to connect to; -1 for all nodes */
+    bool *up;     /* whether the link to each node is connected */
+    char **texts; /* metrics text of each node */
+    /* each node's report for `parley doctor`; NULL unless cmd_operator_request_facts was called */
+    cmd_operator_facts *facts;
+    int64_t shard; /* the only shard to connect to; -1 for all nodes */
     uint64_t order_corr;
     cmd_operator_response answer;
     const cmd_operator_task *task; /* set while cmd_operator_run is active */

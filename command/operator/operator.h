@@ -1,6 +1,6 @@
-/* Operator client for the node links. Connects to all nodes except edges with the operator key, polls metrics and sends
- * commands. Edges are reached through the routers. Single-threaded: every blocking call services the links itself and
- * returns early if mesh_loop_stopping becomes true. */
+/* Operator client for the node links. Polls metrics and sends commands. It authenticates with the operator key and
+ * connects to all nodes except edges, which it reaches through the routers. Single-threaded: every blocking call
+ * services the links itself, and returns early if mesh_loop_stopping becomes true. */
 #ifndef CMD_OPERATOR_H
 #define CMD_OPERATOR_H
 
@@ -33,8 +33,10 @@ const mesh_conf *cmd_operator_conf(const cmd_operator *op); /* borrowed */
  * valid until the next poll. */
 const char *const *cmd_operator_poll(cmd_operator *op);
 typedef struct cmd_operator_facts {
-    char *text;              /* see mesh/conf/facts.h; NULL if the node did not respond, empty if it is too old */
-    mesh_ms asked, received; /* wall-clock times of this host */
+    /* See mesh/conf/facts.h. NULL if the node did not respond. Empty if the node's release is too old to report
+     * facts. */
+    char *text;
+    mesh_ms asked, received; /* when the poll began and when the response arrived, by this host's wall clock */
 } cmd_operator_facts;
 /* Makes all later polls also request each node's facts. Returns an array indexed by node, which each poll updates. */
 const cmd_operator_facts *cmd_operator_request_facts(cmd_operator *op);

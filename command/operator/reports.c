@@ -109,7 +109,8 @@ typedef struct json_list {
     bool more;
 } json_list;
 
-/* Appends `before`, then the bytes as a JSON string. The reader replaces bytes that are not valid UTF-8. */
+/* Appends `before`, then the bytes as a JSON string. Invalid UTF-8 is passed through; the program that reads the JSON
+ * replaces it. */
 static void put_bytes(mesh_buf *out, const char *before, const uint8_t *text, size_t size)
 {
     mesh_buf_printf(out, "%s\"", before);

@@ -15,7 +15,8 @@ typedef enum cmd_reports_result {
     CMD_REPORTS_FAILED /* the leader rejected the request or timed out */
 } cmd_reports_result;
 
-/* Receives one report, which is valid only during the call and always has an entry. Returns false to stop listing. */
+/* Receives one report. `item` is valid only during the call, and item->entry is never NULL. Returns false to stop
+ * listing. */
 typedef bool cmd_reports_visitor(void *arg, const Mesh__ReportItem *item);
 
 cmd_reports_result cmd_reports_list(cmd_operator *op, const cmd_view *view, uint32_t shard, cmd_reports_visitor *visit,

@@ -1,5 +1,5 @@
-/* Lists a user's sessions for the console. Queries all routers, because several may hold sessions after a ring
- * change. */
+/* Lists a user's sessions for the console. Queries all routers, because after a ring change the user may have sessions
+ * on more than one router. */
 #include "command/operator/sessions.h"
 
 #include "mesh/wire.h"

@@ -1,6 +1,6 @@
-/* `parley user export`: writes a user's messages, other users' actions that refer to the user, and the user's chats,
- * contacts and settings. Each line is a client protocol frame, as the user's devices would receive it. Reads are
- * paginated so that they do not block a store. */
+/* `parley user export`: writes a user's data to a file: the user's messages, chats, contacts and settings, and other
+ * users' entries that refer to the user. Each line is a client protocol frame, as the user's devices would receive it.
+ * Reads are paginated so that they do not block a store. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>

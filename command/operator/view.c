@@ -1,5 +1,5 @@
-/* Derives the cluster's state from its nodes' metrics and lists the health problems, which are the deviations from the
- * config. view_print.c formats the result. */
+/* Derives the cluster's state from its nodes' metrics. Each way in which that state deviates from the config is listed
+ * as a health problem. view_print.c formats the result. */
 #include "command/operator/view.h"
 
 #include <inttypes.h>
@@ -164,8 +164,8 @@ static void add_problem(cmd_view *view, bool serious, const char *format, ...)
     va_end(args);
 }
 
-/* Returns true if the shard was just added to the config and some nodes still run with the older config. Such a shard
- * has no slots yet, so no data is at risk. */
+/* Returns true if the shard appears to be newly added to the config: it has no slots yet, and some nodes still run with
+ * the older config. A shard without slots holds no data that could be at risk. */
 static bool is_new_shard(const cmd_view *view, uint32_t shard)
 {
     return view->others && shard > 0 && view->shards[shard].slots == 0;

@@ -23,16 +23,17 @@ typedef struct cmd_node_view {
     uint64_t uptime_s, started_ms;
     uint64_t epoch;      /* epoch of the node's ring */
     bool in_ring;        /* routers only: the router is in the hash ring that the leader of shard 0 maintains */
-    bool listed;         /* routers only: the leader of shard 0 knows this router from its own config */
+    bool listed;         /* routers only: this router is in the config that the leader of shard 0 runs with */
     bool config_differs; /* runs with a config that differs from the operator's */
     bool newly_added;    /* newly added to the config, while other nodes still run with an older one */
     /* stores only */
     bool leader, open, space_low;
     cmd_member_role role;
     uint64_t term, last, commit;
-    uint64_t applied;    /* index of the last applied log entry, even if that entry changed no row */
-    uint64_t slot_steps; /* increases while the store sends or deletes the rows of a moving slot */
-    uint64_t lag;        /* number of the leader's entries that the store has not acknowledged */
+    uint64_t applied; /* index of the last applied log entry, even if that entry changed no row */
+    /* A progress counter for slot moves. It increases while the store sends or deletes the slot's rows. */
+    uint64_t slot_steps;
+    uint64_t lag; /* number of the leader's entries that the store has not acknowledged */
 } cmd_node_view;
 
 typedef struct cmd_shard_view {

@@ -114,7 +114,7 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
         text_shard(view, (uint32_t)i, out);
     }
     mesh_buf_printf(out, "ring: epoch %" PRIu64 "\n", cmd_view_epoch(view));
-    /* Print "green" last, because scripts check the last line of the output. */
+    /* If the cluster is healthy, print "green" as the last line, because scripts check that line. */
     mesh_buf_puts(out, cmd_view_problems(view) == 0 ? "green\n" : "");
 }
 

@@ -14,8 +14,9 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-/* The interval between requests for the slot map. Each request opens and closes links, which the nodes count as lost
- * links. At this interval the count stays well below the threshold of the alert ParleyLinksFlap. */
+/* The interval between requests for the slot map. Each request opens links to the nodes and closes them again, and the
+ * nodes count each closed link as lost. This interval keeps that count well below the threshold of the ParleyLinksFlap
+ * alert. */
 #define MAP_INTERVAL_MS (5 * 60 * 1000)
 
 typedef struct prober {
@@ -145,8 +146,8 @@ static bool add_paths(prober *p, const char *url)
     return p->n_paths > 0;
 }
 
-/* Assigns a probe user to each path (one edge and one shard), and spreads the paths' first echo messages evenly over
- * one interval. */
+/* Assigns a probe user to each path (one edge and one shard). Staggers the paths' first echo messages evenly over
+ * settings.interval_ms. */
 static void start_paths(prober *p)
 {
     bool sharded = mesh_conf_shards(p->conf) > 1;

@@ -1,6 +1,6 @@
-/* Sends echo messages through one edge and one shard (a "path"), and measures their latency. The session callbacks
- * only record what arrives. probe_path_turn opens and closes the connections, because a callback must not destroy
- * its session. */
+/* Sends echo messages through one edge and one shard (a "path"), and measures their latency. A session callback must
+ * not destroy its own session. The callbacks therefore only record what arrives, and probe_path_turn opens and closes
+ * the connections. */
 #include "command/probe/path.h"
 
 #include <inttypes.h>
@@ -60,7 +60,7 @@ static void request_retention(probe_path *p, char *chat)
     request.body_case = CLIENT__REQUEST__BODY_CHAT_RULES;
     request.chat_rules = &rules;
     if (client_session_request(client_conn_session(p->conn), &request, &p->rules_id) != MESH_OK) {
-        p->rules_id = 0; /* the request is retried after the next echo's ack */
+        p->rules_id = 0; /* request_retention is called again when the next echo is acknowledged. */
     }
 }
 

@@ -1,8 +1,8 @@
 /* One probed path through the cluster: an edge and a shard. The path has its own user, who sends an echo message to
  * itself at a fixed interval and waits for the delivery.
  *
- * At most one echo is in flight. A failed echo closes the connection, which discards its request, so nothing
- * accumulates during an outage. */
+ * At most one echo is in flight. When an echo fails, the path closes its connection, which discards the pending
+ * request. Requests therefore do not accumulate during an outage. */
 #ifndef PROBE_PATH_H
 #define PROBE_PATH_H
 
@@ -12,8 +12,8 @@
 #define PROBE_KEEP_DAYS 1 /* retention period of the probe's chats */
 /* a session older than this is reopened, so that the probe also tests logins */
 #define PROBE_SESSION_MS (5 * 60 * 1000)
-/* A shared URL may lead to any edge, so an echo reconnects until it reaches its own. It makes at most this many
- * attempts per configured edge. */
+/* A URL that several edges share may lead to any of them, so a path reconnects until it reaches its own edge. The
+ * attempts for one echo are limited to this number times the number of configured edges. */
 #define PROBE_CONNECTS_PER_EDGE 12
 #define PROBE_BUCKETS 12
 
@@ -50,7 +50,7 @@ typedef struct probe_path {
     client_url url; /* where to connect; a shared URL may lead to an edge other than `edge` */
     mesh_ms due;    /* start of the next echo */
 
-    /* sender and recipient of the echoes; empty while the shard has no slots, which pauses this path */
+    /* The user who sends and receives the echoes. Empty while the shard has no slots; the path is then paused. */
     mesh_qid user;
     probe_results results;
 

@@ -15,8 +15,9 @@ void probe_placement_initial_map(const mesh_conf *conf, probe_slot_map *map);
 /* Requests the current slot map with dir/keys/operator.key, blocking for a few seconds at most. Returns false and
  * leaves the map unchanged if the leader of shard 0 does not supply it. */
 bool probe_placement_fetch_map(const char *dir, probe_slot_map *map);
-/* Returns the user for a path. The same inputs give the same user, so a restarted probe creates no new users. If a
- * shard has very few slots, only the user's inbox may be on it. Returns an empty ID if the shard has no slots. */
+/* Returns the user for a path. The same inputs give the same user, so a restarted probe creates no new users. If the
+ * shard has very few slots, the search may settle for a user whose inbox is on the shard but whose chat is not. Returns
+ * an empty ID if the shard has no slots. */
 mesh_qid probe_placement_user(const mesh_hash_key *key, const probe_slot_map *map, const probe_path *path);
 
 #endif

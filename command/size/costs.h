@@ -1,4 +1,5 @@
-/* The unit costs from which `parley size` calculates a deployment. scripts/size/run.mjs measures them. */
+/* The unit costs (CPU, memory, disk and network use per message or connection) from which `parley size` calculates a
+ * deployment. scripts/size/run.mjs measures them. */
 #ifndef SIZE_COSTS_H
 #define SIZE_COSTS_H
 
@@ -22,7 +23,7 @@ typedef struct size_point {
 typedef struct size_role_costs {
     size_point points[SIZE_POINTS_MAX]; /* at least one, by ascending rate */
     size_t n_points;
-    double link_cores, socket_cores; /* per idle link to another node; per idle client connection */
+    double link_cores, socket_cores; /* CPU cost of one idle link to another node, and of one idle client connection */
     double base_bytes, socket_bytes; /* memory of an empty node; memory per client connection */
     double message_bytes;            /* memory added per message, up to buffer_bytes */
     double buffer_bytes;             /* memory of the node's buffers once they are full */
@@ -30,7 +31,7 @@ typedef struct size_role_costs {
 } size_role_costs;
 
 typedef struct size_costs {
-    char source[200]; /* the hardware and the cluster of the measurement */
+    char source[200]; /* describes the hardware and the cluster on which the costs were measured */
     size_role_costs roles[SIZE_ROLES];
     double body_bytes;                          /* mean size of the measured messages */
     double disk_message_bytes, disk_user_bytes; /* in one replica */

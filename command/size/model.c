@@ -25,8 +25,8 @@ static double node_cores(const size_role_costs *costs, const size_plan *p, doubl
     return size_model_cores(costs, p->delivery_rate / nodes) + costs->socket_cores * p->sockets / nodes;
 }
 
-/* Returns the fewest nodes at which each uses at most `share` of one core. A node runs a single event loop, so it
- * cannot use more than one core. */
+/* Returns the smallest node count at which each node uses at most `share` of one core. A node runs a single event loop,
+ * so it cannot use more than one core. */
 static double nodes_for_cpu(const size_role_costs *costs, const size_plan *p, double share)
 {
     unsigned nodes = 1;

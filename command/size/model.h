@@ -16,7 +16,8 @@ typedef struct size_input {
     double rate, stored;     /* if not 0, these replace the peak rate and the number of stored messages */
     double replicas;
     double edges, routers, shards; /* if not 0, these replace the calculated counts */
-    double utilization;            /* percentage of each CPU and connection limit that the peak may use */
+    /* the percentage of CPU capacity and of each connection limit that may be in use at the peak */
+    double utilization;
     double edge_sockets, router_sockets, shard_gb;
     double machine_cores, machine_memory_gb, machine_disk_gb;
 } size_input;
@@ -24,8 +25,8 @@ typedef struct size_input {
 /* The totals of all nodes of one role. */
 typedef struct size_tier {
     double nodes, cores, memory_bytes, network_bytes_s;
-    /* for_cpu is the number of nodes that the message rate requires. for_capacity is the number that the connections
-     * require or, for shard leaders, the stored data. */
+    /* for_cpu is the number of nodes that the message rate requires. for_capacity is the number of edges or routers
+     * that the connections require, or the number of shard leaders that the stored data requires. */
     double for_cpu, for_capacity;
 } size_tier;
 
@@ -37,8 +38,9 @@ typedef struct size_plan {
     double machines, for_cores, for_memory, for_disk;
 } size_plan;
 
-/* Returns the cores that a node uses at this rate. It interpolates between the measured points, because larger batches
- * make a message cheaper under load. Beyond the last point, the cost per message stays that of the last point. */
+/* Returns the cores that a node uses at this rate. CPU use is not proportional to the rate, because larger batches make
+ * each message cheaper under load. The function therefore interpolates between the measured points. Beyond the last
+ * point, it uses that point's cost per message. */
 double size_model_cores(const size_role_costs *costs, double rate);
 size_plan size_model_plan(const size_input *in, const size_costs *costs);
 

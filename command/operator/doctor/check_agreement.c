@@ -9,7 +9,8 @@
 #define VALUES_SHOWN 4 /* values per finding */
 
 typedef struct fact {
-    mesh_slice name, value; /* `name` does not include the prefix */
+    /* One NAME=VALUE line that a node reported. `name` omits the prefix given to collect(), such as "setting.". */
+    mesh_slice name, value;
     size_t node;
 } fact;
 
@@ -27,7 +28,8 @@ static int compare_facts(const void *left, const void *right)
     return order != 0 ? order : (a->node > b->node) - (a->node < b->node);
 }
 
-/* Returns the facts of all nodes whose names start with `prefix`, sorted by name and value. The caller frees them. */
+/* Collects from every node the facts whose names start with `prefix`. Returns them sorted by name and value, in an
+ * array that the caller frees. */
 static fact *collect(const cmd_diagnosis *d, const char *prefix, size_t *n_p)
 {
     mesh_buf all = { 0 };
@@ -63,7 +65,8 @@ static size_t run_length(const fact *facts, size_t n, bool by_value)
     return i;
 }
 
-/* Appends the name of node number `index` in a list of `n`. */
+/* Appends item `index` of a comma-separated list of `n` names. Names after the first NAMES_SHOWN are replaced by a
+ * single "and N more". */
 static void put_name(const char *name, size_t index, size_t n, mesh_buf *out)
 {
     if (index < NAMES_SHOWN) {
@@ -171,8 +174,9 @@ static bool has(const cmd_diagnosis_input *in, size_t node, const char *name)
     return cmd_diagnosis_find(in->facts[node].text, name) != NULL;
 }
 
-/* Returns true if an edge cannot see the marker file that the edge `writer` wrote into media.dir. `sees` lists the
- * markers that the first edge found. Returns false if `writer` has not completed its test yet. */
+/* Each edge tests media.dir by writing a marker file there and listing the markers that it finds. `sees` is one edge's
+ * list. Returns true if that list lacks the marker of the edge `writer`. Returns false if `writer` has not completed
+ * its own test yet. */
 static bool misses(const cmd_diagnosis_input *in, const char *sees, size_t writer)
 {
     const char *marker = cmd_diagnosis_find(in->facts[writer].text, "media_marker");

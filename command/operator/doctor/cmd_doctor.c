@@ -1,4 +1,4 @@
-/* `parley doctor`: collects the facts of all nodes and prints the diagnosis. */
+/* `parley doctor`: collects each node's facts (reports on its settings, files and host) and prints the diagnosis. */
 #include <stdio.h>
 
 #include "command/node/args.h"
@@ -6,8 +6,8 @@
 #include "mesh/conf/facts.h"
 #include "mesh/loop.h"
 
-/* An edge tests its media directory in the background, and reports the result in the next poll. The first poll may
- * therefore return the result of an earlier command. */
+/* An edge tests its media directory in the background, and reports the result in the next poll. At least two polls are
+ * needed, because the first may return a stale result from an earlier run of `parley doctor`. */
 #define POLLS_MIN 2
 #define POLLS_MAX 5
 #define FIRST_PAUSE_MS 100 /* doubles after each poll */

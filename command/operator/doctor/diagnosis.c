@@ -49,7 +49,8 @@ const char *cmd_diagnosis_node(const cmd_diagnosis *d, size_t node)
 
 static const char *const severity_names[CMD_SEVERITIES] = { "ok", "warning", "problem" };
 
-/* The text contains values from other nodes, so control characters must not reach the terminal. */
+/* Appends `text`, replacing each control character with "?". The text contains values from other nodes, so it is not
+ * safe to print to a terminal unchanged. */
 static void put_escaped(const char *text, bool json, mesh_buf *out)
 {
     for (const char *p = text; *p != '\0'; p++) {
@@ -110,7 +111,8 @@ static void check_cluster(cmd_diagnosis *d)
 static const struct {
     const char *name;
     void (*run)(cmd_diagnosis *d);
-    const char *passed; /* shown if the check adds no finding; NULL if it reports its own success */
+    /* The success message, shown if the check adds no finding. NULL if the check reports its own success. */
+    const char *passed;
 } checks[] = {
     { "cluster", check_cluster, "all nodes are up and run the same version" },
     { "settings", cmd_check_settings, "the nodes agree on their settings" },
@@ -142,7 +144,8 @@ static void print_report(const cmd_diagnosis *d, mesh_buf *out)
         }
     }
     if (d->json) {
-        out->size--; /* the comma after the last finding; the cluster check always adds one */
+        /* Remove the comma after the last finding. There is always a finding, because the cluster check adds one. */
+        out->size--;
         mesh_buf_puts(out, "]}\n");
     }
 }

@@ -1,5 +1,5 @@
-/* The checks of `parley doctor`. They evaluate the metrics and facts (mesh/conf/facts.h) of all nodes, and perform no
- * I/O. docs/operations/doctor.md describes each check. */
+/* The checks of `parley doctor`. They evaluate each node's metrics and facts, and perform no I/O. Facts are NAME=VALUE
+ * lines about a node's settings, files and host (mesh/conf/facts.h). docs/operations/doctor.md describes each check. */
 #ifndef CMD_DIAGNOSIS_H
 #define CMD_DIAGNOSIS_H
 
@@ -15,7 +15,7 @@ typedef struct cmd_diagnosis_input {
     const mesh_conf *conf;
     const char *const *metrics;      /* indexed by node; NULL for a node that did not respond */
     const cmd_operator_facts *facts; /* indexed by node */
-    const char *own_facts;           /* what an edge would report with the files of this host */
+    const char *own_facts;           /* the facts that an edge would report if it ran on this host */
 } cmd_diagnosis_input;
 
 typedef enum cmd_severity { CMD_OK, CMD_WARNING, CMD_PROBLEM, CMD_SEVERITIES } cmd_severity;
