@@ -58,7 +58,8 @@ static bool has_capacity(const edge_listener *l)
     return l->sockets < l->conf.max_sockets;
 }
 
-/* Accepts one socket. `refuse` is 0, or 503 to respond with that status instead of upgrading to a WebSocket. */
+/* Accepts one socket. `refuse` is 0 for a normal connection. If it is 503, the client gets that HTTP status instead of
+ * a WebSocket upgrade. */
 static accepted accept_one(edge_listener *l, unsigned refuse)
 {
     struct sockaddr_storage peer;
@@ -91,8 +92,9 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
 }
 
 /* Stops listening, so that clients do not wait for an edge that is not accepting. New connections then go to another
- * edge that shares the port, or the kernel refuses them. Up to `max_replies` connections that are already in the
- * backlog get a 503 response. The socket stays bound, so no other program can take the port in the meantime. */
+ * edge that shares the port. If there is none, the kernel refuses them. Up to `max_replies` connections that are
+ * already in the backlog get a 503 response. The socket stays bound, so no other program can take the port in the
+ * meantime. */
 static void stop_listening(edge_listener *l, int max_replies)
 {
     for (int i = 0; i < max_replies && accept_one(l, 503) == ACCEPT_ONE; i++) {

@@ -3,10 +3,13 @@
  * Every socket starts as an HTTP connection (edge/http/http_conn.h), behind TLS (edge/net/tls.h) if a certificate is
  * configured. The edge opens the port itself because libwebsockets 4.1 cannot share a port.
  *
- * At max_sockets, or when file descriptors run out, the edge stops listening until it has capacity again. Another edge
- * on the same port then gets all new connections; without one, the kernel refuses them immediately. A socket that
- * exceeds max_per_address (edge/net/conn_limit.h) gets a 429 response, or is closed if its address already has many
- * such sockets. All functions run on the event loop thread. */
+ * At max_sockets, or when file descriptors run out, the edge stops listening until it has capacity again. If another
+ * edge shares the port, that edge gets all new connections. Otherwise the kernel refuses them immediately.
+ *
+ * If a client address already has max_per_address sockets (edge/net/conn_limit.h), each further socket gets a 429
+ * response. Once EDGE_CONN_LIMIT_EXCESS of those are open, a new socket is closed without a response.
+ *
+ * All functions run on the event loop thread. */
 #ifndef EDGE_LISTENER_H
 #define EDGE_LISTENER_H
 
@@ -32,8 +35,8 @@ typedef struct edge_listener_conf {
     const char *admin_url; /* URL of this process's admin port, or NULL */
 } edge_listener_conf;
 
-/* Opens the port. Errors, all logged: MESH_CONFLICT if the port is in use; MESH_IO if the address is not local or
- * binding is not permitted; those of edge_tls_new. */
+/* Opens the port. Returns MESH_CONFLICT if the port is in use, MESH_IO if the address is not local or binding is not
+ * permitted, or an error from edge_tls_new. All errors are logged. */
 MESH_MUST mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_handler *handler, void *arg,
                                      edge_listener **listener_p);
 /* Destroys the listener. First call edge_listener_release for every socket that was handed off to a WebSocket or file

@@ -2,11 +2,12 @@
  *
  * One cycle has three steps:
  * 1. Sweep: a worker thread scans files and collects the messages that reference them.
- * 2. Query: the edge asks the stores whether those messages exist, until all respond or the timeout expires.
+ * 2. Query: the edge asks the stores whether those messages exist, and waits until all respond or the timeout expires.
  * 3. Settle: a worker thread keeps or deletes each file.
  * Steps 2 and 3 repeat for files that have more references to check.
  *
- * New references are recorded in a separate job, because a sweep can be slow and clients are waiting for their acks. */
+ * A separate job records the references of new messages. Their senders are waiting for acks, so that work must not
+ * wait for a slow sweep. */
 #include "edge/media_gc.h"
 
 #include <assert.h>
@@ -35,8 +36,8 @@ struct edge_media_gc {
     bool is_marking, is_sweeping, stopping;
     bool clock_jumped; /* the system clock disagrees with the retention clock */
     mesh_ms sweep_at;
-    /* Monotonic time and retention time (edge/media/media_clock.h) at the start of the last sweep. `wall` is 0 until
-     * the retention clock is first read. */
+    /* Start of the last sweep: `mono` is the monotonic time, and `wall` is the time on the retention clock
+     * (edge/media/media_clock.h). `wall` is 0 until the retention clock is first read. */
     mesh_time retention_clock;
     mesh_ms query_deadline; /* deadline of the store queries; 0 if none are in flight */
     size_t n_responses;
@@ -96,8 +97,9 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
     return *is_known && file.n_uses > 0;
 }
 
-/* Keeps or deletes each checked file according to the stores' responses. A file is in use if any of its messages
- * still exists. If none was found but a response is missing, the file is checked again later. */
+/* Keeps or deletes each checked file according to the stores' responses. A file is in use if any message that
+ * references it still exists. If no such message was found but a response is missing, the file is checked again
+ * later. */
 static void settle(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;

@@ -5,12 +5,12 @@
  * subdirectories, so a full pass takes about four hours. In a bucket (edge/media/media_s3_gc.h), it continues the
  * object listing, and a full pass runs once a day.
  *
- * After a sweep, the edge queries the stores for the messages that reference the scanned files, and applies the
- * responses that arrive within EDGE_MEDIA_QUERY_MS. If none of a file's messages exists any more, it checks the next
- * EDGE_MEDIA_USES references, until it finds a message or runs out of references.
+ * After a sweep, the edge asks the stores whether the messages that reference the scanned files still exist. It uses
+ * the responses that arrive within EDGE_MEDIA_QUERY_MS. Each file's references are checked in batches of
+ * EDGE_MEDIA_USES, until the edge finds an existing message or runs out of references.
  *
- * I/O runs in two jobs on the libuv thread pool. One records references, which clients wait for. The other does
- * everything else. */
+ * I/O runs in two jobs on the libuv thread pool. One job only records references, because clients wait for that work.
+ * The other job does everything else. */
 #ifndef EDGE_MEDIA_GC_H
 #define EDGE_MEDIA_GC_H
 
@@ -21,7 +21,7 @@
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
-#define EDGE_MEDIA_MARKS 64   /* references from messages to files that are recorded per batch */
+#define EDGE_MEDIA_MARKS 64   /* Maximum number of message-to-file references that are recorded per batch. */
 #define EDGE_MEDIA_CHECKS 256 /* references checked with the stores per batch; enough for 360,000 files a day */
 
 typedef struct edge_media_gc edge_media_gc;

@@ -59,8 +59,8 @@ void edge_moderation_client_turn(edge_moderation_client *client, mesh_time now)
         if (error != NULL) {
             report_verdict(client, ticket, EDGE_VERDICT_NONE, error);
         } else {
-            /* Pass the call's ID (ticket) instead of a pointer to the held message, which may be freed before the
-             * response arrives. */
+            /* Identify the call by its ID (`ticket`), not by a pointer to the message under moderation. The message may
+             * be freed before the response arrives. */
             push_http_post(client->http, &client->request, (void *)(uintptr_t)ticket);
         }
     }

@@ -11,7 +11,8 @@
 
 struct edge_rate_tenant {
     char name[MESH_TENANT_MAX + 1];
-    int64_t limits[MESH_TENANT_LIMITS]; /* the tenant's configured limits; its socket limit is per edge */
+    /* The tenant's configured limits. The socket limit counts only the sockets on this edge. */
+    int64_t limits[MESH_TENANT_LIMITS];
     size_t sessions;
     edge_token_bucket limit;
 };

@@ -1,9 +1,9 @@
 /* Per-tenant limits, which keep one tenant's traffic from starving the others. A `tenant` section in the configuration
  * overrides the defaults for one tenant.
  *
- * The limits apply to all users of a tenant together, on this edge. If the server has several tenants, each may use
- * edge.tenant_share percent of the sockets. Each may send edge.tenant_rate messages per second, with a burst of
- * EDGE_RATE_TENANT_BURST_S seconds' worth. A rejected client gets a retry delay. For quotas per user, see
+ * The limits apply to all users of a tenant together, on this edge. If the server has several tenants, each tenant may
+ * use edge.tenant_share percent of the sockets. A tenant may send edge.tenant_rate messages per second, with a burst of
+ * EDGE_RATE_TENANT_BURST_S times that number. A rejected client gets a retry delay. For quotas per user, see
  * edge/limit/daily_quota.h. */
 #ifndef EDGE_RATE_TENANT_H
 #define EDGE_RATE_TENANT_H

@@ -150,8 +150,8 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
         rows = answer->push_told->n_lines + answer->push_told->n_devices;
         break;
     case MESH__MSG__BODY_DIRECTORY_SCAN:
-        /* Count a tenth of the rows that the store scanned, because it only compares most of them and does not
-         * return them. */
+        /* Charge for only a tenth of the rows that the store scanned. Most scanned rows are cheap, because the store
+         * compares them but does not return them. */
         rows = answer->directory_scan->visited / 10;
         break;
     case MESH__MSG__BODY_PRESENCE_QUERY:
@@ -167,7 +167,7 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
                      size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_READ_BYTES);
 }
 
-/* Whether s is an API key acting as its own user. */
+/* Returns true if s authenticated with an API key and acts as the key's own user, not on behalf of another user. */
 static bool is_app(const edge_session *s)
 {
     return s->by_key && s->web != NULL && !s->web->as_other;

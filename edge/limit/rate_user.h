@@ -6,15 +6,16 @@
  * by no more than edge.burst.
  *
  * A user's sessions on this edge share one bucket, which refills at edge.rate per second up to edge.burst. Routers
- * report how many sessions the user has on all edges (SessionHeads), and this edge's bucket gets a proportional part of
- * the rate. Each session is also guaranteed its own share, regardless of what the others use.
+ * report how many sessions the user has on all edges (SessionHeads). If this edge has 1 of the user's 4 sessions, its
+ * bucket gets a quarter of the rate. Each session is also guaranteed an equal share of the rate, regardless of what the
+ * other sessions use.
  *
- * An API key that acts as its own user has no bucket, because the backend may need to message every user. Only the
- * tenant's rate limit and load shedding (edge/limit/load_shed.h) apply to it. When it acts for another user, that user
- * is charged as usual.
+ * An API key that acts as its own user is exempt from that bucket, because the backend may need to message every user.
+ * The tenant's rate limit and load shedding (edge/limit/load_shed.h) still apply. When the key acts for another user,
+ * that user is charged as usual.
  *
- * Logins use a separate bucket with the same rate and burst, because a client that repeatedly connects and fetches its
- * backlog causes as much load as messages do. That bucket never blocks messages. */
+ * Logins are limited too, because a client that repeatedly connects and fetches its backlog causes as much load as
+ * messages do. They use a separate bucket with the same rate and burst, so logins never block messages. */
 #ifndef EDGE_RATE_USER_H
 #define EDGE_RATE_USER_H
 
@@ -29,7 +30,7 @@
 
 /* each chat in a chat list counts as this many rows, because it takes several reads */
 #define EDGE_COST_CHAT_ROWS 5
-/* A login costs as much as this many messages. The entries that the client then catches up on are charged
+/* A login costs as much as this many messages. The backlog of inbox entries that the client then receives is charged
  * separately. */
 #define EDGE_COST_LOGIN 20
 /* Extra cost, in requests, of a `chat.join` or `chat.peek` for an unknown chat or invite link. It slows down
@@ -39,17 +40,18 @@
 #define EDGE_COST_SEARCH 5
 /* Cost of a user's custom event, in messages. A user can therefore send events at half the rate of messages. */
 #define EDGE_COST_EVENT 2
-#define EDGE_COST_APP_EVENTS 10 /* this many custom events of an API key's own user cost as much as one message */
+/* When an API key acts as its own user, this many custom events cost as much as one message. */
+#define EDGE_COST_APP_EVENTS 10
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
 /* Charges one store read of a search to the user's search bucket. That bucket is separate, so searches never block
- * messages. It also applies to API keys. `first` is true for the first read of a request. Over the limit, sets
- * *after_ms and returns false. */
+ * messages. API keys are charged too. `first` is true for the first read of a request. Over the limit, sets *after_ms
+ * and returns false. */
 bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session *s, bool first, uint32_t *after_ms);
 /* Charges a custom event to the user's event bucket. Over the limit, sets *after_ms and returns false. */
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms);
-/* Charges the user's login rate limit for the `rows` rows that the session must catch up on after login. */
+/* Charges the user's login bucket for the backlog of `rows` rows that the session must receive after login. */
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
 /* Charges for msg before it is sent to the mesh. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
@@ -62,7 +64,8 @@ void edge_rate_user_leave(edge_core *core, edge_session *s); /* called when the 
 
 void edge_rate_user_fini(edge_core *core); /* all sessions must have been freed */
 
-/* Responds with rate_limited. Closes the session if this happens too often; see EDGE_LIMITED_MAX. */
+/* Responds with the error rate_limited. Closes the session if too many of its frames are rejected; see
+ * EDGE_LIMITED_MAX. */
 void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,
                            uint32_t after_ms);
 /* Charges EDGE_COST_GUESS. */

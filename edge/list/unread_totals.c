@@ -10,8 +10,9 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 
-/* Maximum times that the edge asks again while the store is still loading the user's chats. This is enough for
- * 100,000 chats. The store keeps its progress, so a later request continues. */
+/* How many times the edge repeats its request while the store is still loading the user's chats. This is enough for
+ * 100,000 chats. If the edge gives up, the store keeps its progress, so the next `unread` request continues the
+ * load. */
 #define LOAD_STEPS_MAX 256
 
 static void reply(const edge_ctx *ctx, Client__UnreadTotals *totals)
@@ -62,8 +63,8 @@ static void verify(const edge_ctx *ctx, const Mesh__UnreadTotals *from, const Cl
 
 static edge_on_response on_totals;
 
-/* Requests the unread totals from the user's store. `step` counts the repeats while the store is still loading. Only
- * the first request is charged to the rate limit. */
+/* Requests the unread totals from the user's store. The edge repeats the request while the store is still loading the
+ * user's chats, and `step` counts the repeats. Only the first request is charged to the rate limit. */
 static void ask_store(const edge_ctx *ctx, unsigned step)
 {
     Mesh__UnreadAsk to = MESH__UNREAD_ASK__INIT;
@@ -103,8 +104,8 @@ static bool on_totals(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice
 void edge_unread_totals_handle(const edge_ctx *ctx, const Client__Unread *unread)
 {
     (void)unread;
-    /* Unread totals need read receipts. If receipts are disabled, a chat's shard below feature level 8 does not report
-     * to the user's shard which messages the user has read. */
+    /* Unread totals need read receipts. Without receipts, and below feature level 8, a chat's shard does not report to
+     * the user's shard which messages the user has read. */
     if (!ctx->core->receipts) {
         edge_ctx_error(ctx, FAULT_UNSUPPORTED, "Unread totals require the setting edge.receipts = 1.");
     } else if (edge_handle_channels_ready(ctx)) {

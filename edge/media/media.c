@@ -29,7 +29,7 @@ struct edge_media {
     edge_media_s3 s3;
     edge_media_s3_gc *bucket;
     uint8_t key[EDGE_MEDIA_MAC];
-    /* `key` was read from media.s3_ref_key_file, instead of being derived from the S3 secret key */
+    /* True if `key` was read from media.s3_ref_key_file instead of being derived from the S3 secret key. */
     bool has_ref_key;
     const char *key_file; /* media.s3_key_file; borrowed from the config */
     mesh_file_stamp key_stamp;
@@ -219,7 +219,8 @@ mesh_slice edge_media_key(const edge_media *media)
 
 /* ---- content types ---- */
 
-/* Matches a type against space-separated patterns. A pattern is an exact type, or a prefix followed by an asterisk. */
+/* Matches a content type against space-separated patterns. A pattern is an exact type, or a prefix followed by an
+ * asterisk. */
 static bool is_listed(const char *words, const char *type)
 {
     for (const char *p = words + strspn(words, " "); *p != '\0'; p += strspn(p, " ")) {
@@ -261,7 +262,7 @@ bool edge_media_is_inline(const char *type)
         return false;
     }
     for (const char *p = type + 6; p < type + n; p++) {
-        /* this rejects "+", and with it XML types such as image/svg+xml */
+        /* This check rejects "+", and therefore XML types such as image/svg+xml. */
         if (!isalnum((unsigned char)*p) && *p != '-' && *p != '.') {
             return false;
         }
@@ -292,7 +293,8 @@ static size_t hidden_size(const char *text)
     return 0;
 }
 
-/* Writes an ASCII `filename` for old clients and a UTF-8 `filename*` for all others (RFC 6266). */
+/* Writes the value of the Content-Disposition header. It has an ASCII `filename` for old clients and a UTF-8
+ * `filename*` for all others (RFC 6266). */
 void edge_media_put_disposition(const char *type, const char *name, mesh_buf *out)
 {
     mesh_buf clean = { 0 };
@@ -306,8 +308,8 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
     mesh_buf_printf(out, "%s; filename=\"", edge_media_is_inline(type) ? "inline" : "attachment");
     for (const char *p = shown; *p != '\0'; p++) {
         bool plain = isalnum((unsigned char)*p) || (*p != '\0' && strchr("._- ", *p) != NULL);
-        /* In the ASCII file name, replace each non-ASCII character with one "_", not one per byte, by skipping UTF-8
-         * continuation bytes. The shorter name keeps the response head within the 4 KiB that proxies allow. */
+        /* Skip UTF-8 continuation bytes, so that each non-ASCII character becomes one "_" instead of one per byte. The
+         * shorter name keeps the response headers within the 4 KiB that proxies allow. */
         bool continues = (*p & 0xc0) == 0x80;
         mesh_buf_put(out, plain ? p : "_", continues ? 0 : 1);
     }

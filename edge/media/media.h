@@ -3,8 +3,8 @@
  * - S3-compatible bucket (`media.s3_url`): the URLs point to the bucket (edge/media/media_s3_presign.h), and file
  *   contents never pass through parley.
  *
- * edge/media_gc.h deletes unused files from both. The core calls the functions below to handle requests for URLs
- * (edge/handler/handle_media.h); they do not block or access the disk. */
+ * edge/media_gc.h deletes unused files from both backends. When a client requests a URL, the edge's core calls the
+ * functions below (edge/handler/handle_media.h). These functions do not block or access the disk. */
 #ifndef EDGE_MEDIA_H
 #define EDGE_MEDIA_H
 
@@ -21,11 +21,11 @@ typedef struct edge_media_s3_gc edge_media_s3_gc;
  * MESH_NO_SPACE. */
 MESH_MUST mesh_err edge_media_new(const mesh_conf *conf, edge_media **media_p);
 void edge_media_destroy(edge_media **media_p);
-/* Reloads the credentials of a bucket if their file has changed. Returns the next deadline. media may be NULL. */
+/* Reloads the S3 credentials if media.s3_key_file has changed. Returns the next deadline. media may be NULL. */
 mesh_ms edge_media_tick(edge_media *media, mesh_ms now);
 const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL unless the backend is a directory */
 edge_media_s3_gc *edge_media_get_bucket(const edge_media *media);  /* NULL unless the backend is a bucket */
-/* true for a bucket with garbage collection (`media.s3_clean`) */
+/* Returns true if the backend is a bucket and its garbage collection is enabled (`media.s3_clean`). */
 bool edge_media_is_cleaned(const edge_media *media);
 /* Returns true if the edge must record which messages reference the file `id`. Garbage collection uses these records
  * to find unused files. */
@@ -41,8 +41,8 @@ mesh_slice edge_media_key(const edge_media *media);
 /* Returns true if clients must send `If-None-Match: *` with an upload, which stops it from replacing an existing
  * file. */
 bool edge_media_is_write_once(const edge_media *media);
-/* These functions append an upload or download URL, which may be relative to the edge's URL. They return its expiry as
- * wall-clock time. */
+/* These functions append an upload or download URL to `url`. The result may be relative to the edge's URL. They return
+ * the wall-clock time at which the URL expires. */
 mesh_ms edge_media_put_upload(const edge_media *media, const char *id, const char *user, const char *type,
                               uint64_t size, mesh_ms wall, mesh_buf *url);
 mesh_ms edge_media_put_download(const edge_media *media, const char *id, const char *user, const char *type,

@@ -1,17 +1,20 @@
 /* Retention clock for files in `media.dir`, which protects them from jumps of the system clock.
  *
  * A system clock can be off by a month, and deletion is permanent. Retention therefore uses a shared clock in
- * <media.dir>/clock, which each edge advances when it sweeps. Uploads are timestamped with it too. Otherwise a host
- * that boots in 1970 and synchronizes later would create files that expire immediately.
+ * <media.dir>/clock. Each edge advances this clock when it scans for files to delete. Uploads get their timestamps from
+ * the same clock. Otherwise a host that boots in 1970 and synchronizes later would create files that expire
+ * immediately.
  *
  * The retention clock follows the system clock but does not follow small steps backwards. If the two clocks differ by
- * more than EDGE_MEDIA_CLOCK_JUMP_MS in either direction, the system clock is distrusted, and the retention clock
- * advances only by the edge's elapsed running time. The distrust ends as soon as the system clock of any edge agrees
- * with the retention clock. It also ends after EDGE_MEDIA_CLOCK_DISTRUST_MS. The edge then assumes that the hosts
- * really were down during the jump, or that the retention clock was incorrect.
+ * more than EDGE_MEDIA_CLOCK_JUMP_MS in either direction, the system clock is distrusted. The retention clock then
+ * advances only by the edge's elapsed running time.
  *
- * Messages use similar rules (store/apply/common/retention_clock.h). A bucket does not need them, because S3 rejects
- * signatures that have expired or are dated more than 15 minutes ahead. */
+ * The distrust ends as soon as the system clock of any edge agrees with the retention clock. It also ends after
+ * EDGE_MEDIA_CLOCK_DISTRUST_MS. In that case the edge adopts the system time. It assumes that the hosts really were
+ * down during the jump, or that the retention clock was incorrect.
+ *
+ * Messages use similar rules (store/apply/common/retention_clock.h). An S3 bucket needs no retention clock, because S3
+ * rejects signatures that have expired or are dated more than 15 minutes ahead. */
 #ifndef EDGE_MEDIA_CLOCK_H
 #define EDGE_MEDIA_CLOCK_H
 
@@ -24,13 +27,13 @@
 
 typedef struct edge_media_clock {
     mesh_ms now; /* 0 if the clock has not been initialized */
-    /* retention clock time at which the system clock started to disagree with it; 0 while the system clock is
-     * trusted */
+    /* When the system clock became distrusted, as measured by the retention clock. It is 0 while the system clock is
+     * trusted. */
     mesh_ms distrusted_since;
 } edge_media_clock;
 
 /* Returns the next state of the retention clock c, given the system time `wall`. Does no I/O. `own` is this edge's
- * estimate of the retention clock: the time that the edge last read from it, plus the monotonic time elapsed since.
+ * estimate of the retention clock: the last value that the edge read, plus the monotonic time elapsed since that read.
  * `own` is 0 on the first call. */
 edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall);
 /* Advances the directory's retention clock and returns its time. Returns `wall` if the clock file cannot be read or

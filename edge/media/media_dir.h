@@ -12,10 +12,10 @@
  *
  * edge_media_usage_sweep scans one subdirectory at a time and covers all of them every few hours. It deletes files and
  * their metadata by the rules of edge/media/media_retention.h. It also deletes partial uploads that have been idle for
- * an hour, which a crashed edge leaves behind.
+ * an hour. A crashed edge leaves such uploads behind.
  *
- * Several edges can use one directory on a shared file system. The functions block on disk I/O, so after startup they
- * are called from the libuv thread pool. The threads share only the edge_media_dir, which is immutable. */
+ * Several edges can use one directory on a shared file system. The functions below block on disk I/O, so after startup
+ * they are called from the libuv thread pool. The threads share only the edge_media_dir, which is immutable. */
 #ifndef EDGE_MEDIA_DIR_H
 #define EDGE_MEDIA_DIR_H
 

@@ -12,7 +12,8 @@
 static const char START[] = MESH_CONTENT_REF;
 #define START_SIZE (sizeof START - 1)
 #define PROOF_BYTES 16
-/* offset of the EDGE_MEDIA_CLEANED character, which marks a garbage-collected file, in a file ID */
+/* Offset of the character EDGE_MEDIA_CLEANED in a file ID. That character marks a file in a bucket with garbage
+ * collection. */
 #define CLEANED_AT 8
 
 static bool is_hex(const char *text, size_t n)

@@ -1,15 +1,16 @@
-/* Signed references with which attachments identify files stored on this server. Does no I/O. The format is:
+/* Signed references. An attachment uses one to identify a file stored on this server. Does no I/O. The format is:
  *
  *   parley:<id>.<proof>
  *
  * The ID has 32 hex digits: 8 for the Unix time of the upload request in seconds, and 24 random ones. For a bucket with
- * garbage collection, the ninth character is EDGE_MEDIA_CLEANED instead. Every edge must record the messages that
- * reference such a file, and older parley releases, which cannot record them, reject those messages.
+ * garbage collection, the ninth character is EDGE_MEDIA_CLEANED instead. Garbage collection requires every edge to
+ * record which messages reference such a file. Older parley releases cannot record this, so the special character
+ * causes them to reject those messages.
  *
  * The proof is 32 hex digits of an HMAC over the ID, user, chat, content type and size. A client can therefore attach a
  * file only to its own messages, in the chat that it requested the upload for, and with the declared type and size. A
- * reference seen elsewhere cannot be reused, and the edge needs no state to check this. A forwarded message keeps its
- * references because the store copies them. */
+ * client cannot reuse a reference that it saw elsewhere, and the edge needs no state to check this. A forwarded message
+ * keeps its references because the store copies them. */
 #ifndef EDGE_MEDIA_REF_H
 #define EDGE_MEDIA_REF_H
 
@@ -18,8 +19,8 @@
 
 #define EDGE_MEDIA_ID 32
 #define EDGE_MEDIA_REF_SIZE 73 /* buffer size for a reference, including the NUL */
-/* Time after the upload request during which a message can attach the file. Files that are still unreferenced are
- * deleted EDGE_MEDIA_GRACE_MS later (edge/media/media_retention.h). */
+/* A message can attach a file for this long after the upload request. A file that no message references by that
+ * deadline is deleted EDGE_MEDIA_GRACE_MS later (edge/media/media_retention.h). */
 #define EDGE_MEDIA_ATTACH_MS (24 * 3600 * 1000)
 #define EDGE_MEDIA_GRACE_MS (3600 * 1000)
 #define EDGE_MEDIA_CLEANED 'm'
@@ -33,7 +34,8 @@ typedef struct edge_media_file {
 /* Creates the reference for a new upload. Uses 96 bits of `random`. */
 void edge_media_ref_create(mesh_slice key, const edge_media_file *file, const uint64_t random[2], bool is_cleaned,
                            mesh_ms wall, char ref[EDGE_MEDIA_REF_SIZE]);
-bool edge_media_ref_has_prefix(const char *ref); /* false for an application-defined reference */
+/* Returns true if ref starts with "parley:". Any other reference is defined by the application. */
+bool edge_media_ref_has_prefix(const char *ref);
 /* Extracts the file ID from a reference. Returns false if the reference is malformed. */
 bool edge_media_ref_id(const char *ref, char id[EDGE_MEDIA_ID + 1]);
 /* Verifies a reference. Returns an error message for the client, or NULL if the message may attach the file. */

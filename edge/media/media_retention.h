@@ -17,9 +17,9 @@
 
 /* Records that a message references the file `id`.
  *
- * The edge writes this record before it sends the message to the store, when the message has no seq yet. The record
- * therefore identifies the message by its sender and client_msg_id. Only the chat's store knows whether the message
- * was then stored. Records from earlier releases identify the message by seq instead. */
+ * The edge writes this record before it sends the message to the store. The message has no seq yet, so the record
+ * identifies it by its sender and client_msg_id. Only the chat's store knows whether the message was actually stored.
+ * Records from earlier releases identify the message by seq instead. */
 typedef struct edge_media_use {
     char id[EDGE_MEDIA_ID + 1];
     mesh_qid chat;
@@ -33,8 +33,8 @@ typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize
     char id[EDGE_MEDIA_ID + 1];
     bool exists;
     bool is_unreadable; /* some metadata could not be read or parsed, so the file is treated as referenced */
-    /* Number of messages that were sent with this file and were never recorded as stored or rejected. It is the
-     * number of "sent" records minus the number of "rejected" records. Only earlier releases wrote such records. */
+    /* Number of messages with this file whose outcome is unknown: the number of "sent" records minus the number of
+     * "rejected" records. Only earlier releases wrote such records. */
     int n_in_flight;
     /* Wall time at which a check found that no message references the file any more, or 0. */
     mesh_ms unreferenced_at;

@@ -1,7 +1,7 @@
-/* Garbage collection for an S3-compatible bucket. Each sweep handles one part of the bucket. It reads a cursor that
- * is stored in the bucket, lists the objects after it, and deletes expired and unreferenced files. It also collects
- * the messages that reference the remaining files, so that the caller can check whether they still exist. It then
- * saves the cursor. */
+/* Garbage collection for an S3-compatible bucket. Each sweep handles one part of the bucket. The sweep reads a cursor
+ * that is stored in the bucket, lists the objects after the cursor, and deletes expired and unreferenced files. For the
+ * remaining files, it collects the referencing messages, so that the caller can check whether those messages still
+ * exist. Finally, it saves the cursor. */
 #include "edge/media/media_s3_gc.h"
 
 #include <assert.h>
@@ -24,7 +24,8 @@ struct edge_media_s3_gc {
     bool is_cleaned;
     mesh_ms keep_ms;
     atomic_bool give_up;
-    /* HTTP clients for recording references and for sweeping, which run in separate threads */
+    /* Two HTTP clients, used by separate threads: `marks` records references, and `sweeps` sends the requests of
+     * sweeps. */
     edge_media_s3_client *marks, *sweeps;
     long status; /* HTTP status of the last failed request in this sweep, or 200 */
     /* IDs of the files in this sweep that have a ".gone" object, which marks them as unreferenced. Each ID ends in a
@@ -77,9 +78,9 @@ static bool drop(edge_media_s3_gc *b, const char *name)
 
 /* ---- listings ---- */
 
-/* Iterator over the names of the bucket's objects. The caller sets `prefix` and optionally `name` before iterating,
- * and frees `call` afterwards. A page of the listing may be empty even if more pages follow, so only the response
- * field IsTruncated marks the end. */
+/* Iterator over the names of the bucket's objects. Before iterating, the caller sets `prefix`, and sets `name` to start
+ * after a given object. Afterwards, the caller frees `call`. A page of the listing may be empty even if more pages
+ * follow, so only the response field IsTruncated marks the end. */
 typedef struct listing {
     const char *prefix;
     char name[EDGE_MEDIA_OBJECT_SIZE]; /* the current object; the listing continues after it */
@@ -269,9 +270,9 @@ static void save_cursor(const sweep *s)
     (void)put(s->b, EDGE_MEDIA_S3_GC_CURSOR, text);
 }
 
-/* Applies the retention rules to one scanned file: deletes it, keeps it, or adds the messages that reference it to
- * s->uses, so that the caller can check whether they still exist. Returns false if those messages do not fit in
- * s->uses. The next sweep then processes the file. */
+/* Applies the retention rules to one scanned file, which is deleted, kept, or queued for a check. For a check, the
+ * messages that reference the file are added to s->uses, and the caller finds out whether they still exist. Returns
+ * false if those messages do not fit in s->uses. The next sweep then processes the file. */
 static bool scan_file(sweep *s, const edge_media_metadata *file)
 {
     edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_RETENTION_KEEP;
@@ -292,8 +293,8 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
  * its content and its metadata markers. A file is processed once all of those objects, or EDGE_MEDIA_USES of its
  * references, have been listed. The cursor always stops between two files.
  *
- * Returns false if the listing failed while the cursor was still empty. The caller must not save that cursor,
- * because an empty saved cursor means that the scan is complete. */
+ * Returns false if the listing failed at the very start of the bucket, where the cursor is still empty. The caller must
+ * not save that cursor, because an empty saved cursor means that the scan is complete. */
 static bool scan(sweep *s)
 {
     listing l = { .prefix = "" };
@@ -303,7 +304,7 @@ static bool scan(sweep *s)
     memcpy(l.name, s->after, sizeof l.name);
     memcpy(last, s->after, sizeof last);
     for (size_t n = 0; !stopped && next_object(s->b, &l); n++) {
-        /* The object does not belong to `file`, so all objects of that file have been listed. Process the file, then
+        /* If the object does not belong to `file`, all objects of `file` have been listed. Process that file, then
          * start the next one. */
         if (!edge_media_s3_list_add(&file, l.name)) {
             bool scanned = scan_file(s, &file);

@@ -2,17 +2,19 @@
  * (edge/media/media_retention.h).
  *
  * Garbage collection requires `media.s3_clean`. Operators can leave that setting off if the bucket already contains
- * files, or if the credentials may only read and write. Nothing is deleted then, and the edge sends requests only to
- * record references to files whose ID has the EDGE_MEDIA_CLEANED marker. A file without that marker has no recorded
- * references, so it is deleted only when it is older than `media.keep_days`.
+ * files, or if the credentials may only read and write. With the setting off, nothing is deleted.
+ *
+ * A file that is uploaded with the setting on has the character EDGE_MEDIA_CLEANED in its ID. The edge always records
+ * references to such a file. With the setting off, these are its only requests to the bucket. Any other file has no
+ * recorded references, so it is deleted only when it is older than `media.keep_days`.
  *
  * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). All objects are scanned once
  * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_S3_GC_CURSOR), so edges share the work and a restart
- * loses no progress. It is harmless if two edges scan the same range. A file is always listed again on its own
- * immediately before it is deleted.
+ * loses no progress. It is harmless if two edges scan the same range. Immediately before deleting a file, the edge
+ * lists that file's objects again.
  *
- * Functions that access the bucket block. edge/media_gc.c calls them from two threads: one for edge_media_s3_gc_mark
- * and one for the rest. */
+ * Functions that access the bucket are blocking. edge/media_gc.c calls them from two threads: one for
+ * edge_media_s3_gc_mark and one for the rest. */
 #ifndef EDGE_MEDIA_S3_GC_H
 #define EDGE_MEDIA_S3_GC_H
 
@@ -20,7 +22,8 @@
 #include "edge/media/media_usage.h"
 
 #define EDGE_MEDIA_S3_GC_CURSOR "parley.sweep"
-/* approximate maximum number of objects that one sweep lists; all sweeps of a day cover 11 million */
+/* Approximate maximum number of objects that one sweep lists. At one sweep per minute, that is 11 million objects a
+ * day. */
 #define EDGE_MEDIA_S3_GC_OBJECTS 8000
 /* maximum pages that one listing fetches; a longer listing counts as failed */
 #define EDGE_MEDIA_S3_GC_PAGES 1000
@@ -36,20 +39,20 @@ void edge_media_s3_gc_set_credentials(edge_media_s3_gc *bucket, const edge_media
 void edge_media_s3_gc_abort(edge_media_s3_gc *bucket); /* aborts current and future requests */
 bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 
-/* Records n references from messages to files, as marker objects in the bucket. Sets errs[i] to MESH_OK or MESH_IO for
+/* Records n message-to-file references by creating marker objects in the bucket. Sets errs[i] to MESH_OK or MESH_IO for
  * each reference. */
 void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_pending_use *named, size_t n, mesh_err *errs);
 /* Reads the next batch of the messages that reference a file, starting after the reference `last`. Sets
  * file->is_unreadable if the request to the bucket fails. */
 void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);
-/* Continues scanning the bucket. Fills `uses` with up to `max` references from messages to files, and returns their
- * number. The caller then asks the stores whether those messages still exist. If a file's batch of references does
- * not fit, the whole batch is left for the next sweep. Sets *deleted to the number of deleted files. Sets *status to
- * the HTTP status of the last failed request, or to 200 if none failed. */
+/* Continues scanning the bucket. Fills `uses` with up to `max` message-to-file references, and returns their number.
+ * The caller then asks the stores whether those messages still exist. If the references read for one file do not all
+ * fit, that file is left for the next sweep. Sets *deleted to the number of deleted files. Sets *status to the HTTP
+ * status of the last failed request, or to 200 if none failed. */
 size_t edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
                               long *status);
-/* Records whether any message still uses a file that the last sweep returned. If the file has been unused for
- * EDGE_MEDIA_GONE_MS, deletes it and returns true. */
+/* Records the result of checking a file from the last sweep. `is_used` is true if any message still references the
+ * file. If the file has been unused for EDGE_MEDIA_GONE_MS, deletes it and returns true. */
 bool edge_media_s3_gc_settle(edge_media_s3_gc *bucket, const char *id, bool is_used, mesh_ms wall);
 
 #endif

@@ -48,7 +48,8 @@ static size_t decode(const char *text, size_t size, char **to)
     return (size_t)(end + 1 - number);
 }
 
-/* Consumes the next element with these tags and decodes its text. Text that does not fit is truncated. */
+/* Consumes the next XML element between the tags `begin` and `end`, and decodes its text. Text that does not fit is
+ * truncated. */
 static bool read_element(mesh_slice *xml, const char *begin, const char *end, char *text, size_t size)
 {
     const char *from = find(*xml, begin);
@@ -75,7 +76,7 @@ static bool read_element(mesh_slice *xml, const char *begin, const char *end, ch
     return true;
 }
 
-/* Decodes each name exactly, even if the object belongs to another application. Any name can become the cursor from
+/* Even the name of another application's object must be decoded exactly, because any name can become the cursor from
  * which the next listing continues. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
@@ -104,7 +105,7 @@ bool edge_media_s3_list_is_truncated(mesh_slice xml)
 
 #define SEGMENT_MAX 255 /* maximum bytes between two slashes in an object name; MinIO and SeaweedFS reject more */
 /* Separator that splits a long object name into path segments. Earlier releases cannot parse a marker name that
- * contains it, so they keep the file instead of deleting it. */
+ * contains this separator. That is safe, because they keep a file whose markers they cannot parse. */
 #define FOLD "~/~"
 #define FOLD_SIZE (sizeof FOLD - 1)
 
@@ -200,8 +201,8 @@ static const char *after(const char *text, const char *word)
     return strncmp(text, word, n) == 0 ? text + n : NULL;
 }
 
-/* Returns true if `end`, the part of an object name after the file ID, is empty or one of parley's marker suffixes.
- * This protects the objects of other applications whose names also start with hex digits, such as
+/* Returns true if `end`, the part of an object name after the file ID, is empty or one of parley's marker suffixes. The
+ * check keeps garbage collection away from other applications' objects whose names also start with hex digits, such as
  * "d41d8cd98f00b204e9800998ecf8427e.png". */
 static bool is_end(const char *end)
 {

@@ -27,7 +27,8 @@ bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 bool edge_media_s3_list_is_truncated(mesh_slice xml); /* true if more pages follow */
 /* Reads the continuation token for the next page, or an empty string if the response has none. */
 void edge_media_s3_list_token(mesh_slice xml, char token[EDGE_MEDIA_S3_LIST_TOKEN_SIZE]);
-/* Returns true if the response is a whole listing. S3 can send status 200 with an error or with incomplete XML. */
+/* Returns true if the response is a complete page of a listing. S3 can send status 200 with an error or with incomplete
+ * XML. */
 bool edge_media_s3_list_is_complete(mesh_slice xml);
 
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE]);

@@ -152,7 +152,7 @@ static void put_canonical_request(const edge_media_s3 *s3, const edge_media_s3_r
     mesh_buf_puts(out, "\n");
     if (r->type != NULL) {
         mesh_buf_printf(out, "content-length:%" PRIu64 "\ncontent-type:", r->size);
-        /* Signature V4 signs the value without repeated or trailing spaces */
+        /* Signature V4 signs a header value without its repeated or trailing spaces. */
         for (const char *p = r->type; *p != '\0'; p++) {
             mesh_buf_put(out, p, *p == ' ' && (p[1] == ' ' || p[1] == '\0') ? 0 : 1);
         }

@@ -29,7 +29,8 @@ typedef struct edge_media_s3_request {
     const char *name; /* object name; empty for the bucket itself */
     mesh_ms wall;     /* time from which the URL is valid */
     unsigned seconds; /* lifetime of the URL, at most 7 days */
-    /* For PUT, the Content-Type that the client must send. It must also send `size` as Content-Length. NULL for GET. */
+    /* For a PUT, the Content-Type that the client must send. The client must also send `size` as Content-Length. `type`
+     * is NULL for a GET. */
     const char *type;
     uint64_t size;
     bool write_once;     /* for a PUT with `type` set: the client must also send `If-None-Match: *` */

@@ -17,7 +17,7 @@
 
 #define SUBDIR "edges"
 #define MARKER_SIZE 16
-/* maximum age of a reported result; the directory may have started to hang since an older test */
+/* A test result older than this is not reported, because the directory may have started to hang since that test. */
 #define RESULT_VALID_MS 5000
 #define ENTRIES_MAX (2 * MESH_NODES_MAX) /* leaves room for the markers of removed edges */
 

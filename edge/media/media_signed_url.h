@@ -4,7 +4,7 @@
  *   GET  /v1/media/<id>?until=<ms>&type=<type>&name=<name>[&user=<qid>]&sig=<hmac>
  *
  * The signature covers the method and everything before "&sig". The URL grants access without a token until it
- * expires. A URL names the user who requested it, so that a ban of that user can end it early. */
+ * expires. The URL names the user who requested it, so that banning that user revokes the URL early. */
 #ifndef EDGE_MEDIA_SIGNED_URL_H
 #define EDGE_MEDIA_SIGNED_URL_H
 

@@ -93,9 +93,10 @@ void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t f
     if (size > 0) {
         bool is_whole = text[size - 1] == '\n';
         read_lines(text, (size_t)size, from, file);
-        /* Mark the metadata as unreadable in two cases. If the read reached the end of the file, an incomplete last
-         * line means that the file is damaged. If the read filled the buffer, an incomplete last line is normal and
-         * the next batch reads it, but the buffer must contain at least one reference. */
+        /* Mark the metadata as unreadable in two cases:
+         * - The read reached the end of the file, and the last line is incomplete. The file is damaged.
+         * - The read filled the buffer, but the buffer contains no reference. An incomplete last line alone is normal
+         *   here, because the next batch reads that line. */
         file->is_unreadable = file->is_unreadable || (size < TEXT_MAX ? !is_whole : file->n_uses == 0);
     }
     file->is_unreadable = file->is_unreadable || size < 0;
@@ -222,7 +223,7 @@ size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_m
     }
     size_t n = 0;
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
-        /* the suffix after the file ID; read only if the name starts with a valid ID */
+        /* `end` is the suffix after the file ID. It is read only if the name starts with a valid ID. */
         const char *end = entry->d_name + EDGE_MEDIA_ID;
         if (should_delete(dir, dirfd(list), entry->d_name, wall) && unlinkat(dirfd(list), entry->d_name, 0) == 0) {
             n += strcmp(end, EDGE_MEDIA_NAMED) != 0 && strcmp(end, EDGE_MEDIA_GONE) != 0;

@@ -1,19 +1,19 @@
-/* Tracks which messages reference each file in `media.dir`. A file is deleted once every such message has been deleted
- * for everyone, was erased with its author, has expired or was never stored.
+/* Tracks which messages reference each file in `media.dir`. A file is deleted once all of those messages are missing.
+ * A message is missing if it was deleted for everyone, was erased with its author, has expired or was never stored.
  *
  *   <media.dir>/3f/<id>.named   one line per referencing message: chat, sender and client_msg_id
  *   <media.dir>/3f/<id>.gone    marker; its mtime is when all those messages were found missing
  *
- * The line is synced to disk before the message leaves the edge (edge/handler/handle_media.h), also for forwarded
- * files. Every stored message therefore has its line, even after a crash. A line may refer to a message that was never
- * stored; only the chat's store knows.
+ * A message's line is synced to disk before the message leaves the edge (edge/handler/handle_media.h), even if the
+ * message forwards an existing file. Every stored message therefore has its line, even after a crash. A line may also
+ * refer to a message that was never stored. Only the chat's store knows whether it was.
  *
- * edge/media_gc.h queries the stores for each file's messages once a day, least recently checked files first. The
- * retention rules are in edge/media/media_retention.h.
+ * Once a day, edge/media_gc.h asks the stores whether each file's messages still exist. The least recently checked
+ * files go first. The retention rules are in edge/media/media_retention.h.
  *
  * Earlier releases used another format. They wrote "?" when a message was sent. They then added the message's chat and
  * seq if it was stored, or "-" if it was rejected. A file with only a "?" is kept until its retention period ends.
- * Those releases keep files whose lines they cannot parse.
+ * If those releases cannot parse a line, they keep the file.
  *
  * All functions block on disk I/O. */
 #ifndef EDGE_MEDIA_USAGE_H
@@ -35,9 +35,9 @@ size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_m
 /* Reads a file's metadata and one batch of the messages that reference it. Pass `from` = 0 for the first batch. For the
  * next batch, pass the `next` field of the last reference. */
 void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_metadata *file);
-/* Finds the files in subdirectory `subdir` that are due for a check, most overdue first. Fills `uses` with up to
- * `max` of the references from messages to those files, and returns their number. A file's batch of references is
- * added whole or not at all. */
+/* Finds the files in subdirectory `subdir` that are due for a check, most overdue first. Fills `uses` with up to `max`
+ * references to those files, and returns their number. The references read for one file are added together or not at
+ * all. */
 size_t edge_media_usage_due(const edge_media_dir *dir, unsigned subdir, mesh_ms wall, edge_media_use *uses, size_t max);
 /* Records whether any message still uses a file. If the file has been unused for EDGE_MEDIA_GONE_MS, deletes it and
  * returns true. */

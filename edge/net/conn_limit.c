@@ -151,7 +151,7 @@ static mesh_err forward(edge_conn_limit **address_p, const struct sockaddr *clie
     if (err != MESH_OK) {
         return err;
     }
-    /* Ignore a reported loopback address, because it would exempt the client from the limits. */
+    /* If the proxy reports a loopback address, ignore it, because it would exempt the client from the limits. */
     if (address->loopback) {
         edge_conn_limit_drop(table, address);
         return MESH_OK;

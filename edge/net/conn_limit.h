@@ -1,8 +1,9 @@
 /* Per-address connection limit.
  *
- * IPv4 addresses are counted individually, and IPv6 addresses by /64 prefix, because one subscriber has at least a /64.
- * Loopback addresses and trusted proxies are exempt, since many clients may share them. When a trusted proxy reports
- * its client, the socket is counted under the client's address instead. An entry exists only while it has a socket. */
+ * IPv4 addresses are counted individually. IPv6 addresses are counted by /64 prefix, because an ISP gives each customer
+ * at least a /64. Loopback addresses and trusted proxies are exempt, since many clients may share them. When a trusted
+ * proxy reports its client's address, the socket is counted under that address instead. An address has a table entry
+ * only while it has an open socket. */
 #ifndef EDGE_CONN_LIMIT_H
 #define EDGE_CONN_LIMIT_H
 
@@ -13,8 +14,8 @@
 #include "mesh/err.h"
 #include "mesh/ip_filter.h"
 
-/* Number of sockets over an address's limit that are accepted in order to send a 429 response. Any further ones are
- * closed without a response. */
+/* An address may exceed its limit by this many sockets, which are accepted only to send a 429 response. Any further
+ * sockets are closed without a response. */
 #define EDGE_CONN_LIMIT_EXCESS 16
 
 typedef struct edge_conn_limit edge_conn_limit;
@@ -28,8 +29,8 @@ void edge_conn_limit_destroy(edge_conn_limit_table **table_p);
 MESH_MUST mesh_err edge_conn_limit_hold(edge_conn_limit_table *table, const struct sockaddr *peer,
                                         edge_conn_limit **address_p);
 void edge_conn_limit_drop(edge_conn_limit_table *table, edge_conn_limit *address); /* releases one socket */
-/* Counts a socket over the limit that will only receive a 429 response. Returns MESH_FULL if the address already has
- * EDGE_CONN_LIMIT_EXCESS such sockets. */
+/* Counts a socket that exceeds the address's limit and will only receive a 429 response. Returns MESH_FULL if the
+ * address already has EDGE_CONN_LIMIT_EXCESS such sockets. */
 MESH_MUST mesh_err edge_conn_limit_hold_excess(edge_conn_limit_table *table, const struct sockaddr *peer,
                                                edge_conn_limit **address_p);
 /* Returns a hash of the address for use as a table key, or 0 for exempt addresses (loopback and trusted proxies). */
@@ -38,8 +39,9 @@ bool edge_conn_limit_loopback(const edge_conn_limit *address);
 bool edge_conn_limit_trusted(const edge_conn_limit *address);              /* listed in edge.trusted_proxies */
 const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address); /* the list of trusted proxies */
 
-/* Moves a socket from a trusted proxy's address to the client address that the proxy reported. Does nothing if client
- * is AF_UNSPEC or a loopback address. Returns MESH_FULL, and changes nothing, if the client is at its limit. */
+/* Counts a socket under the client address that a trusted proxy reported, instead of under the proxy's address. Does
+ * nothing if client is AF_UNSPEC or a loopback address. Returns MESH_FULL, and changes nothing, if the client is at its
+ * limit. */
 MESH_MUST mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct sockaddr *client);
 /* Like edge_conn_limit_forward, for a socket that will only receive a 429 response. It may exceed the client's limit
  * by up to EDGE_CONN_LIMIT_EXCESS sockets. */

@@ -16,13 +16,14 @@
 #define EDGE_PROXY_PROTOCOL_HEADER_MAX 4096 /* maximum header size in bytes, including extension fields */
 
 /* Parses the PROXY protocol header at the start of `bytes`. Sets *size_p to its length and *client to the client
- * address. The family is AF_UNSPEC if the proxy itself opened the connection or gives no address.
- * Errors: MESH_AGAIN if the header is incomplete; MESH_MALFORMED. On an error, the outputs are unchanged. */
+ * address. The address family is AF_UNSPEC if the proxy opened the connection for itself or gives no address. Returns
+ * MESH_AGAIN if the header is incomplete, or MESH_MALFORMED if it is invalid. On an error, the outputs are
+ * unchanged. */
 MESH_MUST mesh_err edge_proxy_protocol_read(mesh_slice bytes, struct sockaddr_storage *client, size_t *size_p);
 
-/* Finds the client address in the X-Forwarded-For lines, given in order. Each proxy appends its own peer, so the client
- * is the last address that is not a trusted proxy, or the first address if all are trusted. Returns false if the lines
- * have no usable address. */
+/* Finds the client address in the X-Forwarded-For header lines, given in order. Each proxy appends the address from
+ * which it received the request. The client is therefore the last address that is not a trusted proxy, or the first
+ * address if all are trusted. Returns false if the lines have no usable address. */
 bool edge_proxy_protocol_find(const mesh_allow *trusted, const mesh_slice *lines, size_t n,
                               struct sockaddr_storage *client);
 

@@ -38,7 +38,8 @@ static const mesh_stat_info STAT_INFOS[STATS] = {
 
 struct edge_tls {
     const char *cert, *key;
-    mesh_file_stamp stamps[2]; /* change stamps of the certificate file and the key file at the last load */
+    /* The state of the certificate file and the key file at the last load, used to detect changes. */
+    mesh_file_stamp stamps[2];
     mesh_ms check_at;
     mesh_ms retry_at; /* when to retry a failed load; MESH_NEVER after a successful one */
     SSL_CTX *context;
@@ -162,8 +163,8 @@ static mesh_err read_key(SSL_CTX *context, const char *path, edge_tls_problem *p
                            : "the file must contain a complete PEM private key without a passphrase");
 }
 
-/* Tests the certificate and key with an in-memory handshake. Loading alone compares only the public keys, so it accepts
- * a damaged private key, or a key type that no enabled cipher suite can use. */
+/* Tests the certificate and key with an in-memory handshake. Loading the files only compares the public keys. Without
+ * this test, the edge would accept a damaged private key, or a key type that no enabled cipher suite can use. */
 static bool completes_handshake(SSL_CTX *context)
 {
     SSL_CTX *client_context = SSL_CTX_new(TLS_client_method());
@@ -210,7 +211,8 @@ mesh_err edge_tls_check(const char *cert, const char *key, edge_tls_problem *pro
 
 static mesh_err load(edge_tls *tls)
 {
-    (void)have_changed(tls); /* record the file state first, so that a concurrent change triggers another load */
+    /* Record the state of the files before reading them, so that a change during the load triggers another load. */
+    (void)have_changed(tls);
     SSL_CTX *context = new_context();
     edge_tls_problem problem;
     mesh_err err = read_files(context, tls->cert, tls->key, &problem);

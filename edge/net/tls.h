@@ -24,7 +24,8 @@
 
 typedef struct edge_tls edge_tls;
 
-/* Why a certificate and its key cannot be used. file is one of the caller's paths; the other strings are static. */
+/* The reason why a certificate and its key cannot be used. `file` is one of the caller's paths; the other strings are
+ * static. */
 typedef struct edge_tls_problem {
     const char *file;
     const char *reason; /* usually from OpenSSL or the system */
@@ -46,9 +47,9 @@ void edge_tls_destroy(edge_tls **tls_p);
  * Returns MESH_FULL if descriptors run out; the caller then still owns fd. */
 MESH_MUST mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p);
 
-/* Reloads the certificate for new connections; existing connections are not affected. If the new certificate is
- * unusable, this keeps the old one and logs the reason. It does the same if the new one is outside its validity period
- * while the old one is still valid. */
+/* Reloads the certificate for new connections; existing connections are not affected. Keeps the old certificate and
+ * logs the reason if the new one is unusable. A new certificate that is expired or not yet valid is also rejected, but
+ * only while the old one is still valid. */
 void edge_tls_reload(edge_tls *tls);
 /* Reloads the certificate if its files changed. Returns the next deadline. */
 mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now);

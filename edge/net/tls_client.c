@@ -179,7 +179,8 @@ static bool pass_header(edge_tls_client *c)
     if (err == MESH_AGAIN) {
         return false;
     }
-    /* If the header reports a client address, the connection comes from a remote client and must use TLS. */
+    /* If the header reports a client address, the proxy is forwarding a remote client. That client must use TLS, even
+     * if the proxy's own address may use plaintext. */
     c->flags = client.ss_family == AF_UNSPEC ? c->flags & EDGE_TLS_ALLOW_PLAIN : 0;
     c->broken = err != MESH_OK || recv(c->outside, bytes, size, 0) != (ssize_t)size ||
                 write_plain(c->inside, bytes, size) != (int)size;

@@ -1,8 +1,8 @@
 /* One connection of the TLS relay: copies data between the client's socket and the edge's socket pair.
  *
- * Each socket is read until it would block. Data that the receiver does not accept immediately is buffered, up to
- * EDGE_TLS_PIECE bytes per direction, and the sender is not read until the buffer is empty. EOF is forwarded after all
- * preceding data. */
+ * Each socket is read until it would block. If the destination socket does not accept the data immediately, the data
+ * is buffered, up to EDGE_TLS_PIECE bytes per direction. The source socket is not read again until the buffer is empty.
+ * EOF is forwarded after all preceding data. */
 #ifndef EDGE_TLS_CLIENT_H
 #define EDGE_TLS_CLIENT_H
 
@@ -44,8 +44,8 @@ typedef enum edge_tls_next {
     EDGE_TLS_OVER  /* close the connection */
 } edge_tls_next;
 
-/* Relays the available data. After a socket event, the caller first sets `ready` on the direction that reads from that
- * socket, and sets `edge_closed` if the edge has closed its end. */
+/* Relays the available data. After an event on a socket, the caller must first set `ready` on the direction (`up` or
+ * `down`) that reads from that socket. If the edge has closed its end, the caller must also set `edge_closed`. */
 edge_tls_next edge_tls_client_relay(edge_tls_client *client);
 void edge_tls_client_close(edge_tls_client *client); /* closes both sockets and frees the buffers */
 

@@ -97,7 +97,8 @@ static void watch_writable(edge_tls_relay *r, entry *e)
     }
 }
 
-/* Sets the flush deadline of a connection that the edge has closed. Any progress by the client extends it. */
+/* Sets the deadline for flushing the remaining output of a connection that the edge has closed. The deadline restarts
+ * whenever the client accepts more data. */
 static void await_end(edge_tls_relay *r, entry *e)
 {
     if (e->close_at != 0 && e->written_before == e->client.bytes_written) {
@@ -146,7 +147,8 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
         e->listed = true;
         TAILQ_INSERT_TAIL(&r->all, e, all);
     }
-    bool readable = (events & ~(uint32_t)EPOLLOUT) != 0; /* EOF and errors are also detected by reading */
+    /* EOF and errors count as readable, because the next read detects them. */
+    bool readable = (events & ~(uint32_t)EPOLLOUT) != 0;
     if (w->inside) {
         e->client.down.ready = e->client.down.ready || readable;
         e->client.edge_closed = e->client.edge_closed || (events & (EPOLLHUP | EPOLLERR)) != 0;

@@ -3,8 +3,8 @@
  * The relay has no idle timeout of its own. When a connection times out, the edge's event loop closes its end of the
  * socket pair, and the relay then closes the client's socket.
  *
- * Between two epoll calls, the relay serves at most EDGE_TLS_STEPS clients that are in a handshake or a bulk
- * transfer. A burst of new connections therefore does not delay established ones. */
+ * Clients that are in a handshake or a bulk transfer wait in a queue. Between two epoll calls, the relay serves at most
+ * EDGE_TLS_STEPS of them. A burst of new connections therefore does not delay established ones. */
 #ifndef EDGE_TLS_RELAY_H
 #define EDGE_TLS_RELAY_H
 
@@ -14,10 +14,13 @@
 #include "mesh/clock.h"
 
 #define EDGE_TLS_STEPS 4
-#define EDGE_TLS_FLUSH_MS 30000 /* time that a client may stall while its remaining output is flushed after a close */
-#define EDGE_TLS_STOP_MS 2000   /* time allowed for flushing all clients at shutdown */
-/* Maximum number of connections that the edge has closed but that are still flushing. Beyond it, the one that has been
- * stalled longest is closed. Each holds two descriptors and no longer counts toward the edge's socket limit. */
+/* After the edge closes a connection, the relay flushes the remaining output. The relay gives up if the client accepts
+ * no data for this long. */
+#define EDGE_TLS_FLUSH_MS 30000
+#define EDGE_TLS_STOP_MS 2000 /* time allowed for flushing all clients at shutdown */
+/* Maximum number of connections that the edge has closed but that are still flushing. The limit is needed because each
+ * one holds two descriptors but no longer counts toward the edge's socket limit. Over the limit, the connection that
+ * has been stalled longest is closed. */
 #define EDGE_TLS_ENDING_MAX 1000
 
 typedef struct edge_tls_relay edge_tls_relay;
@@ -32,9 +35,9 @@ typedef struct edge_tls_counts {
 edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms);  /* flush_ms is normally EDGE_TLS_FLUSH_MS */
 void edge_tls_relay_destroy(edge_tls_relay **relay_p); /* blocks for at most EDGE_TLS_STOP_MS */
 
-/* Starts relaying between the socket `client`, to which ssl is bound, and `plain`, one end of a socket pair. Takes
- * ownership of all three. Both sockets must be nonblocking. `how` is a set of the flags in edge/net/tls_client.h.
- * Safe to call from outside the relay thread. */
+/* Starts relaying between two sockets: `client`, which ssl is bound to, and `plain`, which is one end of a socket pair.
+ * Takes ownership of ssl and both sockets. The sockets must be nonblocking. `how` is a set of the flags in
+ * edge/net/tls_client.h. Safe to call from outside the relay thread. */
 void edge_tls_relay_add(edge_tls_relay *relay, SSL *ssl, int client, int plain, unsigned how);
 edge_tls_counts edge_tls_relay_counts(const edge_tls_relay *relay);
 

@@ -44,7 +44,7 @@ static void put_enum(const ProtobufCEnumDescriptor *desc, mesh_buf *out)
 static void put_string(const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     const char *name = field->name;
-    /* Allow an empty ID, which means that the field is absent. An array item must not be empty. */
+    /* A single ID may be empty, which means that the field is absent. An ID in an array must not be empty. */
     int min = field->label == PROTOBUF_C_LABEL_REPEATED ? 1 : 0;
     mesh_buf_puts(out, "\"type\":\"string\"");
     if (edge_json_schema_is_user(name)) {
@@ -56,8 +56,8 @@ static void put_string(const ProtobufCFieldDescriptor *field, uint32_t max, mesh
     }
 }
 
-/* Appends the keywords of the schema of a single value of the field. `max` is its maximum length or value, or 0 for no
- * limit. */
+/* Appends the JSON Schema keywords that describe one value of the field. `max` is the value's maximum length or numeric
+ * maximum, or 0 for no limit. */
 static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     switch (field->type) {

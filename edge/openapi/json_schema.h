@@ -19,7 +19,8 @@ void edge_json_schema_put_field(edge_json_schemas *to, const ProtobufCMessageDes
 /* Appends `"description":"...",` for a field of message `of`, or for the message if `field` is "". Appends nothing if
  * there is no description. */
 void edge_json_schema_put_description(const ProtobufCMessageDescriptor *of, const char *field, mesh_buf *out);
-/* Appends "a","b" for the space-separated names in `names`. It skips alternatives such as "chat|to". */
+/* Appends the space-separated `names` as JSON strings: `a b` becomes "a","b". Skips an entry that lists alternatives,
+ * such as `chat|to`. */
 void edge_json_schema_put_names(const char *names, mesh_buf *out);
 /* Appends "Name":{...} for each referenced message, including those that these schemas reference. */
 void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out);
@@ -31,7 +32,8 @@ void edge_json_schema_put_type(const char *member, mesh_buf *out);
 /* Returns the comment in client.proto for a field of message `of`, or for the message if `field` is "". Returns NULL if
  * there is none. */
 const char *edge_json_schema_description(const ProtobufCMessageDescriptor *of, const char *field);
-/* Returns the heading above a Client__Request__BodyCase in the request table, or NULL if it has no row. */
+/* Returns the OpenAPI tag of a request type (a Client__Request__BodyCase). The tag is the heading under which the
+ * request table lists that type. Returns NULL if the table has no row for it. */
 const char *edge_json_schema_tag(uint32_t request);
 /* Returns the space-separated names of the fields that are required wherever message `of` appears. The required
  * fields of requests are in the request table instead (edge/auth/request_types.h). */

@@ -59,9 +59,9 @@ static void put_required(edge_json_schemas *to, const ProtobufCMessageDescriptor
     mesh_buf_puts(out, "}}");
 }
 
-/* Appends schemas that require the fields in `needs`, the `required` column of the request table. Each schema
- * follows a comma. These constraints are kept out of the schema of the protobuf message, because responses share
- * that schema and omit empty fields. */
+/* Appends schemas that require the fields in `needs`, which is the `required` column of the request table. Writes a
+ * comma before each schema. The protobuf message's own schema cannot require these fields, because responses use the
+ * same schema and omit empty fields. */
 static void put_needs(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, const char *needs, mesh_buf *out)
 {
     char first[32], second[32];
@@ -126,7 +126,7 @@ static void put_path(edge_json_schemas *to, const ProtobufCFieldDescriptor *requ
                     request->name, type->required[0] != '\0' ? "\"required\":true," : "");
     const ProtobufCMessageDescriptor *fields = request->descriptor;
     /* Reference the message's schema only if it has fields. For an empty object, openapi-typescript would generate a
-     * type that forbids the field `as`. */
+     * type that forbids all fields, including `as`, with which an API key acts as another user. */
     if (fields->n_fields > 0) {
         edge_json_schema_refer(to, fields, out);
         mesh_buf_puts(out, ",");

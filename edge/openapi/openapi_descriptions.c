@@ -55,9 +55,10 @@ const char *edge_json_schema_required(const ProtobufCMessageDescriptor *of)
                                                     : "";
 }
 
-/* The limits that the schemas state: the maximum code points of a string, elements of a list, or value of a number. The
- * server limits a name by its grapheme clusters, which JSON Schema cannot express. For a name, this table therefore
- * uses the name's limit in bytes. That is safe, because a name never has more code points than bytes. */
+/* The limits that the schemas state: a string's maximum length in code points, a list's maximum size, or a number's
+ * maximum value. The server limits a name by its grapheme clusters, which JSON Schema cannot express. For a name, this
+ * table therefore uses the name's limit in bytes. That rejects no valid name, because a name never has more code points
+ * than bytes. */
 static const struct {
     const ProtobufCMessageDescriptor *of;
     const char *field;

@@ -67,8 +67,8 @@ static const char VERDICT_FIELDS[] =
     FIELD("refuse", "string", "Rejects the content with this reason, which has at most 200 characters.");
 /* clang-format on */
 
-/* Begins the definition of the webhook `name`, up to the comma before its specific properties. about is its
- * description. has_chat is true if every call belongs to a chat. */
+/* Begins the definition of the webhook `name`. The caller then appends the properties that are specific to this
+ * webhook. `about` is the description. has_chat is true if every call of the webhook belongs to a chat. */
 static void begin_call(const char *name, bool has_chat, const char *about, mesh_buf *out)
 {
     mesh_buf_printf(out,

@@ -14,7 +14,8 @@
 typedef struct delivery {
     Client__Event event;
     edge_session_id sender;
-    int64_t cost;        /* what each delivery to a viewer deducts from the edge's rate limit for custom events */
+    /* The amount charged to the edge's rate limit for custom events, for each viewer that receives this event. */
+    int64_t cost;
     mesh_buf encoded[2]; /* indexed by codec; filled on first use */
 } delivery;
 

@@ -2,8 +2,9 @@
  * which authorizes it. The chat's router then publishes it as a best-effort update (a hint; see
  * router/presence/chat_event.h).
  *
- * Events have a lower priority than messages. The edge rejects them as soon as the chat's shard responds slowly. It
- * also drops them for clients that read too slowly, and when it exceeds EDGE_EVENT_DELIVERIES. */
+ * Events have a lower priority than messages. The edge rejects new events as soon as the chat's shard responds slowly.
+ * It also drops an event if the receiving client reads too slowly, or if the edge is already sending
+ * EDGE_EVENT_DELIVERIES events per second. */
 #ifndef EDGE_CHAT_EVENT_H
 #define EDGE_CHAT_EVENT_H
 

@@ -1,6 +1,6 @@
-/* Handlers for `focus`, which subscribes to an open chat, and for `typing`. Also has the queue that sends both to
- * the chats' routers. edge/presence/hints.c handles the typing indicators and read counts that the routers send
- * back. */
+/* Handlers for the requests `focus` and `typing`. With `focus`, a session subscribes to a chat that the client has
+ * open. Both requests wait in a queue here until they are sent to the chat's router. edge/presence/hints.c handles the
+ * typing indicators and read counts that the routers send back. */
 #include "edge/presence/focus.h"
 
 #include <stddef.h>
@@ -55,8 +55,9 @@ static void enqueue(edge_core *core, edge_focus *f, unsigned what)
     f->to_send |= what;
 }
 
-/* Called when an open chat turns out to be a channel, or stops being one. Queues an update for the router. The
- * update ends the subscription for a channel, whose viewers the router does not track, and renews it for a group. */
+/* Called when an open chat turns out to be a channel, or stops being one. Routers do not track the viewers of channels,
+ * so this queues an update for the router. If the chat is now a channel, the update ends the subscription. If it is now
+ * a group, the update renews the subscription. */
 static void on_channel_change(edge_core *core, edge_viewer *viewer)
 {
     edge_focus *f = (edge_focus *)(void *)((char *)viewer - offsetof(edge_focus, viewer));
@@ -153,8 +154,8 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
         return;
     }
     edge_focus *f = edge_focus_find(ctx->session, chat);
-    /* The session is already subscribed to this chat. Subscribe again, because the user may have joined the chat
-     * since. */
+    /* If the session is already subscribed to this chat, end that subscription first. A repeated `focus` must subscribe
+     * anew, because the user may have joined the chat in the meantime. */
     if (f != NULL) {
         end(ctx->core, f);
     }
@@ -199,8 +200,8 @@ void edge_focus_sent(const edge_session *s, const char *chat)
     }
 }
 
-/* If the inbox entry shows that a chat open in s is a channel that the user may read, starts or restarts the
- * delivery of its posts. */
+/* Starts or restarts the delivery of a channel's posts to s. This happens if s has the entry's chat open, and the entry
+ * shows that the chat is a channel that the user may read. */
 static void watch_if_channel(edge_core *core, edge_session *s, const Mesh__Entry *entry)
 {
     const Mesh__ChannelNotice *notice = entry->channel_notice;
@@ -293,8 +294,8 @@ static void send_queued(const mesh_turn *turn, edge_core *core, edge_focus *f)
     TAILQ_REMOVE(&core->focuses->queue, f, queue);
     f->to_send = 0;
     if (f->viewer.in_channel && f->router == MESH_NO_PEER) {
-        /* Send nothing. The chat is a channel, whose viewers routers do not track, and there is no old subscription
-         * to end. */
+        /* Send nothing. The chat is a channel, and routers do not track the viewers of channels. There is also no
+         * earlier subscription to end. */
         owner = MESH_NO_PEER;
     }
     f->router = owner;

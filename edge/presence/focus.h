@@ -7,8 +7,8 @@
  * - A frame of hints is missing.
  * - The router has sent nothing for too long.
  *
- * All messages to routers pass through one rate-limited queue, so that a change of the hash ring does not flood
- * them. */
+ * All focus and typing updates pass through one rate-limited queue. Otherwise a change of the hash ring, which moves
+ * many chats at once, would flood the routers. */
 #ifndef EDGE_FOCUS_H
 #define EDGE_FOCUS_H
 
@@ -24,7 +24,7 @@
 typedef enum edge_hint_kind { EDGE_HINT_TYPING, EDGE_HINT_READ_BY, EDGE_HINT_KINDS } edge_hint_kind;
 
 typedef struct edge_focus { /* one session's subscription to one chat */
-    /* NULL if the client has unsubscribed but the router has not been notified yet */
+    /* The subscribed session. NULL if the client has unsubscribed but the router has not been notified yet. */
     edge_session *session;
     edge_session_id id; /* session ID */
     const char *user;   /* the subscriber's user ID; stored after `chat` in the same allocation */
@@ -36,7 +36,7 @@ typedef struct edge_focus { /* one session's subscription to one chat */
     /* The latest undelivered `typing` and `read_by` events, encoded. A buffer is empty if there is no update. */
     mesh_buf hints[EDGE_HINT_KINDS];
     bool has_hints;
-    /* Receives the posts if the chat is a channel. The edge keeps no focus subscription at the router in that case. */
+    /* If the chat is a channel, `viewer` receives its posts, and the edge keeps no focus subscription at the router. */
     edge_viewer viewer;
     TAILQ_ENTRY(edge_focus) notify_queue; /* linked while has_hints is true */
     TAILQ_ENTRY(edge_focus) of_session;
@@ -67,8 +67,9 @@ void edge_focus_sent(const edge_session *s, const char *chat); /* sending a mess
 /* discards the undelivered typing indicator and read count */
 void edge_focus_drop_hints(edge_core *core, edge_focus *f);
 edge_focus *edge_focus_find(const edge_session *s, const char *chat); /* NULL if the chat is not focused */
-/* Called for each inbox entry delivered to s. If the entry removes the user from an open chat, this stops the chat's
- * typing indicators and read counts. If it adds the user, this subscribes to the chat again. */
+/* Called for each inbox entry delivered to s. If the entry removes the user from an open chat, the edge stops sending
+ * that chat's typing indicators and read counts to s. If the entry adds the user to an open chat, the edge subscribes
+ * to the chat again. */
 void edge_focus_entry(edge_core *core, edge_session *s, const Mesh__Entry *entry);
 
 /* Called when the session's user blocks `person`. Ends the subscription to their direct chat. */

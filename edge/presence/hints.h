@@ -1,21 +1,23 @@
-/* Delivers hints (typing indicators and read counts) to the sessions that focus a chat (edge/presence/focus.h).
+/* Delivers hints (typing indicators and read counts) to the sessions that have a chat open (edge/presence/focus.h).
  *
  * Each router numbers the hint frames that it sends to this edge. Duplicate and out-of-order frames are dropped. After
- * a gap, or when the router's ring epoch changes, the edge resubscribes and gets the current state. After an epoch
- * change, the edge renews presence subscriptions only for the slots that the router has gained.
+ * a gap in the numbers, or when the router's ring epoch changes, the edge resubscribes and gets the current state. The
+ * same frames carry presence updates. After an epoch change, the edge renews presence subscriptions only for the slots
+ * that the router has gained.
  *
- * A router with focused chats sends a frame at least once per second. After EDGE_HINTS_SILENT_MS without one, the edge
- * clears the typing indicators of that router's chats and resubscribes. */
+ * While this edge subscribes to any of a router's chats, the router sends a frame at least once per second. After
+ * EDGE_HINTS_SILENT_MS without a frame, the edge clears the typing indicators of those chats and resubscribes. */
 #ifndef EDGE_HINTS_H
 #define EDGE_HINTS_H
 
 #include "edge/session/session.h"
 
-/* Time without a frame after which the edge resubscribes at a router. It doubles each time that it expires. */
+/* If a router sends no frame for this long, the edge resubscribes at that router. The timeout doubles each time it
+ * expires. */
 #define EDGE_HINTS_SILENT_MS 5000
 #define EDGE_HINTS_SILENT_MAX_MS 300000 /* upper limit of that timeout, reached if a router never sends any frame */
-/* Like EDGE_HINTS_SILENT_MS, the time without a frame after which the edge resubscribes at a router. This longer value
- * applies if the edge has only presence subscriptions there, because the router then sends a frame only every 5 s. */
+/* The timeout that applies instead of EDGE_HINTS_SILENT_MS if the edge has only presence subscriptions at a router. It
+ * is longer because the router then sends a frame only every 5 s. */
 #define EDGE_HINTS_IDLE_MS 12000
 #define EDGE_HINTS_RESUBSCRIBE_MS 2000 /* minimum interval between resubscriptions at a router */
 

@@ -130,8 +130,8 @@ mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
     for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->notify_queue)) != NULL; n--) {
         edge_watch_cancel_notify(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
-        /* Send only to a client that keeps up. For a slow client, edge_presence_resume queues the list again when
-         * its send queue has drained. */
+        /* Send nothing to a client whose send queue is too long. edge_presence_resume queues this subscription list
+         * again when the send queue has drained. */
         if (!watch->slow) {
             put_presence(turn, core, watch, 0, false);
         }
@@ -151,7 +151,9 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
     const edge_session *s = edge_session_find(core, answer->session);
     edge_watch *watch = s != NULL ? s->watch : NULL;
     if (watch == NULL || watch->number != answer->number || answer->places.len != answer->may.len) {
-        return; /* Ignore a response that is malformed, or is for a watch list that the session no longer has. */
+        /* Ignore a response that is malformed, or that is for a list of presence subscriptions that the session no
+         * longer has. */
+        return;
     }
     for (size_t i = 0; i < answer->places.len; i++) {
         edge_subscription *sub = answer->places.data[i] < watch->n ? &watch->subs[answer->places.data[i]] : NULL;
@@ -164,8 +166,8 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
         sub->user->permissions = (sub->user->permissions | sub->permissions) & PRESENCE_MAY_ALL;
         if (!same) {
             /* Queue an update, because the permissions have changed or the client has not received this user's presence
-             * yet. Clear `delivered` until the update is sent, so that it stays due even if the router repeats the same
-             * permissions first. */
+             * yet. `delivered` stays false until the update is sent. If the router repeats the same permissions in the
+             * meantime, the update therefore remains pending. */
             sub->delivered = false;
             mark_changed(core, sub);
         }

@@ -1,8 +1,9 @@
 /* Delivers presence (online status and last seen time) from routers to the subscribed clients.
  *
- * Updates are accepted only from the router that owns the user in this edge's ring. Each client gets only what its user
- * is allowed to see. A hidden user appears as `offline` without a time, exactly like one who does not exist. While a
- * user's presence is unknown, nothing is sent, and the client keeps showing the last value. */
+ * The edge accepts an update for a user only from the router that owns the user, according to this edge's ring. Each
+ * subscriber gets only what it is allowed to see. A hidden user appears as `offline` without a time, exactly like a
+ * user who does not exist. While a user's presence is unknown, nothing is sent, and the client keeps showing the last
+ * value. */
 #ifndef EDGE_PRESENCE_H
 #define EDGE_PRESENCE_H
 

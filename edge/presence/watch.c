@@ -1,5 +1,5 @@
-/* Maintains the watch lists of sessions and the set of watched users. edge/presence/watch_subscribe.c sends the
- * subscriptions to routers. */
+/* Maintains each session's list of presence subscriptions (its watch list), and the set of all watched users.
+ * edge/presence/watch_subscribe.c sends the subscriptions to routers. */
 #include "edge/presence/watch.h"
 
 #include <assert.h>
@@ -136,8 +136,9 @@ void edge_watch_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* Returns true if `watch`, the subscription list that is being built, already contains this user. It is enough to
- * check the newest subscription to the user, because this list's subscriptions are newer than all others. */
+/* Returns true if `watch`, the subscription list that is being built, already contains `person`. This list's
+ * subscriptions are newer than those of all other lists, so it is enough to check the newest subscription to
+ * `person`. */
 static bool is_in(const edge_core *core, const edge_watch *watch, const edge_watched_user *person)
 {
     const edge_subscription *newest = edge_watch_newest(core, person);
