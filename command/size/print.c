@@ -7,7 +7,7 @@
 
 #define AMOUNT_MAX 32
 
-/* Writes three significant digits and a decimal prefix to `text`, and returns it. */
+/* Formats `value` with three significant digits and an SI prefix, such as "1.23 GB". Returns `text`. */
 static const char *scaled(char text[AMOUNT_MAX], double value, const char *unit)
 {
     static const char *const prefixes[] = { "", "k", "M", "G", "T", "P", "E" };

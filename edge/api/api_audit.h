@@ -1,6 +1,7 @@
 /* Audit log for API keys, written as `event=audit` lines in the edge's log. A request is logged when it ends if:
- * - it is a write, except for messages that the key sends as its own user;
- * - it reads as another user, or exports a user;
+ * - it is a write, other than a message, typing indicator or custom event;
+ * - it is a read marked EDGE_REQUEST_AUDIT_ALWAYS, such as a user export;
+ * - it acts as a user other than the key's own, or the key has the `admin` permission; or
  * - it was denied.
  *
  * Lines contain only IDs, the request type and the HTTP status, never message text, display names or secrets. */

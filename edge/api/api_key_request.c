@@ -73,8 +73,8 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     mesh_qid own;
     s->key_user = mesh_qid_make(key->tenant, key->user, &own) == MESH_OK ? mesh_strdup(own.s) : NULL;
     s->web->as_other = strcmp(user, key->user) != 0;
-    /* Give the session the latest possible issue time. A revocation applies to the tokens issued before it, so
-     * revoking the user's tokens then never affects an API key. */
+    /* A revocation applies only to the tokens issued before it. Give the session the latest possible issue time, so
+     * that revoking the user's tokens never affects a request with an API key. */
     s->issued_ms = INT64_MAX;
     s->token_until = MESH_NEVER; /* no expiry is needed: the session lasts for only one request */
     edge_session_move(s, EDGE_SINGLE_REQUEST);

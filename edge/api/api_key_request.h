@@ -1,6 +1,6 @@
-/* Authenticates HTTP requests that the backend sends with an API key. The edge handles them like single requests with a
- * user token (edge/core/api_request.h). A request acts as the user that its field `as` names. Without `as`, it acts as
- * the key's own user. */
+/* Authenticates HTTP requests that the backend sends with an API key. The edge handles them like single HTTP requests
+ * with a user token (edge/core/api_request.h). A request acts as the user named in its `as` field. If it has no `as`
+ * field, it acts as the key's own user. */
 #ifndef EDGE_API_KEY_REQUEST_H
 #define EDGE_API_KEY_REQUEST_H
 

@@ -67,8 +67,8 @@ void edge_api_moderation_resolve(const edge_ctx *ctx, const Client__ReportResolv
 
 /* ---- lists ---- */
 
-/* Parameters of a list request. The pending store read saves this struct, followed by the encoded TenantPage with
- * the rows collected so far. */
+/* Parameters of a list request. While a store read is pending, its edge_request.saved holds this struct, followed by an
+ * encoded TenantPage with the rows collected so far. */
 typedef struct listing {
     uint32_t limit;
     uint32_t reports; /* 0 for bans */

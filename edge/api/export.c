@@ -115,8 +115,8 @@ static bool is_full(const struct edge_export_page *e, const place *next)
 
 static edge_on_response on_response;
 
-/* Sends the store read for the export position `at`. `first` is true for the first read of a page. If `first` is false
- * and the router is down or the shard is overloaded, sends nothing and returns false. */
+/* Sends the store read for the export position `at`. `first` is true for the first read of a page. A later read of the
+ * page is not sent if the router is down or the shard is overloaded; the function then returns false. */
 static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at, bool first)
 {
     static char none[] = "";
@@ -229,8 +229,8 @@ static bool take(const mesh_turn *turn, const Mesh__Msg *answer, Client__Exporte
     case MESH__MSG__BODY_PAGE:
         take_messages(turn, page->user, answer->page, page, next);
         return true;
-    /* The store returned an error. If it did not find the chat, continue with the next chat: the chat's shard may
-     * have been restored from an older backup. Any other error ends the export. */
+    /* The store returned an error. If the chat was not found, continue with the next chat. A chat can be missing after
+     * its shard was restored from an older backup. Any other error ends the export. */
     default:
         next->kind = 'c';
         return next->chat[0] != '\0' && answer->fault->code == FAULT_NOT_FOUND;
@@ -275,8 +275,8 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice
         }
         return true;
     }
-    /* This read failed or its result did not fit. If earlier reads returned results, respond with those, and with a
-     * cursor that makes the next page repeat this read. */
+    /* This read failed, or its result did not fit in the page. If the page already has results from earlier reads,
+     * respond with that page. Its cursor makes the next page repeat this read. */
     if (!is_empty(&whole->page)) {
         put(ctx, &whole->page, request->user, request->after);
         return true;

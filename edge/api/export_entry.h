@@ -1,9 +1,9 @@
 /* Decides which parts of a chat entry belong in a user's data export. Used by `user.export` (edge/api/export.c) and by
  * `parley user export` (command/operator/user_export.c).
  *
- * Entries that the user wrote are exported in full, including copies that others forwarded. Entries by others are their
- * authors' data. If such an entry refers to the user, it is reduced to its author, its time and the reference
- * itself. */
+ * Entries that the user wrote are exported in full, including copies that others forwarded. An entry by another user is
+ * that author's data. It is exported only if it refers to the user, for example in a mention, and is then reduced to
+ * its author, its time and that reference. */
 #ifndef EDGE_EXPORT_ENTRY_H
 #define EDGE_EXPORT_ENTRY_H
 

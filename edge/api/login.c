@@ -91,9 +91,9 @@ static bool is_password(const char *password)
     return n >= EDGE_PASSWORD_MIN && n <= EDGE_PASSWORD_MAX;
 }
 
-/* Returns true if this password has a plausible length for a login. The limits are three times looser for non-ASCII
- * text. The client may send another Unicode normalization form than when it set the password, and one form can have
- * three times as many bytes as another. */
+/* Returns true if this password has a plausible length for a login. The length limits are three times looser for
+ * non-ASCII text, because the client may now use a different Unicode normalization form than when it set the password.
+ * One form can have three times as many bytes as another. */
 static bool may_be_password(const char *password)
 {
     size_t n = strlen(password);
@@ -143,8 +143,8 @@ static bool reject_if_throttled(const edge_ctx *ctx)
     return true;
 }
 
-/* Rejects the request and returns true if it would set a password for an API key's own user. This happens when a
- * backend forgets the field `as`. That password would give access to all of the backend's chats. */
+/* Rejects the request and returns true if it would set a password for an API key's own user. A backend sends such a
+ * request when it forgets the `as` field. The password would give access to all of the backend's chats. */
 static bool reject_app_user(const edge_ctx *ctx)
 {
     bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
@@ -308,8 +308,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    /* This request has no password job and was never counted in logins->n, the number of password requests. Set
-     * job_started anyway, because edge_login_drop would otherwise decrement that count. */
+    /* logins->n counts the password requests in progress. This request checks no password, so it was never counted. Set
+     * job_started anyway, because edge_login_drop would otherwise decrement logins->n. */
     own->job_started = true;
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
@@ -320,9 +320,9 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     Mesh__CodeUse use = MESH__CODE_USE__INIT;
     use.user = s->user;
     use.token = &token;
-    /* The store accepts a code a second time only if the request ID is the same, which means a retry. Include the
-     * device in that ID, so that a second device cannot reuse the code. Otherwise the second device would get a
-     * token that stays valid after the first device logs out. */
+    /* The store accepts a code a second time only for a retry, which it recognizes by the same request ID (use.by).
+     * Include the device in that ID, so that a second device cannot reuse the code. Otherwise the second device would
+     * get a token that stays valid after the first device logs out. */
     char request[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;

@@ -1,18 +1,19 @@
-/* Password accounts (cluster.accounts): sign-up, login, password change, logout and account deletion. Each is a single
- * HTTP request, such as POST /v1/account.login.
+/* Password accounts (the setting cluster.accounts): sign-up, login, password change, logout and account deletion. Each
+ * is a single HTTP request, such as POST /v1/account.login.
  *
  * The edge reads the password hash from the user's store, and a worker thread verifies the password
  * (edge/auth/password.h). The edge then issues a token or sends the change to the store.
  *
- * With `cluster.accounts = known`, sign-up is disabled. Account IDs are converted to lower case; older accounts whose
- * IDs contain capitals are still found by their exact ID. An API key with the required permission can set a password,
- * including a first one, without knowing the old one.
+ * With `cluster.accounts = known`, sign-up is disabled. An API key with the required permission can set a user's
+ * password without knowing the old one, even if the user has no password yet.
+ *
+ * Account IDs are converted to lower case. Older accounts whose IDs contain capitals are still found by their exact ID.
  *
  * POST /v1/account.code exchanges the one-time code of a login link for a token, even if accounts are disabled. The
- * code is signed like a token, so any edge can verify it. The user's store records that it was used.
+ * code is signed like a token, so any edge can verify it. The user's store records that the code was used.
  *
- * To prevent user enumeration, a login for an unknown user also verifies a password, and fails in the same way as an
- * invalid password. Only sign-up reveals that an ID is taken, which is unavoidable. */
+ * To prevent user enumeration, a login for an unknown user also runs a password check, and fails in the same way as a
+ * login with a wrong password. Only sign-up reveals that an ID is taken, which is unavoidable. */
 #ifndef EDGE_LOGIN_H
 #define EDGE_LOGIN_H
 

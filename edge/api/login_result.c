@@ -80,9 +80,9 @@ edge_password_job *edge_login_next(edge_core *core)
 
 /* ---- results ---- */
 
-/* Copies the restrictions of a one-time code into the token that is issued for it. The token gets the code's issue
- * time (iat), so any revocation since then also applies to the token. The token's ID (jti) is derived from the
- * code's ID, so exchanging the code again after a logout yields a token that is still revoked. */
+/* Copies the restrictions of a one-time code into the token that is issued for it. The token gets the code's issue time
+ * (iat), so any revocation after the code was issued also applies to the token. The token's ID (jti) is derived from
+ * the code's ID. If the code is exchanged again after a logout, the new token therefore has the same, revoked ID. */
 static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *code)
 {
     char digest[EDGE_LOGIN_DIGEST];
@@ -99,8 +99,8 @@ static void issue_token(const edge_ctx *ctx)
     const struct edge_login_request *in = s->web->login;
     edge_jwt_claims claims = { 0 };
     const char *bare = mesh_qid_bare(s->user);
-    /* Give the token an issue time after the user's last revocation, even if the store's clock is ahead of ours.
-     * Otherwise the new token would count as revoked. The margin allows for 1 ms of rounding. */
+    /* Give the token an issue time after the user's last revocation, even if the store's clock is ahead of this edge's.
+     * Otherwise the new token would count as revoked. The margin of 2 ms allows for 1 ms of rounding. */
     claims.issued_ms = ctx->turn->now.wall > in->revoked_ms + 2 ? ctx->turn->now.wall : in->revoked_ms + 2;
     claims.exp_ms = claims.issued_ms + EDGE_LOGIN_TOKEN_MS;
     (void)snprintf(claims.user, sizeof claims.user, "%s", bare);
@@ -200,8 +200,8 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
              * it. */
             edge_ctx_error(&ctx, FAULT_BANNED, edge_user_ban_message(turn.arena, in->banned_until_ms));
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
-            /* Reject the login, because this user ID is reserved for an API key. That applies even if the account is
-             * older than the key. */
+            /* Reject the login, because this user ID is reserved for an API key, even if the account was created before
+             * the key. */
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
                    /* Reject a sign-up with the user ID of an API key, even if the key has not been used yet. */

@@ -99,8 +99,8 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     return false;
 }
 
-/* Returns true if the held request is `account.delete`. That request skips the automatic registration of unknown
- * users, because a retry would otherwise register the deleted user again. */
+/* Returns true if the held request is `account.delete`. If an API key sends that request for an unknown user, the edge
+ * does not register the user. Otherwise a retry of the deletion would register the deleted user again. */
 static bool ends_account(const struct edge_held_request *held)
 {
     static const char name[] = "account.delete";

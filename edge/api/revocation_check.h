@@ -5,13 +5,13 @@
  * accepted token is cached for EDGE_REVOCATION_CHECK_MS.
  *
  * The same query has three other purposes:
- * - It returns the user's display name, which messages carry. The edge therefore also sends it for writes with an
- * API key.
- * - With `cluster.users = known`, it checks that the user that an API key acts as exists. A mistyped user ID then
- * causes an error.
+ * - It returns the user's display name, which messages carry. The edge therefore also sends the query for writes with
+ *   an API key.
+ * - With `cluster.users = known`, it checks that the user named in an API key request's `as` field exists. A mistyped
+ *   user ID then causes an error.
  * - With `cluster.users = known`, or with accounts enabled, it lets the edge register a user on their first request.
- * Some users never attach, because they use only HTTP or only the backend acts for them. If they were not registered
- * here, anyone could sign up with their ID. */
+ *   Some users never attach, because they use only HTTP or only the backend acts for them. If they were not registered
+ *   here, anyone could sign up with their ID. */
 #ifndef EDGE_REVOCATION_CHECK_H
 #define EDGE_REVOCATION_CHECK_H
 
@@ -30,10 +30,9 @@ bool edge_revocation_check_registers_users(const edge_core *core);
  * error. */
 bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                                edge_on_response *on_response);
-/* Registers the user before the request runs, if the user is unknown and edge_revocation_check_registers_users is true.
- * Call this when the store has accepted the token. Returns false if the request can run now. Returns true if the
- * registration was sent, in which case its response goes to on_response. Also returns true if the client got an
- * error. */
+/* Call this when the store has accepted the token. If the user is unknown and edge_revocation_check_registers_users is
+ * true, registers the user before the request runs. Returns false if the request can run now. Returns true if it
+ * cannot: either the registration was sent and its response goes to on_response, or the client got an error. */
 bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                edge_on_response *on_response);
 /* Called when the store has accepted the token. Caches that result and returns the request that was saved during the

@@ -6,7 +6,7 @@
  * - The session reports each inbox entry once.
  * - A message sent by this client is displayed when the server acknowledges it, and its inbox entry is skipped.
  * - /open shows a page of history, but omits the messages that were already displayed.
- * - If a message on that page arrives later as an inbox entry, the entry is skipped (chat_unread.c). */
+ * - If /open has shown a message before its inbox entry arrives, the entry is skipped (chat_unread.c). */
 #include "command/talk/chat/chat.h"
 
 #include <stdarg.h>
@@ -210,7 +210,8 @@ static void on_message(void *arg, const Client__Message *m)
         snprintf(name, sizeof name, "@%s", m->sender);
         talk_chat_name_room(room, name);
         if (chat->conf.tty && !chat->open[0] && strcmp(chat->open_peer, m->sender) == 0) {
-            /* The user opened a direct chat that did not exist yet, and this message has now created it. */
+            /* The user was waiting in a direct chat with this sender that did not exist yet. This message has created
+             * the chat, so open it. */
             talk_chat_set_open(chat, room->id);
         }
     }
@@ -274,8 +275,8 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
         talk_chat_print(chat, "(logged in as %s%s%s; type /help for a list of commands)", welcome->name,
                         welcome->name[0] ? " as @" : "@", welcome->user);
         if (client_session_cursor(chat->session).known) {
-            /* Request the chat list, because the server sends it automatically only to a session that has no cursor
-             * to resume from. */
+            /* Request the chat list. The server sends the list unasked only to a session without a cursor, and this
+             * session has one. */
             talk_chat_request_list(chat, 0);
         }
     } else if (chat->offline) {

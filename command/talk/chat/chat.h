@@ -23,9 +23,11 @@ typedef struct talk_chat_conf {
     void (*print)(void *arg, const char *text); /* prints complete lines */
     /* Called when all inbox entries up to the cursor have been printed. May be NULL. */
     void (*stored)(void *arg, client_cursor cursor);
-    /* Called with the attempt number of the next `hello` frame, so that the caller can save it. May be NULL. */
+    /* Called with the attempt number (see client_session_conf.attempt) of the next `hello` frame, so that the caller
+     * can save the number. May be NULL. */
     void (*hello)(void *arg, uint64_t attempt);
-    /* Gets the size of a file for /send. Returns NULL, or the reason why the file cannot be sent. */
+    /* Stores the size of a file for /send in *size. Returns NULL on success, or the reason why the file cannot be
+     * sent. */
     const char *(*measure)(const char *path, uint64_t *size);
     /* Starts a transfer. The callee must call talk_chat_transferred later. The job is borrowed. */
     void (*transfer)(void *arg, const talk_file_job *job);
@@ -42,8 +44,8 @@ void talk_chat_set_session(talk_chat *chat, client_session *session);
 
 /* Processes one input line, without its newline. Returns false after /quit. */
 bool talk_chat_line(talk_chat *chat, const char *line);
-/* Returns true if `line`, the next input line with its newline, must not be processed yet. A line waits for pending
- * requests that it may depend on, such as one that creates a chat or changes a name. */
+/* Returns true if the next input line (`line`, with its newline) must wait. A line waits while a request that it may
+ * depend on is pending, such as a request that creates a chat or changes a name. */
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);
 /* Reports the end of a transfer. `path` is the local file, and `error` is NULL on success. */
 void talk_chat_transferred(talk_chat *chat, const char *path, const char *error);
@@ -65,9 +67,9 @@ unsigned talk_chat_failed(const talk_chat *chat);
 void talk_chat_complete(const talk_chat *chat, const char *typed, mesh_buf *out, mesh_buf *choices);
 /* Sends a read receipt for the open chat if needed. Call it at the end of each event loop iteration. */
 void talk_chat_flush(talk_chat *chat);
-/* Runs the timers that are due, and returns the deadline for the next call. Call it in each event loop iteration.
- * One timer requests the chat list again, with exponential backoff, while the server reports some chats as
- * unavailable. */
+/* Runs the timers that are due, and returns the deadline for the next call. Call it in each event loop iteration. For
+ * example, while the server reports some chats as unavailable, a timer requests the chat list again with exponential
+ * backoff. */
 mesh_ms talk_chat_turn(talk_chat *chat, mesh_ms now);
 
 #endif

@@ -83,7 +83,7 @@ void talk_channel_on_posts(void *arg, const Client__Posts *posts)
     talk_chat *chat = arg;
     talk_room *room = talk_chat_room(chat, posts->chat);
     if (posts->ended) {
-        /* if the channel became a group, print nothing: its messages now arrive through the inbox */
+        /* If the channel was converted to a group, print nothing, because its messages now arrive through the inbox. */
         if (room->channel) {
             talk_chat_print(chat, "(live posts of %s have ended)", room->name);
         }

@@ -21,7 +21,8 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
     talk_room *room = talk_chat_room(chat, page->chat);
     bool news = only_new && chat->conf.tty &&
                 talk_unread_count(room) > 0; /* print a separator before the first unread message */
-    /* the chat was opened by an ID that is not in the chat list, such as a public channel */
+    /* `unlisted` is true if the user opened the chat by an ID that is not in the chat list, such as a public channel's
+     * ID. */
     bool unlisted = only_new && strcmp(chat->open, room->id) != 0;
     if (unlisted) {
         talk_chat_open(chat, room);
@@ -209,8 +210,8 @@ talk_room *talk_chat_find_room(talk_chat *chat, const char *what)
     return room;
 }
 
-/* Returns the chat whose name starts with `what`, or NULL unless exactly one matches. Used only in interactive mode,
- * where the user sees which chat was opened. */
+/* Returns the chat whose name starts with `what`. Returns NULL if no chat or several chats match. Used only in
+ * interactive mode, where the user sees which chat was opened. */
 static talk_room *find_by_prefix(talk_chat *chat, const char *what)
 {
     talk_room *found = NULL;

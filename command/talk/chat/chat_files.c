@@ -1,7 +1,7 @@
-/* /send and /save in `parley chat`. This file makes the requests, and the shell moves the bytes (transfer.h).
+/* /send and /save in `parley chat`. This file makes the requests, and shell.c transfers the bytes (transfer.h).
  *
- *   /send: `upload`, the transfer, then `send`.
- *   /save: `history` for the message, then `download` and a transfer for each of its files.
+ *   /send: an `upload` request, the transfer, then a `send` request.
+ *   /save: a `history` request for the message, then a `download` request and a transfer for each of its files.
  *
  * Other commands wait until these steps have finished, so the open chat does not change. */
 #include <stdio.h>
@@ -14,8 +14,10 @@
 #include "mesh/alloc.h"
 #include "mesh/utf8.h"
 
-#define FILES_MAX 10   /* attachments per message */
-#define NAME_BYTES 240 /* maximum file name; leaves room to add a number within the file system's limit of 255 */
+#define FILES_MAX 10 /* attachments per message */
+/* Maximum length of a file name. The file system allows 255 bytes; the rest is reserved for adding a number to the
+ * name. */
+#define NAME_BYTES 240
 #define EXTENSION_MAX 16
 
 struct talk_files {

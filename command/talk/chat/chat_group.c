@@ -3,8 +3,8 @@
 
 #include "command/talk/chat/chat_priv.h"
 
-/* Maximum number of @user arguments. It is one more than the group size limit, so that a list that is too long is
- * sent to the server and rejected there, instead of being truncated here. */
+/* Maximum number of @user arguments: one more than the group size limit. A list that is too long therefore still
+ * exceeds the limit after parsing, and the server rejects it. Otherwise it would be silently truncated here. */
 #define USERS_MAX 1001
 
 size_t talk_chat_parse_users(char *text, char **users, size_t max)

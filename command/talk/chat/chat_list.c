@@ -9,7 +9,7 @@
 #include "mesh/num.h"
 
 #define PREVIEW 60 /* length of the last-message preview, in bytes */
-/* Presence is requested only for this many users of the chat list, because the rest have scrolled off the screen. */
+/* Presence is requested only for the first WATCHED_MAX users in the chat list. */
 #define WATCHED_MAX 30
 /* Maximum number of chats listed in interactive mode. A longer list would scroll the newest chats off the screen. */
 #define SHOWN_MAX 15
@@ -93,7 +93,8 @@ static void put_last(const talk_chat *chat, mesh_buf *line, const Client__Messag
     }
 }
 
-/* Returns the delivery or read receipt label if the last message is the user's own, or "". */
+/* If the user sent the chat's last message, returns its receipt label: " (delivered)" or " (read)". Returns "" if there
+ * is no receipt to show. */
 static const char *receipt_label(const talk_chat *chat, const talk_room *room, const Client__Message *last)
 {
     if (!chat->conf.tty || strcmp(last->sender, chat->user) != 0 || last->seq > room->own.others_delivered_seq) {

@@ -11,7 +11,8 @@ static uint32_t parse_count(const char *text)
     return digits <= 9 && text[digits] == '\0' ? (uint32_t)strtoul(text, NULL, 10) : 0;
 }
 
-/* Consumes a leading duration and returns the time at which it ends, or 0 if there is none. */
+/* Consumes a duration at the start of *rest and returns the time at which the duration ends. Returns 0 if there is no
+ * duration. */
 static uint64_t parse_until(const talk_chat *chat, char **rest)
 {
     uint64_t lasts = talk_chat_parse_duration(rest);
@@ -150,7 +151,7 @@ bool talk_chat_do_slow(talk_chat *chat, char *rest)
 
 /* ---- responses ---- */
 
-/* Ends a line with the time that remains until until_ms, if that is not 0. */
+/* Ends and prints the line. If until_ms is not 0, first appends the time that remains until then, or "expired". */
 static void end_with_expiry(talk_chat *chat, mesh_buf *line, uint64_t until_ms)
 {
     uint64_t now = talk_chat_server_time(chat);

@@ -88,8 +88,8 @@ static void show_answer(talk_chat *chat, const talk_pending *ask, const Client__
         if (ask->kind == TALK_PENDING_OPEN || ask->kind == TALK_PENDING_JOIN) {
             talk_chat_open_failed(chat);
         }
-        /* Append the user's input line to the error message. A TALK_PENDING_CONFIRM request has no input line,
-         * because its `text` holds a success message. */
+        /* Append the user's input line, which is in ask->text, to the error message. Skip this for
+         * TALK_PENDING_CONFIRM, whose `text` holds a success message instead. */
         bool repeats = ask->text[0] && ask->kind != TALK_PENDING_CONFIRM;
         talk_chat_fail(chat, "%s (%s)%s%s", event->error->message, event->error->name, repeats ? ": " : "",
                        repeats ? ask->text : "");

@@ -59,8 +59,8 @@ bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out)
         return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE && person->last_seen_ms == 0) {
-        /* Show nothing for a user who is offline without a last seen time. Users who hide their presence are
-         * reported in the same way, and they may be online. */
+        /* Show nothing for a user who is offline without a last-seen time. The server reports users who hide their
+         * presence in the same way, so the user may in fact be online. */
         return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE) {

@@ -22,21 +22,23 @@ typedef struct talk_room { /* local state of one chat */
     char *name;                      /* display name; the chat ID until the name is known */
     bool direct;
     bool channel;
-    bool joined;                /* the user is known to be a member or subscriber */
-    bool unavailable;           /* the last chat list reported this chat as unavailable */
-    uint64_t low, high;         /* lowest and highest message seq displayed so far; high is 0 if none */
-    uint64_t gap_low, gap_high; /* seqs between low and high that were not displayed; gap_high is 0 if none */
-    /* range of channel posts that are still expected, although a later inbox entry has arrived; late_high is 0 if
-     * none */
+    bool joined;        /* the user is known to be a member or subscriber */
+    bool unavailable;   /* the last chat list reported this chat as unavailable */
+    uint64_t low, high; /* lowest and highest message seq displayed so far; high is 0 if none */
+    /* The latest range of seqs between `low` and `high` that was not displayed. gap_high is 0 if there is none. */
+    uint64_t gap_low, gap_high;
+    /* The seq range of live channel posts that have not arrived yet, because an inbox entry with a higher seq overtook
+     * them. late_high is 0 if there are none. */
     uint64_t late_low, late_high;
     uint64_t count, seen; /* total number of messages, and how many of them count as read */
-    /* estimate of `seen` until a chat list reports it: all messages older than the first one received count as read */
+    /* An estimate of `seen`, used until a chat list reports the real value. It assumes that the user has read all
+     * messages before the first one that this client received. */
     uint64_t assumed_seen;
     uint64_t last_inbox_seq; /* inbox_seq of the chat's last entry; orders chats by recent activity */
     /* highest seq displayed while the chat was open; the next read receipt reports it */
     uint64_t to_read;
     uint64_t read;                 /* seq of the last read receipt sent */
-    uint64_t last_own, last_other; /* seqs of this user's last message and of the last one from others */
+    uint64_t last_own, last_other; /* seq of this user's last message, and seq of the last message from another user */
     uint64_t last_file;            /* seq of the last message with a file */
     Client__ChatState own;         /* the user's own state in the chat, without its strings */
 } talk_room;
@@ -108,11 +110,11 @@ struct talk_chat {
     mesh_ms typing_sent_at;                 /* when the typing indicator was last sent */
     char day[TALK_TERM_DAY];                /* date of the last line displayed */
     uint64_t history_cursor;                /* pagination cursor for /more: the oldest seq displayed in the open chat */
-    /* Used to estimate the server's time. wall_ms is the last timestamp received from the server, and wall_at is the
-     * local monotonic time at which it arrived. wall_at is 0 until the next talk_chat_turn sets it. */
+    /* Used to estimate the server's time. wall_ms is the last timestamp received from the server. wall_at is the local
+     * monotonic time at which that timestamp arrived, or 0 until the next talk_chat_turn sets it. */
     uint64_t wall_ms;
     mesh_ms wall_at;
-    mesh_ms now;             /* time of the last turn */
+    mesh_ms now;             /* time of the last talk_chat_turn call */
     mesh_ms last_key_at;     /* time of the last key press; 0 if none yet */
     bool away;               /* the user is idle or in another window */
     unsigned failed;         /* number of input lines that failed */
@@ -120,7 +122,7 @@ struct talk_chat {
     char *status;
     uint64_t status_until_ms;
     Client__Circle online, last_seen; /* who may see the online status and the last seen time */
-    /* number of users who are exceptions to these two visibility settings */
+    /* number of users listed as exceptions to `online`, plus those listed for `last_seen` */
     size_t n_except;
     mesh_table *presence;                              /* user -> talk_presence */
     char shown[TALK_CHAT_SHOWN][MESH_USER_ID_MAX + 1]; /* IDs of the users in the last printed list */
@@ -142,7 +144,8 @@ struct talk_chat {
     size_t n_unavailable; /* number of unavailable chats in the last list */
     bool refreshing;
     mesh_ms refresh_at,
-        refresh_backoff_ms; /* when to request the chat list again, and the backoff; 0 if not scheduled */
+        /* When to request the chat list again (0 if no request is scheduled), and the current backoff. */
+        refresh_backoff_ms;
     mesh_buf line;
 };
 
@@ -175,8 +178,8 @@ void talk_chat_note(const talk_chat *chat, talk_room *room, const Client__Messag
 bool talk_chat_is_change(const Client__Message *m);
 
 /* chat_message.c. In all command handlers, `rest` is the input after the command name. */
-/* Consumes a leading message number `#N` from *rest and returns N. Returns `last` if *rest has no such number. Returns
- * 0 after printing an error if no message is selected. */
+/* Consumes a leading message number `#N` from *rest and returns N. If *rest has no such number, returns the default,
+ * `last`. If the result is 0, no message is selected and an error is printed. */
 uint64_t talk_chat_take_number(talk_chat *chat, char **rest, uint64_t last);
 bool talk_chat_do_reply(talk_chat *chat, char *rest);
 bool talk_chat_do_edit(talk_chat *chat, char *rest);
@@ -196,13 +199,15 @@ void talk_files_on_answer(talk_chat *chat, const Client__Event *event);
 void talk_files_end(talk_chat *chat); /* frees chat->files */
 
 /* chat_users.c */
-void talk_users_check(talk_chat *chat, char **users, size_t n); /* prints a warning later for each unknown user */
+/* Asks the server whether the users exist. When the responses arrive, a warning is printed for each unknown user. */
+void talk_users_check(talk_chat *chat, char **users, size_t n);
 void talk_users_on_answer(talk_chat *chat, const char *user, const Client__Event *event);
 
 /* chat_unread.c */
 /* unread messages, as defined in docs/reference/derived-state.md */
 uint64_t talk_unread_count(const talk_room *room);
-/* clears all counts; call after a resync, when the server's counts may be lower */
+/* Clears all unread counts. Call it after a resync, because the server's counts may then be lower than the local
+ * ones. */
 void talk_unread_reset(talk_chat *chat);
 void talk_unread_summary(const talk_chat *chat, talk_room *room, const Client__Summary *summary);
 /* Records an entry from the inbox and returns true if it should be displayed now. `own` is true if this client sent
@@ -223,13 +228,13 @@ void talk_presence_fini(talk_chat *chat);
 void talk_presence_update(talk_chat *chat, const Client__Presence *presence);
 /* Appends a user's presence. Returns false if it is unknown or the user is not watched. */
 bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out);
-/* Subscribes to the presence of the other user of the open chat and of the users in the last printed list. To replace
- * that list, call talk_presence_begin, talk_presence_add for each user, then talk_presence_watch. */
+/* Subscribes to the presence of the other user in the open chat, and of the users in the last printed list. To replace
+ * that list, call talk_presence_begin, then talk_presence_add for each user, then talk_presence_watch. */
 void talk_presence_watch(talk_chat *chat);
 void talk_presence_begin(talk_chat *chat);
 void talk_presence_add(talk_chat *chat, const char *user);
-/* Prints a list with one row per user, followed by that user's presence. Call talk_presence_begin, talk_presence_row
- * for each row, then talk_presence_end. user may be "". */
+/* Prints a list of users, with each user's presence after the row's text. Call talk_presence_begin, then
+ * talk_presence_row for each row, then talk_presence_end. `user` may be "". */
 void talk_presence_row(talk_chat *chat, const char *user, const char *text);
 void talk_presence_end(talk_chat *chat);
 /* runs due timers; returns the deadline for the next call */
@@ -251,8 +256,8 @@ bool talk_chat_do_push(talk_chat *chat, char *rest);
 void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list);
 
 /* chat_group.c */
-/* Splits the trailing @user arguments off `text`, stores them in `users` and returns their count. `text` is
- * modified in place: it then ends before the first argument, and the stored names point into its buffer. */
+/* Splits the trailing @user arguments off `text`, stores them in `users` and returns their count. For example, "Lunch
+ * @ann @bob" becomes "Lunch", with the users "ann" and "bob". The names point into the buffer of `text`. */
 size_t talk_chat_parse_users(char *text, char **users, size_t max);
 bool talk_chat_users_valid(talk_chat *chat, char **users, size_t n); /* prints an error if an ID is invalid */
 bool talk_chat_do_new(talk_chat *chat, char *rest);
@@ -270,7 +275,7 @@ void talk_channel_on_notice(void *arg, const Client__Message *m);
 void talk_channel_on_posts(void *arg, const Client__Posts *posts);
 void talk_channel_on_slowed(void *arg, uint64_t id, const Client__Error *error);
 void talk_channel_on_hidden(void *arg, const char *id, uint64_t seq);
-/* Displays the posts after seq `after` as they arrive, if the chat is open. */
+/* If the channel is the open chat, subscribes to its posts after seq `after`, so that they are displayed live. */
 void talk_channel_follow(talk_chat *chat, const talk_room *room, uint64_t after);
 /* Handles the response to /join or /peek. */
 void talk_channel_show_summary(talk_chat *chat, const talk_pending *ask, const Client__Summary *summary);
@@ -312,9 +317,9 @@ talk_room *talk_chat_find_room(talk_chat *chat, const char *what);
 void talk_chat_set_open(talk_chat *chat, const char *id); /* an empty ID closes the open chat */
 void talk_chat_open(talk_chat *chat, talk_room *room);    /* also prints the chat's heading */
 void talk_chat_load(talk_chat *chat, talk_room *room);    /* opens the chat and requests its newest messages */
-/* Handles a failure to open a chat. In a pipe, closes the previously open chat, so that lines meant for the new chat
- * are not sent to the wrong one. In interactive mode the previous chat stays open, because the prompt shows where lines
- * will go. */
+/* Handles a failure to open a chat. In a pipe, closes the previous chat, so that lines meant for the new chat are not
+ * sent to the previous one. In interactive mode the previous chat stays open, because the prompt shows the user which
+ * chat is open. */
 void talk_chat_open_failed(talk_chat *chat);
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new);
 void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list);

@@ -4,7 +4,8 @@
 
 #include "command/talk/chat/chat_priv.h"
 
-#define FOR_EVER_MS 8640000000000000ull /* the latest time that a JavaScript Date can represent */
+/* The end time of a mute without a duration. It is the latest time that a JavaScript Date can represent. */
+#define FOR_EVER_MS 8640000000000000ull
 
 /* ---- mute, pin and archive ---- */
 

@@ -86,9 +86,9 @@ static void put_on_screen(talk_room *room, uint64_t seq)
 
 bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own)
 {
-    /* Display a live channel post that arrives after a later inbox entry. This happens when a subscriber becomes a
-     * member or an admin: the chat's messages then come through the inbox, and the first one can overtake the last
-     * live posts. The next `if` records the range of posts that are still expected. */
+    /* Display a live channel post even if an inbox entry with a higher seq overtook it. This happens when a subscriber
+     * becomes a member or an admin. The chat's messages then come through the inbox, and the first of them can arrive
+     * before the last live posts. The next `if` records the range of posts that are still expected. */
     if (m->inbox_seq == 0 && m->seq >= room->late_low && m->seq <= room->late_high) {
         room->late_low = m->seq + 1;
         return !own;
@@ -127,7 +127,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     }
     room->seen = mesh_max(room->seen, page->messages[page->n_messages - 1]->count);
     uint64_t first = page->messages[0]->seq, last = page->messages[page->n_messages - 1]->seq;
-    /* Include edits and reactions after the page's last message. They have seqs, but the page does not list them. */
+    /* Extend `last` over any edits and reactions that follow the page's last message. They have seqs of their own, but
+     * the page does not list them. */
     last = mesh_max(last, page->last_seq);
     room->to_read = mesh_max(room->to_read, last);
     uint64_t next = room->gap_high ? room->gap_low : room->high + 1; /* the first seq not yet displayed */
@@ -136,8 +137,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     if (!joins || chat->conf.tty) {
         room->high = mesh_max(room->high, last);
     }
-    /* Clear the range of entries that were received but not displayed. The history page has just shown them, because
-     * the server adds an entry to the history before it delivers the entry. */
+    /* Clear the ranges of undisplayed entries. The server adds an entry to the history before delivering it, so the
+     * history page has just shown these entries. */
     room->gap_low = room->gap_high = room->late_high = 0;
 }
 

@@ -1,10 +1,11 @@
-/* Warns about user IDs that may be typos in `parley chat`. The command goes ahead anyway, because a user who has never
- * logged in can receive messages. */
+/* Warns about user IDs that may be typos in a `parley chat` command. The command still runs, because an unknown ID may
+ * belong to a user who has never logged in, and such a user can receive messages. */
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
 
-#define CHECKED_MAX 10 /* users per command; each lookup counts against the rate limit */
+/* Maximum number of users checked per command, because each lookup counts against the rate limit. */
+#define CHECKED_MAX 10
 
 void talk_users_check(talk_chat *chat, char **users, size_t n)
 {

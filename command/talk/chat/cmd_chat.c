@@ -9,8 +9,8 @@
 #include "mesh/loop.h"
 #include "mesh/rand.h"
 
-/* Builds a session config that resumes at the saved inbox cursor. Each `hello` frame must have a higher attempt
- * number than the previous one, so the config also gets the last number from the state file or the lock file. */
+/* Builds a session config that resumes at the saved inbox cursor. Each `hello` frame must have a higher attempt number
+ * than the previous one. The config therefore starts above the last number saved in the state file or the lock file. */
 static client_session_conf session_conf(const talk_state_file *saved, const char *token, const char *device)
 {
     static const char *const features[] = { "edits", "state", "requests", "channels", NULL };

@@ -1,6 +1,6 @@
 /* Chooses the token and device ID of `parley chat`. Each device ID in use is reserved with a file lock, which the
- * kernel releases even if the process crashes. The lock file's name is a hash, because the user may be identified by a
- * secret token. */
+ * kernel releases even if the process crashes. The lock file's name is derived from the device ID and the user's ID or
+ * token. It is hashed, because a token is secret. */
 #include "command/talk/chat/identity.h"
 
 #include <errno.h>

@@ -19,10 +19,10 @@ typedef struct talk_device {
 char *talk_identity_token(const char *given);
 
 /* Picks a default device ID. The server allows one session per device, so a second client of the same user needs a
- * different ID or it would disconnect the first.
+ * different ID. Otherwise it would disconnect the first client.
  *
- * `who` is the user's ID or token. The device ID is `base`, with a number appended if another process of the same OS
- * user already uses it. */
+ * `who` is the user's ID or token. The device ID is `base`. If another process of the same OS user already uses that
+ * ID, a number is appended. */
 void talk_identity_device(talk_device *device, const char *who, const char *base);
 
 /* Opens the device's lock file without locking it. Returns a descriptor that the caller closes, or -1. A client

@@ -2,9 +2,10 @@
  * printed as the server sent them. JSON is read and written with the edge's codec, so this client supports the same
  * fields as the server.
  *
- * The session assigns its own request IDs, and the `asks` table maps them back to the IDs in the input. `focus`,
- * `typing`, `state` and `watch` requests are acknowledged locally, because the session stores them and resends them
- * after each reconnect. */
+ * The session assigns its own request IDs, and the `asks` table maps them back to the IDs in the input.
+ *
+ * The session stores `focus`, `typing`, `state` and `watch` requests and resends them after each reconnect. This client
+ * therefore acknowledges those requests itself, without waiting for the server. */
 #include "command/talk/chat/json_mode.h"
 
 #include <stdio.h>
@@ -276,8 +277,8 @@ static void request(talk_json_mode *bot, Client__Request *r)
     mesh_table_put(bot->asks, mesh_table_u64(&ask->id), ask);
 }
 
-/* Applies a request that the session stores and resends after reconnecting. Returns an error message, or NULL on
- * success. */
+/* Passes a `focus`, `typing`, `state` or `watch` request to the session, which stores it and resends it after each
+ * reconnect. Returns an error message, or NULL on success. */
 static const char *keep(client_session *session, const Client__Request *r)
 {
     switch ((int)r->body_case) {

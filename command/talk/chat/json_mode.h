@@ -1,6 +1,7 @@
-/* Core of `parley chat --json`, the mode for bots and scripts. Each line is one JSON frame of the client protocol
- * (docs/reference/protocol.md): requests on input, server events on output. The session handles connecting, hello,
- * pings and acknowledgements, and treats a printed line as stored. Independent of the terminal and the socket. */
+/* Core of `parley chat --json`, the mode for bots and scripts. It is independent of the terminal and the socket. Each
+ * line is one JSON frame of the client protocol (docs/reference/protocol.md): requests on input, server events on
+ * output. The session handles connecting, `hello`, pings and acks. It acknowledges an inbox entry as stored once the
+ * entry has been printed. */
 #ifndef COMMAND_JSON_MODE_H
 #define COMMAND_JSON_MODE_H
 

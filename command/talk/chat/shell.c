@@ -19,7 +19,7 @@
 
 #define WAITING_MAX 1000 /* Input is paused while this many requests are pending. */
 #define LINE_MAX_BYTES (400u * 1024)
-/* maximum input line with --json; fits LINE_MAX_BYTES of text after JSON escaping */
+/* Maximum length of an input line with --json. It has room for LINE_MAX_BYTES of text after JSON escaping. */
 #define JSON_MAX_BYTES (1280u * 1024)
 #define END_WAIT_MS 30000 /* how long to wait for pending responses after the end of input */
 
@@ -48,8 +48,8 @@ typedef struct shell {
 
 /* ---- output ---- */
 
-/* Exits the process after a write error. Otherwise the client would acknowledge messages to the server that it never
- * printed. */
+/* Exits the process after a write error. If the client kept running, it would acknowledge messages that it had failed
+ * to print. */
 static void exit_on_write_error(shell *sh, const char *what)
 {
     int error = errno;
@@ -222,7 +222,7 @@ static size_t line_max(const shell *sh)
     return sh->json ? JSON_MAX_BYTES : LINE_MAX_BYTES;
 }
 
-/* Ends the input if the buffer has reached the maximum line length without a newline. */
+/* Stops reading input if a line has reached the maximum length and still has no newline. */
 static void end_endless_line(shell *sh)
 {
     if (!sh->edit && !sh->eof && sh->in.size >= line_max(sh) && !memchr(sh->in.data, '\n', sh->in.size)) {
@@ -303,7 +303,9 @@ static mesh_ms turn(void *arg, mesh_time now)
         talk_chat_flush(sh->chat);
         next = talk_chat_turn(sh->chat, now.mono);
     }
-    if (sh->transfer) { /* The timeouts after the end of input start when the transfer has ended. */
+    /* While a transfer is running, keep postponing end_at, so that the timeouts that follow the end of input do not
+     * interrupt the transfer. */
+    if (sh->transfer) {
         mesh_ms end_at = now.mono + (sh->ended ? 1 : END_WAIT_MS);
         sh->end_at = end_at > sh->end_at ? end_at : sh->end_at;
         next = mesh_earlier(next, now.mono + 1000);

@@ -25,8 +25,8 @@ void talk_state_file_open_attempt(talk_state_file *state, const char *who, const
     }
 }
 
-/* Files from older versions lack the attempt number. If the file's `era` field is 0,
- * no inbox cursor has been saved yet. */
+/* Accepts a file without an attempt number, because older versions did not write one. An `era` of 0 in the file means
+ * that no inbox cursor has been saved yet. */
 bool talk_state_file_open(talk_state_file *state, const char *path)
 {
     char line[STATE_SIZE + 1] = "";

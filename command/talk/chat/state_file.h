@@ -13,7 +13,8 @@ typedef struct talk_state_file {
 
 /* Opens and reads the state file. Returns false after printing an error. */
 bool talk_state_file_open(talk_state_file *state, const char *path);
-/* Keeps only the attempt number, in the device's lock file (identity.h). Used if there is no state file. */
+/* Call this instead of talk_state_file_open if there is no state file. Only the attempt number is then saved, in the
+ * device's lock file (identity.h). */
 void talk_state_file_open_attempt(talk_state_file *state, const char *who, const char *device);
 void talk_state_file_close(talk_state_file *state);
 

@@ -13,8 +13,9 @@
 #include "mesh/alloc.h"
 
 #define PATH_BYTES 4096
-#define STALL_S 60L    /* a transfer fails after this long without progress */
-#define COPIES_MAX 100 /* numbered file names to try if the name is taken */
+#define STALL_S 60L /* a transfer fails after this long without progress */
+/* If a download's file name already exists, a number is added to it. This limits how many names are tried. */
+#define COPIES_MAX 100
 
 struct talk_transfer {
     uv_work_t work;

@@ -10,11 +10,12 @@
 
 typedef struct talk_transfer talk_transfer;
 
-/* Gets the size of a regular file. Returns NULL, or the reason why the file cannot be sent. */
+/* Stores the size of a regular file in *size. Returns NULL on success, or the reason why the file cannot be sent. */
 const char *talk_transfer_measure(const char *path, uint64_t *size);
 /* Starts a transfer. A relative URL in `job` is resolved against `server`. The arguments are copied. */
 talk_transfer *talk_transfer_start(uv_loop_t *loop, const client_url *server, const talk_file_job *job);
-/* If the transfer has ended, destroys it and reports the result to `chat`, which may start the next one. */
+/* If the transfer has ended, destroys it and reports the result to `chat`. During that call, `chat` may start the next
+ * transfer. */
 void talk_transfer_poll(talk_transfer **transfer_p, talk_chat *chat);
 /* Aborts the transfer, if any, and waits for its thread. Removes a partial download. */
 void talk_transfer_destroy(talk_transfer **transfer_p);

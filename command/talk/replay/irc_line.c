@@ -90,8 +90,8 @@ static void parse_event(mesh_slice text, talk_irc_line *out)
         text.size--;
     }
     size_t at = find(text, renamed);
-    /* The text before " is now known as " must be a single nick. If it contains a space, the line only quotes a
-     * rename. */
+    /* The text before " is now known as " must be a single nick. If that text contains a space, the line is another
+     * kind of event that merely contains the phrase. */
     bool rename = at > 0 && at < text.size && find((mesh_slice){ text.data, at }, " ") == at;
     if (rename && text.size > at + sizeof renamed - 1) {
         *out = (talk_irc_line){ TALK_IRC_RENAME, { text.data, at }, cut(text, at + sizeof renamed - 1) };
@@ -141,7 +141,8 @@ static void set_line(talk_irc_line *out, talk_irc_kind kind, mesh_slice nick, me
     *out = (talk_irc_line){ text.size > 0 ? kind : TALK_IRC_SKIP, nick, text };
 }
 
-/* Parses "nick>" (a message) or "nick" (an action), optionally followed by a space and the text. */
+/* Parses the rest of a line, starting at the nick: "nick>" for a message, or "nick" for an action. A space and the text
+ * may follow. */
 static mesh_err parse_speech(log_form form, talk_irc_kind kind, mesh_slice s, talk_irc_line *out)
 {
     bool text = kind == TALK_IRC_TEXT;

@@ -1,5 +1,4 @@
-/* Converts a log file to UTF-8 with LF line endings. Logs are often saved again by other programs in other
- * encodings. */
+/* Converts a log file to UTF-8 with LF line endings, because other programs often re-save logs in other encodings. */
 #include "command/talk/replay/irc_text.h"
 
 #include <ctype.h>
@@ -62,8 +61,8 @@ static void put_utf16(mesh_buf *out, mesh_slice s, int high)
 
 /* ---- Latin-1 ---- */
 
-/* Maps the Windows-1252 characters that commonly occur in logs (control codes in Latin-1) to Unicode. Returns 0 for
- * other bytes. */
+/* Returns the Unicode code point of a Windows-1252 character that is common in logs, such as a curly quote. In Latin-1,
+ * the same bytes are control codes. Returns 0 for other bytes. */
 static uint32_t windows_char(uint8_t c)
 {
     switch (c) {
@@ -99,9 +98,9 @@ static bool is_sign(uint8_t c)
 
 typedef enum verdict { WESTERN_NO, WESTERN_MAYBE, WESTERN_YES } verdict;
 
-/* Guesses whether a word is Western European text in Latin-1. Such a word has at most two non-ASCII bytes in a row,
- * whereas a word in a non-Latin script consists entirely of them. It also has no non-ASCII uppercase letter directly
- * after a lowercase letter. */
+/* Guesses whether a word is Western European text in Latin-1. A Western European word has at most two non-ASCII letters
+ * in a row, and no non-ASCII uppercase letter directly after a lowercase letter. In contrast, a word in a non-Latin
+ * script consists entirely of non-ASCII bytes. */
 static verdict classify_word(mesh_slice word)
 {
     unsigned row = 0;

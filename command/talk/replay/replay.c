@@ -175,8 +175,8 @@ static void create_group(talk_replay *r, talk_replay_group *g)
     free(others);
 }
 
-/* Returns true if the user's display name is already `name`. Otherwise returns false and requests the name change, but
- * only once the server has acknowledged all lines that the user has sent. */
+/* Returns true if the user's display name is already `name`. Otherwise returns false, and requests the name change
+ * unless one of the user's lines or an earlier name change is still unacknowledged. */
 static bool named(talk_replay *r, talk_replay_person *p, const char *name)
 {
     if (p->profile_id != 0) {
@@ -320,7 +320,7 @@ mesh_ms talk_replay_turn(talk_replay *r, mesh_ms now)
     if (r->phase == PHASE_PLAY && r->conf.speed > 0) {
         double next = (double)r->started * 1000 / r->conf.speed;
         mesh_ms at = r->play_at + (mesh_ms)ceil(next);
-        /* If the next line is already due, it is waiting for a response, so check again in 5 ms. */
+        /* If the next line is already due, a pending request is holding it back, so check again in 5 ms. */
         return at > now ? at : now + 5;
     }
     return now + 100;

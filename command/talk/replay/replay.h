@@ -1,6 +1,7 @@
 /* Replays IRC logs and verifies that every member's device receives every line exactly once, in order and unchanged.
- * Each log becomes one group with all of its users; a user who appears in several logs is one user. A line is sent only
- * after the previous one is acknowledged, so the chat's order must match the file's. Multiple logs run concurrently. */
+ * Each log becomes one group with all of the log's users. A user who appears in several logs is one user. The logs run
+ * concurrently. Within a log, a line is sent only after the previous one is acknowledged, so the chat's order must
+ * match the file's. */
 #ifndef COMMAND_REPLAY_H
 #define COMMAND_REPLAY_H
 
@@ -15,10 +16,11 @@ typedef struct talk_replay_conf {
     /* Returns a token for the user, which the replay frees. Returning NULL aborts the replay. */
     char *(*token)(void *arg, const char *user);
     void *arg;
-    uint64_t seed;             /* seed for message IDs; the same seed produces the same requests */
-    double speed;              /* lines per second over all logs; 0 for as fast as they are acknowledged */
-    unsigned disconnect_every; /* drop a random device's connection after this many acks; 0 for never */
-    mesh_ms stall_timeout_ms;  /* timeout without progress, after which undelivered lines count as missing */
+    uint64_t seed; /* seed for message IDs; the same seed produces the same requests */
+    double speed;  /* lines per second over all logs; 0 for as fast as they are acknowledged */
+    /* After every disconnect_every acks, a random device's connection is dropped. 0 disables this. */
+    unsigned disconnect_every;
+    mesh_ms stall_timeout_ms; /* timeout without progress, after which undelivered lines count as missing */
 } talk_replay_conf;
 
 typedef struct talk_replay_result {
@@ -36,9 +38,9 @@ typedef struct talk_replay_result {
 talk_replay *talk_replay_new(const talk_replay_conf *conf, mesh_ms now);
 void talk_replay_destroy(talk_replay **replay_p);
 /* Adds a log to be replayed in a group called `name`, and takes ownership of the log. Call it before the first
- * talk_replay_turn. `expect` is the path of a list of expected deliveries written by scripts/irc-list.mjs, or NULL
- * to derive them from the log. Returns MESH_IO if the list cannot be read, or MESH_MALFORMED if it is invalid or
- * does not match the log. `why` then names the line. */
+ * talk_replay_turn. `expect` is the path of a file of expected deliveries, written by scripts/irc-list.mjs. If `expect`
+ * is NULL, the expected deliveries are derived from the log. Returns MESH_IO if the file cannot be read. Returns
+ * MESH_MALFORMED, with the line in `why`, if the file is invalid or does not match the log. */
 MESH_MUST mesh_err talk_replay_add(talk_replay *replay, talk_irc_log *log, const char *name, const char *expect,
                                    char *why, size_t why_size);
 /* Advances the replay and returns the deadline for the next call. */

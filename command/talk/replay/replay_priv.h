@@ -47,7 +47,7 @@ typedef struct talk_replay_group {
     size_t sent;                 /* number of lines acknowledged */
     uint64_t send_id;            /* ID of the pending send request; 0 if none */
     uint64_t last_seq;           /* seq of the last acknowledged line */
-    size_t next_line;            /* like `next`, but counts only messages */
+    size_t next_line;            /* number of messages sent; unlike `next`, it does not count renames */
     talk_replay_line *expect;
     size_t n_expect;
 } talk_replay_group;

@@ -1,7 +1,7 @@
 /* Renders the input line of `parley chat` as terminal output. line_editor.c calls it after each change.
  *
- * Terminals disagree on the width of combined characters, so the cursor cannot always be moved by a column count. In
- * that case, this module prints the text before the cursor again, which leaves the cursor in the right place. */
+ * Terminals disagree on the width of combined characters, so the cursor cannot always be moved by a column count. When
+ * the width is uncertain, this module reprints the line up to the editing position, which leaves the cursor there. */
 #define _XOPEN_SOURCE 700 /* wcwidth */
 #include "command/talk/term/draw.h"
 
@@ -33,8 +33,8 @@ bool talk_draw_is_glyph_start(const char *text, size_t size, size_t at)
 }
 
 /* Returns the width in columns of character c when it follows the character `before`. Emoji linked by a zero-width
- * joiner count as one glyph. If the terminal draws them separately, the result is too small. An underestimate is
- * safer than an overestimate: a redraw may then leave an old row on the screen, but it never erases other output. */
+ * joiner count as one glyph, which underestimates the width on terminals that draw them separately. That is the safer
+ * error: a redraw may leave an old row on the screen, whereas an overestimate could erase other output. */
 static int width_after(wchar_t before, wchar_t c)
 {
     return before == JOINER || wcwidth(c) < 0 ? 0 : wcwidth(c);
@@ -65,8 +65,8 @@ static place put(mesh_buf *out, place at, const char *text, size_t size, int wid
     return at;
 }
 
-/* If the row is full, moves the cursor to the start of the next row. Terminals leave the cursor in the last column
- * after filling a row. */
+/* If the row is full, moves the cursor to the start of the next row. This is needed because a terminal leaves the
+ * cursor in the last column after filling a row. */
 static place settle(mesh_buf *out, place at, int width)
 {
     if (at.column < width) {
@@ -113,8 +113,8 @@ static place put_cursor(const talk_view *view, place end, int width, mesh_buf *o
         return (place){ end.row, end.column - rest };
     }
     while (!talk_draw_is_glyph_start(view->text, view->size, at)) {
-        /* Move back to the start of the glyph. The text before the cursor is printed again below, and printing only
-         * part of a joined emoji would replace the whole glyph on the screen. */
+        /* Move back to the start of the glyph. The code below reprints the text up to `at`. If `at` were inside a
+         * joined emoji, the printed part would replace the whole glyph on the screen. */
         at--;
     }
     up(end.row, out);

@@ -131,8 +131,8 @@ void talk_line_editor_resized(talk_line_editor *edit)
 
 void talk_line_editor_resumed(talk_line_editor *edit)
 {
-    /* Switch libedit's terminal mode off and on again. Switching it on alone has no effect, because libedit assumes
-     * that the mode is still set. */
+    /* Restore the terminal mode by switching it off and on again in libedit. Only switching it on would have no effect,
+     * because libedit assumes that the mode is still set. */
     el_set(edit->el, EL_PREP_TERM, 0);
     el_set(edit->el, EL_PREP_TERM, 1);
     take_ctrl_c(true);
@@ -288,9 +288,9 @@ static size_t sequence_size(const mesh_buf *typed)
     return i < typed->size ? i + 1 : SIZE_MAX;
 }
 
-/* Replaces the escape sequence at the start of the input with one that libedit knows. libedit would otherwise insert
- * part of an unknown sequence as text. Sequences of unknown keys are dropped. Ctrl or Alt with the left or right
- * arrow moves by one word; all other modifiers are ignored. Returns false if the sequence is incomplete. */
+/* Replaces the escape sequence at the start of the input with one that libedit knows, because libedit would insert part
+ * of an unknown sequence as text. Sequences of unknown keys are dropped. Modifier keys are ignored, except that Ctrl or
+ * Alt with the left or right arrow moves by one word. Returns false if the sequence is incomplete. */
 static bool take_sequence(mesh_buf *typed)
 {
     static const char known[] = "ABCDHFIO", known_tilde[] = "134578";

@@ -16,8 +16,8 @@ typedef struct talk_line_editor talk_line_editor;
 typedef void talk_line_editor_complete(void *arg, const char *text, mesh_buf *out, mesh_buf *choices);
 
 /* Creates the editor and takes over stdin and stdout, which must be a terminal. Pressing Page Up submits the borrowed
- * string `page_up` as an input line, without affecting the line being typed. Returns NULL if /dev/null cannot be
- * opened. */
+ * string `page_up` as an input line, without affecting the line being typed. Returns NULL if /dev/null, where libedit's
+ * output is discarded, cannot be opened. */
 talk_line_editor *talk_line_editor_new(talk_line_editor_complete *complete, const char *page_up, void *arg);
 void talk_line_editor_destroy(talk_line_editor **edit_p); /* restores the terminal */
 

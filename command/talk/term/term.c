@@ -65,8 +65,8 @@ void talk_term_sanitize(const char *text, const char *indent, mesh_buf *out)
     }
 }
 
-/* Returns true if the text can be truncated before byte n: not inside a character, next to a joiner, or before an emoji
- * variation selector. */
+/* Returns true if the text can be truncated before byte n. A cut is not allowed inside a character, next to a
+ * zero-width joiner, or before an emoji variation selector. */
 static bool may_cut(const char *text, size_t n)
 {
     static const char joiner[] = "\xe2\x80\x8d", variant[] = "\xef\xb8\x8f";

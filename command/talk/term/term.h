@@ -8,10 +8,10 @@
 
 #define TALK_TERM_DAY 32
 
-/* Appends text, replacing with "·" every character that could move the cursor, alter the screen or change the text
- * direction: C0 and C1 controls, DEL, bidi controls, zero-width characters, line separators and invalid UTF-8. Joiners
- * between non-ASCII characters are kept, as in a family emoji. If indent is not NULL, each newline is kept and followed
- * by indent; otherwise newlines are replaced too. */
+/* Appends text, replacing unsafe characters with "·". A character is unsafe if it could move the cursor, alter the
+ * screen or change the text direction: C0 and C1 controls, DEL, bidi controls, zero-width characters, line separators
+ * and invalid UTF-8. Joiners between non-ASCII characters are kept, as in a family emoji. Newlines are replaced if
+ * `indent` is NULL. Otherwise each is kept and followed by `indent`. */
 void talk_term_sanitize(const char *text, const char *indent, mesh_buf *out);
 
 /* Appends at most max bytes of sanitized text, truncated at a character boundary and followed by "..." if truncated. */
