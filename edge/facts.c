@@ -9,7 +9,8 @@
 /* The number of client sockets that an edge is expected to support if the operator has not set edge.max_sockets. */
 #define SOCKETS_EXPECTED 10000
 
-/* mesh_facts_print has already reported the file if it is unreadable. */
+/* Reports an API key file that is invalid or too large. An unreadable file is skipped here, because mesh_facts_print
+ * has already reported it. */
 static void print_invalid_api_keys(const mesh_conf *conf, mesh_buf *out)
 {
     const char *path = mesh_conf_str(conf, "edge.api_key_file");

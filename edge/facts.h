@@ -2,17 +2,18 @@
  *
  *   token_key        the fingerprint of the token.key that the edge has loaded, if any
  *   sockets_limit    the number of client sockets that the edge accepts, given its limit on open files
- *   sockets_needed   the number that it should accept
- *   media_marker     the marker that it writes into media.dir (edge/media/media_sharing.h)
- *   media_sees       the markers that it found there; absent until a test has completed
- *   media_error      the reason why it cannot write there */
+ *   sockets_needed   the number of client sockets that the edge should accept
+ *   media_marker     the random marker that the edge writes into media.dir, to test whether the edges share that
+ *                    directory (edge/media/media_sharing.h)
+ *   media_sees       the markers that the edge found in media.dir; absent until that test has completed
+ *   media_error      the reason why the edge cannot write to media.dir */
 #ifndef EDGE_FACTS_H
 #define EDGE_FACTS_H
 
 #include "edge/core/core.h"
 #include "edge/media/media.h"
 
-/* `media` is NULL if file storage is disabled. Does not include the facts that start with media_. */
+/* Appends the facts, except those whose names start with media_. `media` is NULL if file storage is disabled. */
 void edge_facts_print(const edge_core *core, const edge_media *media, size_t max_sockets, mesh_buf *out);
 
 #endif

@@ -126,8 +126,8 @@ static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, cons
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
-    /* Record the client's attempt counter. It is sent to the router only if the router later reports that this
-     * session was replaced; see edge_attach_failed. */
+    /* Record the client's attempt counter, which orders its polls. If the router later reports that this session was
+     * replaced, the edge attaches again with this counter; see edge_attach_failed. */
     s->web->attempt = hello->attempt;
     s->web->resend = hello->last->answer != s->web->n_responses;
     if (!s->web->resend) {

@@ -368,8 +368,8 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    /* If r has not been sent yet, r is a request to forward a message. The edge reads the original message first,
-     * and msg is the response to that read. */
+    /* A request that has not been sent yet can get a response in only one case: it forwards a message. The edge first
+     * reads the original message, and msg is the response to that read. */
     const bool was_unsent = r->unsent;
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->response_type)) ||
         (attach && !fault && msg->attached->session != s->id)) {
@@ -412,9 +412,8 @@ void edge_response_expire(const mesh_turn *turn, edge_core *core)
 
 void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
 {
-    /* Sending an error can close a session, which would remove that session's other requests from the pending list
-     * while we iterate over it. So first remove all requests that were lost with the router, and then send the
-     * errors. */
+    /* First remove all requests that were lost with the router, and only then send the errors. Sending an error can
+     * close a session, which would remove that session's other requests from the pending list during the iteration. */
     struct lost {
         edge_session *session;
         uint64_t id;

@@ -7,12 +7,12 @@
 
 void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size);
 void edge_response_expire(const mesh_turn *turn, edge_core *core);
-/* Fails every client request that awaits a response from the router `peer` with FAULT_UNAVAILABLE. Pending attaches
- * are not affected; edge/inbox/attach.h handles them. */
+/* Sends FAULT_UNAVAILABLE for every client request that awaits a response from the router `peer`. Pending attaches are
+ * not affected; edge/inbox/attach.h handles them. */
 void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer);
 
-/* Called when an attachment has been marked as in use, which protects it from garbage collection. Once all attachments
- * of a message are marked, sends the message to the mesh. */
+/* Called when an attachment has been marked as in use, which protects it from garbage collection. A message waits until
+ * all of its attachments are marked. After the last one, this function sends the message to the router. */
 void edge_response_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out);
 /* Called when marking an attachment failed. The message is not sent, and the client gets FAULT_UNAVAILABLE. */
 void edge_response_not_marked(edge_core *core, const edge_media_pending_use *named, mesh_time now, mesh_out *out);

@@ -1,5 +1,5 @@
-/* Session teardown in two steps: mesh activity stops when the session is closed, and its memory is freed when the
- * connection has closed. */
+/* Tears down a session in two steps. When the session is closed, its requests and subscriptions are cancelled. Later,
+ * when the connection has closed too, the session's memory is freed. */
 #include "edge/core/session_cleanup.h"
 
 #include <stdlib.h>

@@ -90,9 +90,9 @@ static void check(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
 }
 
-/* Updates the metric registry_age_ms: the longest time since a router last confirmed that it knows one of this
- * edge's sessions. Sessions with paused delivery are excluded, because they wait for their slow client and not for
- * the router. */
+/* Updates the metric registry_age_ms. For each session, the edge records when its router last confirmed that it knows
+ * the session. The metric is the age of the oldest such confirmation. Sessions with paused delivery are excluded,
+ * because they wait for their slow client and not for the router. */
 static void measure_registry_age(edge_core *core, mesh_ms now)
 {
     mesh_ms oldest = now;

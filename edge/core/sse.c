@@ -79,9 +79,9 @@ void edge_sse_wrap(const edge_session *s, edge_reply *reply)
     const edge_poll_cursor *had = &s->web->cursors[s->web->n_responses & 1];
     mesh_buf out = { 0 };
     mesh_slice rest = mesh_buf_slice(&reply->body);
-    /* Some SSE clients ignore the ID of an event that has no data, so the ID is sent with the event of the last
-     * frame. If the response has no frames, the ID is sent in an extra event. That event has its own name, so it
-     * does not reach the client's `message` handler. */
+    /* Some SSE clients ignore the ID of an event that has no data. The response's event ID is therefore attached to the
+     * last frame. If the response has no frames, an extra event named `polled` carries the ID. Because that event has a
+     * name, it does not reach the client's `message` handler. */
     if (rest.size == 0) {
         mesh_buf_puts(&out, "event: polled\ndata: {\"type\":\"polled\"}\n");
     }

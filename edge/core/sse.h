@@ -1,8 +1,8 @@
 /* Server-sent events (SSE) for receive-only clients: GET /v1/events?device=... (WHATWG HTML, section 9.2).
  *
- * SSE is built on long polling (edge/core/long_poll.h). Each response is a finite event stream, after which the client
- * reconnects automatically and sends the last event ID in Last-Event-ID. That ID encodes the cursor and `hello.last`.
- * Any edge can therefore serve the next request, which also acknowledges the previous response. */
+ * SSE is built on long polling (edge/core/long_poll.h). Each response is a finite event stream. When it ends, the
+ * client reconnects automatically and sends the last event ID in Last-Event-ID. That ID encodes the inbox cursor and
+ * `hello.last`, which acknowledges the previous response. Any edge can therefore serve the next request. */
 #ifndef EDGE_SSE_H
 #define EDGE_SSE_H
 
@@ -16,9 +16,9 @@
 void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out);
 /* Converts the frames in reply to an event stream. */
 void edge_sse_wrap(const edge_session *s, edge_reply *reply);
-/* Converts a temporary error (429 or 503) to a 200 response with a retry delay, because SSE clients stop reconnecting
- * after any other status. The HTTP server calls this for every response to GET /v1/events, including the rejections
- * that never reach the core. */
+/* Converts a temporary error (429 or 503) to a 200 response with a retry delay. SSE clients stop reconnecting after any
+ * status other than 200. The HTTP server calls this for every response to GET /v1/events, including the rejections that
+ * never reach the core. */
 void edge_sse_retry_if_temporary(edge_reply *reply);
 
 #endif

@@ -1,11 +1,12 @@
-/* Keeps ordinary users from acting as the user of an API key.
+/* Keeps ordinary users from acting as the default user of an API key.
  *
- * That user (`app` by default) owns every chat that the backend creates. Users often choose their own IDs, so one of
- * them could choose this ID. A token from an identity provider is therefore never accepted for that user.
+ * That user (`app` unless configured otherwise) owns every chat that the backend creates. At an identity provider,
+ * users often choose their own IDs, so one of them could choose this ID. A provider's token is therefore never accepted
+ * for a key's user.
  *
- * The setting edge.token_require_app_claim adds two rules. Tokens and one-time codes that the application signs are
- * accepted for that user only if they have the claim `app`. The user ID also stays reserved after the API key is
- * revoked. */
+ * The setting edge.token_require_app_claim adds two rules:
+ * - Even a token or one-time code that the application signed needs the claim `app` to act as a key's user.
+ * - The user ID stays reserved after the API key is revoked. */
 #ifndef EDGE_APP_USER_H
 #define EDGE_APP_USER_H
 
@@ -17,8 +18,9 @@
 bool edge_app_user_needs_claim(const edge_core *core, const char *user);
 /* Whether a verified token or one-time code with these claims may act as `user`. */
 bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims);
-/* Call this before `next` replaces the current API keys. If `next` reserves a new user ID for a key, this expires
- * the open sessions of that user. Their tokens are then verified again under the new rules. */
+/* Call this before `next` replaces the current API keys. If a key in `next` reserves a user ID that was not reserved
+ * before, that user's open sessions expire. Their tokens must then pass the rules above. Has no effect unless
+ * edge.token_require_app_claim is on. */
 void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next);
 
 #endif

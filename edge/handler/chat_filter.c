@@ -1,6 +1,6 @@
-/* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidate chats, but may include
- * chats that do not match, because only a chat's own shard knows its exact unread count and kind. Each candidate's
- * summary comes from the chat's shard, so this module checks the summaries and removes the chats that do not match. */
+/* Handlers for `chat.tag` and for `chats` with a filter. The user's store selects candidate chats. Some candidates may
+ * not match, because only a chat's own shard knows its exact unread count and kind. That shard provides the chat's
+ * summary, so this module applies the filter again to the summaries. */
 #include "edge/handler/chat_filter.h"
 
 #include "edge/handler/handle_channel.h"

@@ -64,8 +64,8 @@ static void report(const mesh_turn *turn, edge_core *core)
         Mesh__EdgeState state = MESH__EDGE_STATE__INIT;
         state.used = self.used;
         state.closed = self.closed;
-        /* Request the load of the other edges from only one router. Edges choose different routers, to spread the
-         * work. */
+        /* Report to every router, but ask only one of them for the load of the other edges. Different edges ask
+         * different routers, to spread the work. */
         state.ask = i == core->self % n;
         MESH_MSG(msg, EDGE_STATE, edge_state, &state);
         mesh_out_put(turn->out, routers[i], &msg);

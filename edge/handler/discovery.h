@@ -11,7 +11,8 @@
 #define EDGE_DISCOVERY_MS 5000
 #define EDGE_DISCOVERY_MAX_AGE_MS 20000 /* maximum age of a load report; edges with an older report are not listed */
 #define EDGE_DISCOVERY_MAX 8            /* maximum edges in one `connect` response */
-/* Random jitter that is added to each edge's load, in thousandths. It spreads clients over edges with similar load. */
+/* Upper bound of the random jitter that is added to each edge's load (in thousandths) before ranking. The jitter
+ * spreads clients over edges with similar load. */
 #define EDGE_DISCOVERY_JITTER 100
 
 typedef struct edge_discovery_load { /* last reported state of an edge */

@@ -1,7 +1,8 @@
-/* Handlers for joining a chat, invite links and bans. An invite link's text is the chat ID without the tenant, a
- * dot, and a 128-bit secret in hexadecimal. The edge sends the secret only to the client that created the link.
- * Routers and stores get a hash of the secret and of the chat ID with its tenant, so a link is valid for one chat in
- * one tenant. */
+/* Handlers for joining a chat, invite links and bans.
+ *
+ * An invite link has the form CHAT.SECRET: the chat ID without the tenant, and a 128-bit secret in hexadecimal. The
+ * edge sends the secret only to the client that created the link. Routers and stores get only a hash. The hash covers
+ * the secret, the chat ID and the tenant, so a link is valid for one chat in one tenant. */
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>

@@ -188,7 +188,8 @@ static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdat
     }
     const char *chat = edge_upstream_qualify(ctx, update->chat);
     if (update->no_picture || chat == NULL) {
-        /* There is no avatar to check, or the chat ID is invalid, which edge_handle_chat_edit reports later. */
+        /* Either the request removes the avatar, so there is no file to check, or the chat ID is invalid.
+         * edge_handle_chat_edit reports an invalid ID later. */
         return NULL;
     }
     const Client__Attachment *file = update->picture;

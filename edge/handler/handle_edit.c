@@ -43,8 +43,8 @@ static void change(const edge_ctx *ctx, const char *chat, char *client_msg_id, M
     edge_moderation_submit(ctx, &msg);
 }
 
-/* Returns how long after sending a message its author may still change it; 0 means unlimited. API keys have no
- * limit, because the backend is responsible for the content. */
+/* Returns the time, counted from sending, during which the author may still change a message. 0 means unlimited. API
+ * keys have no limit, because the backend is responsible for the content. */
 static uint64_t limit_ms(const edge_core *core, const edge_session *s, const char *setting)
 {
     return s->by_key ? 0 : 1000 * (uint64_t)mesh_conf_int(core->conf, setting);

@@ -45,16 +45,16 @@ static void put_link(const edge_ctx *ctx, mesh_buf *url, mesh_ms until, const ch
     mesh_buf_fini(url);
 }
 
-/* Returns the user to name in a signed URL for this request. Banning that user invalidates the URL. Returns "" for a
+/* Returns the user ID to put in a signed URL for this request. Banning that user invalidates the URL. Returns "" for a
  * request with an API key. */
 static const char *url_user(const edge_ctx *ctx)
 {
     return ctx->session->by_key ? "" : ctx->session->user;
 }
 
-/* Returns the ID of the request's chat, with the tenant prefix. The request names either a `chat` or a recipient
- * `to`, which stands for the direct chat with that user. Returns NULL if it names both or neither, or if the ID is
- * invalid. */
+/* Returns the ID of the request's chat, with the tenant prefix. The request names either a chat (`chat`) or a recipient
+ * (`to`). A recipient means the direct chat with that user. Returns NULL if the request names both or neither, or if
+ * the ID is invalid. */
 static char *chat_of(const edge_ctx *ctx, const char *chat, const char *to)
 {
     mesh_qid direct_chat;
@@ -268,9 +268,8 @@ const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *c
 
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
-    /* The client is forwarding a message. Send its request even if the original message is missing or no longer
-     * readable. The request may be a retry whose first attempt was stored, and such a retry must succeed
-     * (router/handler/forward.c). */
+    /* Send the forward request to the router even if the original message is missing or no longer readable. The request
+     * may be a retry of a forward that was already stored, and such a retry must succeed (router/handler/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
                      (msg->fault->code == FAULT_NOT_FOUND || msg->fault->code == FAULT_DENIED);
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {

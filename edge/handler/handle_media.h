@@ -2,12 +2,12 @@
  *
  * `upload` first checks membership with the chat's store, so that a client does not upload a large file in vain. The
  * check is skipped if the request names a recipient (`to`) instead of a chat, because their direct chat may not exist
- * yet. With `media.user_mib`, the user's store then charges the size to the daily quota.
+ * yet. If `media.user_mib` sets a daily quota, the user's store then charges the file size to that quota.
  *
- * In `send`, an attachment whose ref this server issued must match the `upload` request that created the ref. The edge
- * marks the file as used by the message (edge/media/media_usage.h), and sends the message only once that mark is
- * durable. Garbage collection therefore never deletes a file that a stored message uses, even after a crash. For a
- * forward, the edge first reads the source message to find its attachments.
+ * In `send`, each attachment has a ref (a file reference). If this server issued the ref, the attachment must match the
+ * `upload` request that created it. The edge marks the file as used by the message (edge/media/media_usage.h), and
+ * sends the message only once that mark is durable. Garbage collection therefore never deletes a file that a stored
+ * message uses, even after a crash. To forward a message, the edge first reads the original to find its attachments.
  *
  * `download` reads the message from the chat's store. A user gets a URL only if they can read the message and it still
  * references the file. That excludes deleted messages, and messages sent after the user was removed from the group. */
@@ -23,10 +23,9 @@
  * success, or the error message for the client. */
 const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
                                        const Client__Send *send);
-/* Continues r, a request that forwards a message, after the original message has been read. msg is the store's
- * response to that read. Queues the original's attachments to be marked as in use. Sets r->peer to the router that r
- * will be sent to, or to MESH_NO_PEER if that router is down. Returns false if the read failed, in which case r
- * fails too. */
+/* r is a request to forward a message, and msg is the store's response to reading the original message. Queues the
+ * original's attachments to be marked as in use. Sets r->peer to the router that r will be sent to, or to MESH_NO_PEER
+ * if that router is down. Returns false if the read failed, in which case r fails too. */
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
 
 /* ---- for the I/O layer ---- */

@@ -151,8 +151,8 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
     to.seq = read->seq;
     to.known = edge_handle_channels_enabled(ctx->core) ? read->known : 0;
     to.receipts = ctx->core->receipts;
-    /* A single HTTP request never shows that the user is active, because the backend may be marking messages as read
-     * for an offline user. */
+    /* A single HTTP request never counts as user activity, because the backend may be marking messages as read for an
+     * offline user. */
     to.active = ctx->session->state != EDGE_SINGLE_REQUEST &&
                 ctx->session->activity.now == MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     MESH_MSG(msg, READ, read, &to);
@@ -191,9 +191,9 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
 
 static void request_chats(const edge_ctx *ctx, uint64_t before, uint32_t limit);
 
-/* Handles a page of the user's chat list. If the page has only channels and the client does not support channels,
- * requests the next page instead. The client would otherwise receive an empty page, which has no position to
- * continue from. */
+/* Handles a page of the user's chat list. A client without channel support does not see channels, so a page of only
+ * channels would reach it empty. An empty page has no position to continue from. In that case, this function requests
+ * the next page instead. */
 static bool on_chats(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     if (response->body_case == MESH__MSG__BODY_FAULT || !response->chat_list->has_more) {

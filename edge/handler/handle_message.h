@@ -7,7 +7,8 @@
 
 #define EDGE_PAGE_DEFAULT 50                /* page size for chats and messages if `limit` is 0 */
 #define EDGE_MESSAGE_TS_MIN_MS 100000000000 /* minimum ts_ms (March 1973); a smaller value is probably in seconds */
-/* Clock skew allowed for a ts_ms in the future. This is only an early check; the store makes the exact one. */
+/* How far ts_ms may be in the future, to allow for clock skew. The edge's check is only a first filter; the store makes
+ * the exact check. */
 #define EDGE_MESSAGE_TS_SKEW_MS 5000
 
 /* Validates `send` and copies its content to `to`. The caller sets to->user and to->chat first; to->chat is NULL if the

@@ -53,7 +53,7 @@ static bool decode(const mesh_turn *turn, const char *text, size_t max, Protobuf
     return mesh_base64_decode(text, strlen(text), to->data, max, &to->len);
 }
 
-/* Normalizes the VAPID public key that the browser subscribed with to the unpadded form that `parley push keys`
+/* Normalizes the VAPID public key of a browser's subscription. The result has the unpadded form that `parley push keys`
  * prints. Returns "" if the browser sent no key, and NULL if the key is invalid. */
 static char *server_key(const mesh_turn *turn, const char *text)
 {

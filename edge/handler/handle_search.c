@@ -3,10 +3,11 @@
  * responds when the page is full, when it has sent EDGE_SEARCH_READS_MAX reads, or when the user's search rate limit
  * is reached. The response has a cursor to continue from.
  *
- * A search of all chats follows the order of the user's chat list. A cursor has the form "INBOX_SEQ.BEFORE.CHAT".
- * The search continues in CHAT with the entries below the seq BEFORE, and then with the chats whose position in the
- * list is below INBOX_SEQ. CHAT is empty between two chats. A forged cursor gives no access, because the store
- * authorizes every read. */
+ * A search of all chats follows the order of the user's chat list. A cursor has the form "INBOX_SEQ.BEFORE.CHAT":
+ * - The search continues in the chat CHAT, with the entries whose seq is below BEFORE. CHAT is empty if the search
+ *   stopped between two chats.
+ * - It then continues with the chats whose position in the list (their inbox_seq) is below INBOX_SEQ.
+ * A forged cursor gives no access, because the store authorizes every read. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,9 +55,9 @@ static void respond(const edge_ctx *ctx, const Mesh__SearchState *state)
     edge_ctx_reply(ctx, &event);
 }
 
-/* Sends the search's next store read. It reads the current chat or, if there is none, the next page of the user's
- * chat list. Returns false if nothing was sent. If that happens on the first read of a request, the client has
- * already received an error. */
+/* Sends the search's next read to a store: a read of the current chat or, if there is no current chat, of the next page
+ * of the user's chat list. Returns false if nothing was sent. If the first read of a request is not sent, the client
+ * has already received an error. */
 static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
 {
     Mesh__History history = MESH__HISTORY__INIT;

@@ -58,8 +58,8 @@ static bool on_declined(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     return true;
 }
 
-/* Accepts or declines a message request, which is a new chat from a non-contact. The user's store records an
- * acceptance. Declining means leaving the chat, so it goes to the chat's store. */
+/* Accepts or declines a message request (a chat that a stranger started). An acceptance goes to the user's store.
+ * Declining means leaving the chat, so that request goes to the chat's store. */
 void edge_handle_chat_answer(const edge_ctx *ctx, const Client__ChatAnswer *answer)
 {
     static char declined[] = "declined";
@@ -172,8 +172,8 @@ static bool on_card_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response
 void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 {
     const char *user = edge_upstream_qualify_user(ctx, card->user);
-    /* Count the lookup toward the daily quota only with `cluster.users = known`. With other values, a lookup does not
-     * reveal whether a user exists. */
+    /* A lookup reveals whether a user exists only if the setting `cluster.users` is `known`. Only in that case does the
+     * lookup count toward the daily quota. */
     bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
     if (user == NULL) {
         edge_upstream_invalid(ctx, edge_field_check_user(ctx, "user", card->user));

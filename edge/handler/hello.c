@@ -49,8 +49,8 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
         return EDGE_JWT_APP;
     }
     if (!edge_field_check_is_name(core, out->claims.name, MESH_USER_NAME_MAX)) {
-        /* Ignore the display name if some nodes of the cluster would not accept it. Those older nodes would reject
-         * every request that carries the name. */
+        /* Ignore the display name if the cluster has older nodes that do not accept it. Those nodes would reject every
+         * request that carries the name. */
         out->claims.name[0] = '\0';
     }
     out->until = now.mono + out->claims.exp_ms + core->token_rules.skew_s * 1000 - now.wall;
@@ -83,8 +83,8 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     return refusal->fault;
 }
 
-/* Copies the token's permissions, issue time (iat) and ID (jti) into the session. The store needs the last two to
- * check whether the token was revoked. */
+/* Copies the token's permissions, issue time (iat) and ID (jti) into the session. The store needs iat and jti to check
+ * whether the token was revoked. */
 static void set_claims(edge_session *s, const login *in)
 {
     s->rights = in->claims.rights;
@@ -96,16 +96,16 @@ static void set_claims(edge_session *s, const login *in)
     s->token_device = in->claims.device[0] == '\0' ? NULL : mesh_strdup(in->claims.device);
 }
 
-/* Returns true if this token has the same iat and jti as the session's token, so that the same revocations apply to
- * both. */
+/* Returns true if the token `in` has the same issue time (iat) and ID (jti) as the session's token. A revocation then
+ * affects either both tokens or neither. */
 static bool is_same_token(const edge_session *s, const login *in)
 {
     return s->issued_ms == in->claims.issued_ms && strcmp(s->jti != NULL ? s->jti : "", in->claims.jti) == 0;
 }
 
-/* Switches s to the verified token `in`. The session's requests are held until the store confirms that the token is
- * not revoked. If the token came in a `refresh` request, refresh_id is that request's ID, and the client gets the
- * response after the confirmation. Otherwise refresh_id is 0. */
+/* Switches s to the verified token `in`. The session's requests are held until the store confirms that the token is not
+ * revoked. refresh_id is the ID of the `refresh` request that carried the token, or 0 if there was none. That request
+ * gets its response after the store's confirmation. */
 static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, const login *in, uint64_t refresh_id)
 {
     bool same = s->state != EDGE_HELLO && is_same_token(s, in);
@@ -225,8 +225,8 @@ bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, c
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {
-        /* Do not resume this session with a different token. Its requests are still held for the revocation check of
-         * the previous token, and they must not run under the new one. */
+        /* The session's requests are still held for the revocation check of its previous token. They must not run under
+         * a different token, so do not resume this session. */
         return false;
     }
     use_token(turn, core, s, &in, 0);

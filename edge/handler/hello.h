@@ -12,9 +12,9 @@
 /* Authenticates a single HTTP request by its token, and moves s from EDGE_HELLO to EDGE_SINGLE_REQUEST. On failure,
  * responds with an error and returns false. */
 bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_session *s);
-/* Authenticates the next poll of the long-polling session s. Returns false if the poll's token is invalid or belongs
- * to another user. Also returns false if the store is still checking a different token of s for revocation. If the
- * token is new to the session, the poll gets no response until the store has accepted that token. */
+/* Authenticates the next poll of the long-polling session s. Returns false if the poll's token is invalid or belongs to
+ * another user. Also returns false if the token has changed while the store is still checking the previous one for
+ * revocation. A poll with a new token gets no response until the store has accepted that token. */
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token);
 
 #endif

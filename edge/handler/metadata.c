@@ -6,8 +6,8 @@
 #include "edge/upstream/field_check.h"
 #include "mesh/msg/content_check.h"
 
-/* Maximum size of the metadata as the client sends it. It is larger than MESH_METADATA_MAX, which applies after
- * whitespace and escapes have been removed. */
+/* Maximum size of the metadata as the client sends it. This limit is larger than MESH_METADATA_MAX, which applies to
+ * the canonical form, without whitespace and unnecessary escapes. */
 #define PARSED_MAX (8 * MESH_METADATA_MAX)
 
 const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out, mesh_fault *fault)

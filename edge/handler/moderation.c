@@ -97,9 +97,9 @@ static void fail(edge_core *core, const char *why, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
     if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        /* Return without starting a backoff in two cases. Either there are still too few failures to open the
-         * circuit breaker, or a backoff is already running. In the second case, this call began before the backoff
-         * did, so its failure must not extend the backoff. */
+        /* Start no backoff if there are still too few failures to open the circuit breaker, or if a backoff is already
+         * running. A call that fails during a backoff began before that backoff, so its failure must not extend the
+         * backoff. */
         return;
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
@@ -175,8 +175,8 @@ static Mesh__Msg *unpack(const edge_held_message *held, mesh_arena *arena)
     return (Mesh__Msg *)message;
 }
 
-/* Sends the held messages of s in order, and stops at the first one without a verdict. An error may close s, which
- * drops the remaining messages. */
+/* Sends the held messages of s in order, and stops at the first one without a verdict. If a message fails, sending the
+ * error may close s. The remaining messages are then dropped. */
 static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_held_message *held;
@@ -220,9 +220,9 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
 
 /* ---- messages ---- */
 
-/* Returns true if msg is a test message that a user of `parley probe` sends to itself. Such messages skip
- * moderation. The token must also have the claim `app`, because an end user could choose the probe's user ID but
- * cannot obtain that claim. */
+/* Returns true if msg is a test message from `parley probe`, sent by a probe user to itself. Such messages skip
+ * moderation. The token must also have the claim `app`: an end user could choose the probe's user ID, but cannot obtain
+ * that claim. */
 static bool is_probe(const edge_session *s, const Mesh__Msg *msg)
 {
     return s->app_claim && !is_change(msg) && !is_of_chat(msg) && !is_event(msg) &&
@@ -282,9 +282,9 @@ void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on
     const mesh_hook_conf *hook = ctx->core->moderation->hook;
     const char *text = profile_text(msg);
     bool checked = text != NULL && text[0] != '\0';
-    /* Hold the update if it has text to check. Also hold an update without text if the session has other held
-     * messages. Otherwise it could overtake an earlier status that is still held, and that older status would then
-     * overwrite it. */
+    /* Hold the update if it has text to check, or if the session has other held messages. An update without text, such
+     * as a cleared status, could otherwise overtake an earlier status that is still held. The earlier status would then
+     * overwrite the newer one. */
     if (hook != NULL && hook->before_profiles != 0 && !ctx->session->by_key &&
         (checked || !TAILQ_EMPTY(&ctx->session->held))) {
         moderate(ctx, msg, on_response, checked);
@@ -327,8 +327,8 @@ void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_ver
     settle(core, held, taken.kind, taken.text);
     if (unusable) {
         /* The webhook's verdict cannot be applied. Report the error, but do not count it towards opening the circuit
-         * breaker, because a user could cause it on purpose. For example, the user forwards a message whose text the
-         * webhook wants to change, which is not possible for a forward. */
+         * breaker, because a user could cause this error on purpose. For example, the user can forward a message that
+         * the webhook will try to change. The text of a forwarded message cannot be changed. */
         report_error(core, taken.text, now);
     } else if (taken.kind == EDGE_VERDICT_NONE) {
         fail(core, taken.text, now);

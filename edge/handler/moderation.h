@@ -1,14 +1,16 @@
 /* Holds messages while the moderation webhook checks them (docs/guides/moderation.md). The webhook allows a message,
  * changes its text, or rejects it.
  *
- * The webhook checks users' messages and edits. With the setting `before_chats`, it also checks the names and avatars
- * of groups, with `before_profiles`, display names and status texts, and with `before_custom_events`, custom events.
- * Requests with an API key are exempt. The held messages of a session are sent to the mesh in their original order.
+ * The webhook checks users' messages and edits. Three settings add further content:
+ * - `before_chats`: the names and avatars of groups
+ * - `before_profiles`: display names and status texts
+ * - `before_custom_events`: custom events
+ * Requests with an API key are exempt. The held messages of a session are sent to the routers in their original order.
  * Other requests and other sessions do not wait for them.
  *
  * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
- * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. The message is then
- * sent unchanged, or as send_judged if it was changed or rejected.
+ * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. An allowed message is
+ * then sent unchanged. A changed or rejected one is sent as send_judged, or as change_judged if it is an edit.
  *
  * A client that gets no response retries, and the webhook may then decide differently. If the first attempt was stored,
  * the retry must return that result, whatever the new verdict is. To let the store recognize a retry, send_judged
@@ -16,10 +18,11 @@
  * store, because only the store knows whether an earlier attempt was stored.
  *
  * Failures:
- * - Without a valid response within before_ms, before_default decides.
- * - After EDGE_MODERATION_FAILURES consecutive failures, a circuit breaker opens and before_default decides
- *   immediately. After each backoff delay, one message probes the webhook.
- * - If the client disconnects, its held messages are dropped. It has no ack for them, so it resends them. */
+ * - If the webhook gives no valid response within the timeout `before_ms`, the setting `before_default` decides whether
+ *   the message is allowed.
+ * - After EDGE_MODERATION_FAILURES consecutive failures, a circuit breaker opens, and `before_default` applies without
+ *   a call to the webhook. After each backoff delay, one message tests whether the webhook has recovered.
+ * - If the client disconnects, its held messages are dropped. The client has no ack for them, so it resends them. */
 #ifndef EDGE_MODERATION_H
 #define EDGE_MODERATION_H
 
@@ -72,9 +75,9 @@ void edge_moderation_fini(edge_core *core); /* all sessions must have been freed
  * webhook's verdict. msg is a send, change, chat_edit, chat_create or chat_event. On failure, responds with an
  * error. */
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
-/* Like edge_moderation_submit, for a mesh message that sets a display name or status text: `profile`, the `user_add`
- * of a sign-up, or a `state_set` with a status. The caller charges the rate limit. on_response may be NULL.
- * Otherwise it gets the store's response, with the NUL-terminated name or status text as its argument `saved`. */
+/* Like edge_moderation_submit, for a mesh message that sets a display name or status text: `profile`, the `user_add` of
+ * a sign-up, or a `state_set` with a status. The caller charges the rate limit. If on_response is not NULL, it is
+ * called with the store's response. Its argument `saved` is the NUL-terminated name or status text. */
 void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
 void edge_moderation_forget(edge_core *core, edge_session *s); /* drops the held messages of s */
 /* handles webhook timeouts; returns the next deadline */

@@ -40,9 +40,11 @@ static inline bool is_paused(const edge_moderation *b, mesh_ms now)
 
 /* Sends msg, which is addressed to a chat, to a router. Returns NULL after responding with an error. */
 edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg);
-/* Sends msg unchanged. It may also be a profile update; see edge_moderation_submit_profile for on_response. */
+/* Sends msg unchanged to a router. msg may be addressed to a chat or be a profile update. on_response is used only for
+ * a profile update; see edge_moderation_submit_profile. */
 void edge_moderation_allow(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
-/* Allows or rejects a message without a verdict, according to before_default. */
+/* Handles a message for which the webhook gave no verdict. The setting `before_default` decides whether it is allowed
+ * or rejected. */
 void edge_moderation_apply_default(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
 void edge_moderation_apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const edge_verdict *verdict,
                                    edge_on_response *on_response);

@@ -20,9 +20,10 @@ edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Handles a request that the moderation webhook rejected. It may be a retry of a request that is already stored, so
- * this asks the store. The store only compares send->request_hash, and saves nothing. `send` can therefore represent
- * any request type, provided that it carries the hash that the store computes for that type. */
+/* Handles a request that the moderation webhook rejected. The request may be a retry of one that is already stored, so
+ * the edge asks the store. The store only compares send->request_hash with the earlier request's hash, and saves
+ * nothing. A Send can therefore represent any request type here, if it carries the hash that the store computes for
+ * that type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -135,8 +136,8 @@ void edge_moderation_apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const ed
         break;
     case EDGE_VERDICT_REFUSE:
         mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
-        /* Reject a display name, status or custom event directly. Unlike a message, it has no client_msg_id, so the
-         * store could not recognize it as a retry. */
+        /* Reject a display name, status or custom event without asking the store. Unlike a message, such a request has
+         * no client_msg_id, so the store could not recognize it as a retry. */
         if (profile_text(msg) != NULL || is_event(msg)) {
             edge_ctx_error(ctx, FAULT_REFUSED, verdict->text[0] != '\0' ? verdict->text : NULL);
             break;

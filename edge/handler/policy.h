@@ -1,5 +1,5 @@
-/* The tenant's policies for what users may do (docs/guides/policies.md). They do not apply to the backend: an API key,
- * even on behalf of a user, or a token with the claim `app`.
+/* The tenant's policies for what users may do (docs/guides/policies.md). The application's backend is exempt: policies
+ * do not apply to an API key, even when it acts as another user, or to a token with the claim `app`.
  *
  * Each function returns true if the request may proceed. Otherwise it responds with an error. */
 #ifndef EDGE_POLICY_H
@@ -10,9 +10,10 @@
 #define EDGE_POLICY_CREATE_DENIED "Only the application's backend may create chats."
 
 bool edge_policy_allows_create(const edge_ctx *ctx);
-/* Checks a `send` that names a recipient (`to`), which creates the direct chat if it does not exist. Only the store
- * knows whether it exists. If users may not create chats, this therefore sets msg->begin->existing_only for the
- * store to enforce. Call this after edge_daily_quota_begin, which replaces msg->begin. */
+/* Checks a `send` that names a recipient (`to`). Such a request creates the direct chat if there is none yet, but only
+ * the store knows whether the chat exists. If users may not create chats, this function therefore sets
+ * msg->begin->existing_only, which the store enforces. Call this after edge_daily_quota_begin, which replaces
+ * msg->begin. */
 bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg);
 bool edge_policy_allows_rename(const edge_ctx *ctx);
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);

@@ -11,7 +11,7 @@
 typedef struct item {
     char *user;
     int *missing;              /* points to the flag profile_elsewhere: the profile still has to be fetched */
-    char **avatar, **metadata; /* metadata is NULL in a chat list */
+    char **avatar, **metadata; /* Point to the fields to fill in. `metadata` is NULL for an item of a chat list. */
 } item;
 
 static size_t count_items(const Mesh__Msg *list)

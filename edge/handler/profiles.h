@@ -8,8 +8,9 @@
 /* Sends a completed response to the client. */
 typedef void edge_profiles_reply(const edge_ctx *ctx, const Mesh__Msg *response);
 
-/* Calls `reply` with a MemberList or ChatList: at once if no profile is missing, and otherwise after querying the other
- * shards one at a time. If a shard fails, the response lacks the remaining profiles. */
+/* Adds the missing profiles to `response`, a MemberList or ChatList, and passes the result to `reply`. If no profile is
+ * missing, `reply` is called at once. Otherwise the other shards are queried first, one at a time. If a shard fails,
+ * the result lacks the remaining profiles. */
 void edge_profiles_complete(const edge_ctx *ctx, const Mesh__Msg *response, edge_profiles_reply *reply);
 
 #endif

@@ -5,9 +5,9 @@
 
 #include "mesh/num.h"
 
-/* Checks the chunked encoding's framing (the bytes outside chunk data) from body->framing up to `end`. Returns false
- * if a CR or LF is not part of a CRLF pair. llhttp 8.1 accepts some such bytes, so it could disagree with a proxy
- * about where the request ends. */
+/* Checks the chunked encoding's framing (the bytes outside chunk data) from body->framing up to `end`. Returns false if
+ * a CR or LF is not part of a CRLF pair. llhttp 8.1 accepts a bare CR or LF in some places. Without this check, the
+ * edge and a proxy could disagree about where the request ends. */
 static bool check_framing(edge_http_body *body, const char *end)
 {
     for (; body->framing < end; body->framing++) {

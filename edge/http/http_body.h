@@ -1,7 +1,8 @@
 /* Incremental reader for HTTP request bodies, with Content-Length or chunked encoding.
  *
- * The caller passes the framing that edge/http/http_head.h determined; the head is not parsed again. llhttp decodes
- * chunks. A bare CR or LF outside chunk data is rejected. Chunk extensions and trailers are discarded. */
+ * The caller has already parsed the head (edge/http/http_head.h), and tells the reader which of the two the request
+ * uses. llhttp decodes chunks. A bare CR or LF outside chunk data is rejected. Chunk extensions and trailers are
+ * discarded. */
 #ifndef EDGE_HTTP_BODY_H
 #define EDGE_HTTP_BODY_H
 

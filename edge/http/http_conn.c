@@ -326,7 +326,8 @@ static void warn_of_proxy(edge_http_conn *c, const edge_http_head *head)
     }
 }
 
-/* Applies X-Forwarded-For from a trusted proxy. Returns false if the client's address is at its socket limit. */
+/* If the peer is a trusted proxy, takes the client's address from X-Forwarded-For and counts the socket against that
+ * address. Returns false if the address is at its socket limit. */
 static bool apply_forwarded_for(edge_http_conn *c, const edge_http_head *head)
 {
     struct sockaddr_storage client;
@@ -341,7 +342,8 @@ static bool apply_forwarded_for(edge_http_conn *c, const edge_http_head *head)
     return false;
 }
 
-/* Parses and dispatches a request. `bytes` is everything received so far, and may or may not point into c->in. */
+/* Parses and dispatches a request. `bytes` is everything received so far. It can point into c->in or into another
+ * buffer. */
 static void dispatch_request(edge_http_conn *c, mesh_slice bytes)
 {
     edge_http_conns *set = c->set;
@@ -414,7 +416,8 @@ static void on_event(uv_poll_t *poll, int status, int events)
     } else if (c->state == EDGE_HTTP_BODY) {
         edge_http_api_read(c);
     } else if (c->state == EDGE_HTTP_WAITING && !c->call->polls) {
-        /* The client stopped sending. Keep the socket open, because the client may still read the response. */
+        /* The client has closed its sending side. Keep the socket open, because the client may still read the
+         * response. */
         uv_poll_stop(poll);
     } else if (c->state == EDGE_HTTP_WAITING) {
         edge_http_conn_close(c);

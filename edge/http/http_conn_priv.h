@@ -28,7 +28,8 @@ typedef enum edge_http_conn_state {
 } edge_http_conn_state;
 
 typedef struct edge_http_call { /* an API request in progress */
-    /* ID of the request, and its key in edge_http_conns.callers while the core handles it */
+    /* ID of the request. While the core handles the request, this is the connection's key in
+     * edge_http_conns.callers. */
     uint64_t caller;
     bool events;  /* the client expects server-sent events */
     char *origin; /* the Origin header, or NULL */
@@ -73,7 +74,7 @@ struct edge_http_conns {
 
 /* ---- http_conn.c ---- */
 void edge_http_conn_close(edge_http_conn *c); /* closes and frees c */
-/* Waits for the given socket events. Closes and frees c if libuv fails. */
+/* Makes the event loop watch c's socket for the given events. Closes and frees c if libuv fails. */
 void edge_http_conn_watch(edge_http_conn *c, int events);
 void edge_http_conn_set_state(edge_http_conn *c, edge_http_conn_state state, mesh_ms ms);
 void edge_http_conn_clear_input(edge_http_conn *c);

@@ -137,8 +137,8 @@ static void take_codings(reading *r, mesh_slice list)
     }
 }
 
-/* Records one X-Forwarded-For header line. Only the last EDGE_HTTP_HEAD_FORWARDED lines are kept, because proxies
- * append their lines and the last ones are the most trustworthy. */
+/* Records one X-Forwarded-For header line. Only the last EDGE_HTTP_HEAD_FORWARDED lines are kept. Each proxy appends
+ * its line, so the last lines come from the nearest proxies and are the most trustworthy. */
 static void take_forwarded_for(edge_http_head *head, mesh_slice value)
 {
     head->forwarded = true;
@@ -266,8 +266,8 @@ static int on_end(llhttp_t *parser)
     if ((parser->flags & (F_TRANSFER_ENCODING | F_CHUNKED)) == F_TRANSFER_ENCODING) {
         return HPE_USER; /* Transfer-Encoding without chunked leaves the end of the body undefined */
     }
-    /* The check above ensures that the last transfer coding is chunked. No other coding is supported, so a list of
-     * more than one is flagged and later rejected. */
+    /* The check above ensures that the last transfer coding is chunked. No other coding is supported. If the header
+     * lists more than one coding, flag the request so that it is rejected later. */
     r->head.unknown_coding = r->codings > 1;
     r->head.method = method_of(parser);
     r->head.http10 = parser->http_minor == 0;
@@ -289,8 +289,8 @@ static const llhttp_settings_t CALLBACKS = { .on_url = on_url,
                                              .on_header_value_complete = on_line,
                                              .on_headers_complete = on_end };
 
-/* Finds the empty line that ends the head. llhttp 8.1 accepts a bare CR or LF as a line ending, and some folded lines.
- * This function rejects them, so that llhttp and proxies cannot disagree about line boundaries. */
+/* Finds the empty line that ends the head. Also rejects a bare CR or LF as a line ending, and folded header lines.
+ * llhttp 8.1 accepts some of these, so it could otherwise disagree with a proxy about line boundaries. */
 static mesh_err find_end(mesh_slice bytes, size_t *size_p)
 {
     size_t look = mesh_min(bytes.size, EDGE_HTTP_HEAD_MAX);
@@ -374,7 +374,7 @@ bool edge_http_head_has_etag(const edge_http_head *head, const char *etag)
     mesh_slice list = head->if_none_match;
     mesh_slice tag;
     while (edge_http_head_next_piece(&list, ',', &tag)) {
-        /* Ignore the prefix that marks a weak ETag. A proxy adds it when it compresses the response. */
+        /* Ignore "W/", which marks a weak ETag. A proxy adds that prefix when it compresses the response. */
         if (edge_http_head_starts(tag, "W/")) {
             tag = slice(tag.data + 2, tag.data + tag.size);
         }

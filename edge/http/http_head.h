@@ -3,8 +3,9 @@
  * A head that violates RFC 9112 is rejected: a bare CR or LF, a folded line, a NUL, a duplicate Host, or a body with
  * conflicting lengths or no defined end.
  *
- * For WebSocket upgrades, the edge builds its own minimal head for libwebsockets. Version 4.1 truncates the subprotocol
- * list at 127 bytes, which is too short for a token, and it accepts other upgrades such as h2c.
+ * For a WebSocket upgrade, libwebsockets gets a minimal head that the edge builds, not the client's head. The reason is
+ * that libwebsockets 4.1 truncates the subprotocol list at 127 bytes, which is too short for the token in that list. It
+ * also accepts other upgrades, such as h2c.
  *
  * References: RFC 9112 (HTTP/1.1), RFC 6455 section 4 (WebSocket handshake), RFC 6750 (Authorization: Bearer). */
 #ifndef EDGE_HTTP_HEAD_H
@@ -36,8 +37,8 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     mesh_slice if_range;
     bool upgrade; /* Upgrade: websocket and Connection: upgrade */
     bool version13;
-    /* The client offered one of parley's WebSocket subprotocols. `kind` is the codec of the first one that it
-     * offered. */
+    /* True if the client offered at least one of parley's WebSocket subprotocols. `kind` is the codec of the first such
+     * subprotocol in the client's list. */
     bool offered;
     edge_codec_kind kind;
     mesh_slice forwarded_for[EDGE_HTTP_HEAD_FORWARDED]; /* the last X-Forwarded-For lines */
@@ -73,8 +74,8 @@ MESH_MUST mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, 
  * - 403: the Origin is not allowed.
  * - 404, 405, 426, 501: as defined by HTTP.
  *
- * `origins` lists the allowed origins other than our own (mesh/origin.h). Host and X-Forwarded-Host are trusted because
- * a web page cannot set them. */
+ * An Origin is allowed if it is listed in `origins` (mesh/origin.h), or if it matches Host or X-Forwarded-Host. Those
+ * two headers are trusted because a web page cannot set them. */
 unsigned edge_http_head_route(edge_http_head *head, const char *origins);
 
 /* Appends the handshake request for libwebsockets. It contains only values that edge_http_head_route validated. */

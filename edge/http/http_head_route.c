@@ -10,7 +10,7 @@
 
 static const char *const TOKEN_ARGUMENTS[] = { "token", "access_token", "jwt", "auth", "authorization" };
 
-/* Detects credentials in the query string, which would leak into browser histories and proxy logs. */
+/* Returns true if the query string has credentials. They would leak into browser histories and proxy logs. */
 static bool query_has_token(mesh_slice query)
 {
     mesh_slice argument;

@@ -1,6 +1,7 @@
 /* State machine for HTTP file uploads and downloads.
  *
- * A worker thread owns a transfer from uv_queue_work until on_worked. At all other times the event loop owns it. */
+ * A worker thread owns a transfer from the call of uv_queue_work until the callback on_worked runs. At all other times,
+ * the event loop owns the transfer. */
 #include "edge/http/http_media.h"
 
 #include <assert.h>
@@ -42,8 +43,8 @@ typedef struct transfer {
     mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */
     mesh_buf request;    /* `head` points into this buffer */
     edge_http_head head;
-    /* ID of the pending query that asks the store whether the URL's user is banned; 0 if none. The transfer waits for
-     * the response until `deadline`. */
+    /* ID of the pending query that asks the store whether the user named in the signed URL is banned; 0 if there is
+     * none. The transfer waits for the response until `deadline`. */
     uint64_t check;
 } transfer;
 
@@ -105,7 +106,8 @@ static void on_closed(uv_handle_t *handle)
     free(handle->data);
 }
 
-/* Runs the CLOSE stage synchronously. This blocks the loop, so it is used only during shutdown. */
+/* Closes the transfer's files (its CLOSE stage) on the event loop thread. This blocks the loop, so it is used only
+ * during shutdown. */
 static void close_now(transfer *t)
 {
     t->m.stage = EDGE_MEDIA_CLOSE;
@@ -168,10 +170,9 @@ static void begin_upload(transfer *t)
 {
     static const char continue_100[] = "HTTP/1.1 100 Continue\r\n\r\n";
     if (t->head.awaits_continue && t->m.early.size == 0) {
-        (void)send(t->m.fd, continue_100, sizeof continue_100 - 1,
-                   /* Ask the client to send the body. A failed send is ignored, because the client sends the body
-                    * anyway after a short wait. */
-                   MSG_NOSIGNAL | MSG_DONTWAIT);
+        /* Ask the client to send the body. A failed send is ignored, because the client sends the body anyway after
+         * a short wait. */
+        (void)send(t->m.fd, continue_100, sizeof continue_100 - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     }
     t->m.span = (edge_media_span){ 0, t->m.link.size };
     if (t->m.chunked) {

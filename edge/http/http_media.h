@@ -6,8 +6,8 @@
  * therefore delays other files but never messages. Files are streamed, not buffered in memory.
  *
  * A connection that is idle for EDGE_MEDIA_IDLE_MS is closed. A client retries a failed upload with the same signed
- * URL. Each upload reserves disk space for the whole file, so concurrent uploads per URL are limited. All functions run
- * on the event loop thread. */
+ * URL, so one URL can have several uploads at once. Their number is limited, because each one reserves disk space for
+ * the whole file. All functions run on the event loop thread. */
 #ifndef EDGE_HTTP_MEDIA_H
 #define EDGE_HTTP_MEDIA_H
 
@@ -22,8 +22,8 @@
 #define EDGE_MEDIA_UPLOADS_PER_URL 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */
 #define EDGE_MEDIA_IDLE_MS 30000
 #define EDGE_MEDIA_LINGER_MS 5000
-/* Maximum time that a transfer waits for the store to report whether the URL's user is banned. After this time the
- * transfer proceeds, so that files stay available while a shard is down. */
+/* Maximum time that a transfer waits for the store to report whether the user named in the signed URL is banned. After
+ * this time the transfer proceeds anyway, so that files stay available while a shard is down. */
 #define EDGE_MEDIA_BAN_CHECK_MS 2000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */
 
@@ -34,8 +34,8 @@ typedef struct edge_media_conns_conf {
     const edge_media *media;                              /* must use directory storage */
     void (*release)(void *arg, edge_conn_limit *address); /* called after a socket is closed */
     void *release_arg;
-    /* Asks the store whether `user`, who requested a signed URL, is banned. Returns the correlation ID of that
-     * request, or 0 if the request cannot be sent. `arg` is release_arg. This callback may be NULL. */
+    /* Asks the store whether `user`, who requested a signed URL, is banned. Returns the correlation ID of the query, or
+     * 0 if the query cannot be sent. The callback gets release_arg as `arg`. It may be NULL. */
     uint64_t (*check_user)(void *arg, const char *user);
 } edge_media_conns_conf;
 

@@ -1,8 +1,8 @@
 /* Builds the HTTP responses for file uploads and downloads, including range requests. Does no I/O.
  *
- * Uploaded files are untrusted but share the web app's origin. The headers therefore let a browser display only images,
- * audio and video, disable MIME sniffing and block scripts (Content-Security-Policy: sandbox). All other types are
- * served as attachments. */
+ * Uploaded files are untrusted, but are served from the same origin as the web app. The headers therefore disable MIME
+ * sniffing and block scripts (Content-Security-Policy: sandbox). A browser may display only images, audio and video.
+ * All other types are served as downloads. */
 #ifndef EDGE_HTTP_MEDIA_RESPONSE_H
 #define EDGE_HTTP_MEDIA_RESPONSE_H
 
@@ -20,9 +20,11 @@ typedef enum edge_media_part_of {
     EDGE_MEDIA_CACHED
 } edge_media_part_of;
 
-/* Determines the requested byte range. Returns EDGE_MEDIA_ALL for an invalid range, multiple ranges or an If-Range
- * mismatch (RFC 9110, 14.2), and EDGE_MEDIA_NOTHING if the range starts after the end of the file. Returns
- * EDGE_MEDIA_CACHED and an empty range if If-None-Match matches. */
+/* Sets *span to the byte range to send, and returns:
+ * - EDGE_MEDIA_CACHED, with an empty range, if If-None-Match matches.
+ * - EDGE_MEDIA_ALL for a missing or invalid range, multiple ranges or an If-Range mismatch (RFC 9110, 14.2).
+ * - EDGE_MEDIA_NOTHING if the range starts after the end of the file.
+ * - EDGE_MEDIA_SOME otherwise. */
 edge_media_part_of edge_http_media_response_span(const edge_http_head *head, const char *id, uint64_t size,
                                                  edge_media_span *span);
 

@@ -37,12 +37,13 @@ struct edge_http_static {
     size_t n_files;
     size_t bytes;
     web_file schemas[2]; /* the OpenAPI and AsyncAPI documents */
-    /* The S3 bucket's origin for Content-Security-Policy, with a leading space: " https://host". Empty without a
-     * bucket. */
+    /* The S3 bucket's origin, for the Content-Security-Policy header. It has a leading space, as in " https://host".
+     * Empty if no bucket is configured. */
     char storage[STORAGE_MAX];
 };
 
-/* Appends the security headers. `storage` is an additional origin for file uploads and downloads, or empty. */
+/* Appends the security headers. `storage` is an additional origin that the web app may use for file uploads and
+ * downloads, or is empty. */
 static void put_security(mesh_buf *out, const char *storage)
 {
     mesh_buf_printf(out,
@@ -385,8 +386,8 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
     char etag[sizeof file->etag];
     snprintf(etag, sizeof etag, gzipped ? "%.33s-z\"" : "%s", file->etag); /* each encoding has its own ETag */
     bool known = edge_http_head_has_etag(head, etag);
-    /* Keep the connection open only if the client explicitly sent Connection: keep-alive. Simple clients read the
-     * response until EOF without sending Connection: close, and would otherwise hang. */
+    /* Keep the connection open only if the client explicitly sent Connection: keep-alive. Some simple clients do not
+     * send Connection: close, but still read the response until EOF. They would hang if the connection stayed open. */
     reply->keep_alive = head->keep_alive && head->explicit_keep_alive && !head->body && asker->ready && !asker->more;
     put_start(out, known ? 304 : 200, known ? "Not Modified" : "OK", reply->keep_alive);
     mesh_buf_printf(out, "Cache-Control: no-cache\r\nETag: %s\r\nVary: Accept-Encoding\r\n", etag);

@@ -1,12 +1,13 @@
 /* Static HTTP responses: the web app's files, /healthz and /metrics.
  *
  * /metrics is served only to local processes that run as the edge's own OS user (edge/net/peer_uid.h). A loopback
- * address alone is not enough, because a local reverse proxy can forward public requests without marking them. Other
- * local clients are redirected to the admin port on loopback, which the proxy's remote clients cannot reach.
+ * address alone is not enough, because a local reverse proxy can forward public requests without adding a forwarding
+ * header. Processes of other OS users are redirected to the admin port on loopback. A proxy's remote clients cannot
+ * reach that port.
  *
  * Files are loaded into memory at startup and looked up by exact name. Requests never reach the file system, so path
- * traversal is impossible. Browsers get the files with gzip and keep-alive, because the web app has about 80 of
- * them. All other responses close the connection. Every response has the security headers. */
+ * traversal is impossible. The web app has about 80 files, so browsers get them with gzip and keep-alive. All other
+ * responses close the connection. Every response has the security headers. */
 #ifndef EDGE_HTTP_STATIC_H
 #define EDGE_HTTP_STATIC_H
 
@@ -51,8 +52,8 @@ size_t edge_http_static_files(const edge_http_static *http);
  * allow through CORS, or NULL. */
 void edge_http_static_respond_api(edge_reply *from, const char *origin, bool keep_alive, edge_http_static_reply *reply);
 
-/* Builds the complete response. A status of 200 looks up the path. Any other status is sent as an error, in which case
- * head may be NULL. */
+/* Builds the complete response. If `status` is 200, the request's path selects the response. 204 responds to a CORS
+ * preflight. Any other status is sent as an error, and `head` may then be NULL. */
 void edge_http_static_respond(const edge_http_static *http, const edge_http_head *head, unsigned status,
                               const edge_http_static_client *asker, edge_http_static_reply *reply);
 

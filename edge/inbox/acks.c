@@ -7,16 +7,16 @@
 #include "edge/upstream/pending.h"
 
 /* Delayed acks are sent at multiples of this interval on the wall clock. The acks of all edges then reach a store
- * together and can share a commit. A longer interval would save few commits, and its larger bursts would delay
- * messages. */
+ * together, and the store can write them in one commit. A longer interval would save few additional commits, and its
+ * larger bursts of acks would delay messages. */
 #define TICK_MS 20
 
 void edge_acks_put(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t inbox_seq, bool awaited)
 {
     s->acked = inbox_seq;
-    /* Send the ack without delay if the client waits for a response to it, is still catching up, or has used half of
-     * its credit. The router stops delivering at EDGE_CREDIT unacknowledged entries, so in the last two cases a delay
-     * could stall delivery. */
+    /* Send the ack without delay if the client waits for a response to it. Also send it at once if a delay could stall
+     * delivery, which the router stops at EDGE_CREDIT unacknowledged entries. That risk exists while the client is
+     * catching up, or once half that number of entries is unacknowledged. */
     if (awaited || s->state != EDGE_LIVE || s->forwarded >= s->acked_sent + EDGE_CREDIT / 2) {
         edge_session_queue_ack(core, s);
     } else {
@@ -55,8 +55,8 @@ mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_session *s;
     while ((s = TAILQ_FIRST(&core->ack_queue)) != NULL) {
-        /* Stop at the first ack that is not due yet, unless the edge is draining. Its clients are then about to
-         * reconnect to other edges, after which the router would reject their acks from this edge. */
+        /* Stop at the first ack that is not due yet, unless the edge is draining. The clients of a draining edge are
+         * about to reconnect to other edges. After that, the router would reject their acks from this edge. */
         if (s->ack_due > turn->now.mono && !core->draining) {
             return s->ack_due;
         }

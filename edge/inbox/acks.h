@@ -1,6 +1,7 @@
 /* Forwards the clients' acks to the routers. Each forwarded ack costs a write on the user's shard, and usually a
- * delivery receipt. A live session's ack therefore waits briefly, so that it can cover later entries and share a log
- * entry with the acks of other sessions. An ack that is lost with its edge only causes entries to be sent again. */
+ * delivery receipt. If the session has caught up with its inbox, its ack therefore waits briefly. One ack can then
+ * cover more inbox entries, and share a Raft log entry with the acks of other sessions. If the edge fails before
+ * forwarding an ack, the only effect is that the entries are sent again. */
 #ifndef EDGE_ACKS_H
 #define EDGE_ACKS_H
 

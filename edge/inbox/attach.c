@@ -46,7 +46,7 @@ static void refuse_token(const mesh_turn *turn, edge_core *core, edge_session *s
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
              s->device != NULL ? s->device : "none", refusal->name);
-    /* A long poll is waiting, and the store never accepted its token. Drop the queued events, so that the
+    /* The waiting long poll has a token that the store never accepted. Drop the queued events, so that this
      * unauthenticated poll receives only the error. */
     if (s->web != NULL && s->web->unverified) {
         edge_sendq_drop(&s->queue);
@@ -119,9 +119,9 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* This attach carries the session's current token to the store, which checks it for revocation, so clear
-     * token_unsent. The exception is when an earlier attach is still pending. The router then treats the new attach as
-     * a repeat, and the store may check only the earlier attach's token. */
+    /* This attach carries the session's current token to the store for the revocation check, so clear token_unsent. But
+     * keep the flag if an earlier attach is still pending. The router treats the new attach as a repeat of that one, so
+     * the store might check only the earlier token. */
     s->token_unsent = s->token_unsent && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
@@ -215,7 +215,8 @@ void edge_attach_check_live(const mesh_turn *turn, edge_core *core, edge_session
     edge_session_put(turn, core, s, &event);
 }
 
-/* Handles the first successful attach. The stored display name overrides the token's, and the client gets `welcome`. */
+/* Handles the first successful attach. The display name from the store overrides the name in the token, and the client
+ * gets `welcome`. */
 static void first_attached(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached)
 {
     s->attached_once = true;
@@ -287,10 +288,10 @@ void edge_attach_check_token(edge_core *core, edge_session *s)
 
 void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t fault)
 {
-    /* The router reports that a newer session of this device has replaced the long-polling session s. It decides
-     * this by comparing the client's attempt counters, but it knows only the counter of the poll that created s. If
-     * a later poll has resumed s, then s may in fact be the newer session. Attach again with the latest counter, so
-     * that the router compares again. */
+    /* The router reports that a newer session of this device has replaced the long-polling session s. The router finds
+     * the newer session by comparing the client's attempt counters. For s, it knows only the counter of the poll that
+     * created s. If a later poll has resumed s, then s may in fact be the newer session. Attach again with the latest
+     * counter, so that the router repeats the comparison. */
     if (fault == FAULT_REPLACED && s->web != NULL && s->web->attempt > s->attempt) {
         s->attempt = s->web->attempt;
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
@@ -360,8 +361,8 @@ void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
             continue;
         }
         s->router = MESH_NO_PEER;
-        /* Also attach again if delivery to the session is paused by a full send queue. A router must know the
-         * session, or the session would not be notified when its token is revoked. */
+        /* Attach again even if delivery to the session is paused by a full send queue. Only a session that is attached
+         * to a router is notified when its token is revoked. */
         if (s->attach_state == EDGE_ATTACH_SENT || s->attach_state == EDGE_ATTACH_DONE ||
             s->attach_state == EDGE_ATTACH_PAUSED) {
             retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);

@@ -1,9 +1,11 @@
 /* Attach: subscribes a session to its user's inbox at the router, at login and again after any interruption.
  *
- * An attach that fails or times out is retried with backoff for as long as the connection is open. Only FAULT_REPLACED
- * and a revoked token end the session. Until the session's first attach succeeds, every attach has the flag `fresh`,
- * which marks a new session and increments the device's generation number. If a response is lost, the retry increments
- * that number again, which is harmless. */
+ * An attach that fails or times out is retried with backoff for as long as the connection is open. Only FAULT_REPLACED,
+ * a revoked token and a banned user end the session.
+ *
+ * Until the session's first attach succeeds, every attach has the flag `fresh`, which marks a new session. The store
+ * then increments the device's generation number, which identifies the device's newest session. If a response is lost,
+ * the retry increments that number again, which is harmless. */
 #ifndef EDGE_ATTACH_H
 #define EDGE_ATTACH_H
 
@@ -12,8 +14,8 @@
 #define EDGE_ATTACH_RETRY_MS 100 /* first retry delay; doubles up to EDGE_ATTACH_MS */
 #define EDGE_ROUTER_WAIT_MS 500  /* retry delay while no router is up */
 /* Maximum unacknowledged inbox entries per session. The value equals ROUTER_CREDIT and is sent to the client in
- * `welcome`. The router pauses delivery at this limit. The edge needs the value so that it does not treat the
- * entries that the router is holding back as lost. */
+ * `welcome`. The router pauses delivery at this limit. The edge must know the limit, or it would mistake that pause for
+ * lost entries. */
 #define EDGE_CREDIT 256
 
 /* Queues a new inbox subscription request (attach) for s, unless one is already queued or in flight. */
@@ -36,8 +38,9 @@ void edge_attach_turn(const mesh_turn *turn, edge_core *core); /* sends the queu
 /* Sets s->attach_state, which no other code may assign. Also removes s from the attach queue or cancels its pending
  * attach request, depending on the previous state. */
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
-/* Makes the store check the token of s for revocation, if it has not done so yet. The store checks tokens during an
- * attach, so this attaches again. If an attach is already in progress, the new one starts when that one ends. */
+/* Makes the store check whether the token of s is revoked, if the store has not done so yet. The store checks tokens
+ * during an attach, so this function starts a new attach. If an attach is already in progress, the new attach starts
+ * after it. */
 void edge_attach_check_token(edge_core *core, edge_session *s);
 /* Called when the user's store reports that the token was revoked. Sends the error and closes s. */
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);

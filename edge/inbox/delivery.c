@@ -1,6 +1,6 @@
-/* Message delivery. Queues the inbox entries that routers push, in order. If a session has missed an entry, it
- * subscribes to its inbox again (an attach). The edge detects a missed entry when a later entry arrives first. It
- * also detects one from the routers' periodic reports of the latest inbox_seq of each session (SessionHeads). */
+/* Message delivery. Queues the inbox entries that routers push, in order. If a session has missed an entry, the edge
+ * subscribes it to its inbox again (an attach). The edge detects a missed entry in two ways: a later entry arrives
+ * first, or a router's periodic report (SessionHeads) shows a later inbox_seq than the session has received. */
 #include "edge/inbox/delivery.h"
 
 #include "edge/common/metrics.h"
@@ -88,8 +88,8 @@ void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from,
         if (s->head <= s->forwarded || s->forwarded - s->acked >= EDGE_CREDIT) {
             s->missing_seq = 0;
         } else if (s->missing_seq != s->forwarded + 1) {
-            /* The missing entry may still be in flight. Attach again only if it is still missing at the router's
-             * next periodic report. */
+            /* The router reports an entry that this session has not received. The entry may still be in flight, so
+             * attach again only if it is still missing at the next periodic report. */
             s->missing_seq = s->forwarded + 1;
         } else {
             mesh_stats_add(core->stats, EDGE_METRIC_STUCK, 1);
@@ -108,8 +108,8 @@ void edge_delivery_replaced(const mesh_turn *turn, edge_core *core, mesh_peer fr
         return;
     }
     uint32_t code = replaced->code == FAULT_NONE ? FAULT_REPLACED : replaced->code;
-    /* A router uses FAULT_BUSY to report that some of the user's tokens were revoked. Hold this session's requests
-     * until the store has checked its token again. */
+    /* In this message, FAULT_BUSY means that some of the user's tokens were revoked. The session's token may be one of
+     * them, so hold its requests until the store has checked the token again. */
     if (code == FAULT_BUSY && s->gate == NULL) {
         edge_auth_gate_close(turn, core, s, s->token_until, 0);
     }

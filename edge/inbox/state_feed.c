@@ -48,8 +48,8 @@ static void close_blocked(edge_core *core, edge_session *s, Mesh__StateItem *con
     }
 }
 
-/* Applies the changes of the user's state that the edge itself needs: blocked users and presence visibility. This
- * happens even if the client has not asked for the feature "state". */
+/* Applies the state changes that the edge itself needs: blocked users and presence visibility. They are applied even if
+ * the client has not asked for the feature "state". */
 static void apply_to_session(edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n)
 {
     close_blocked(core, s, items, n);

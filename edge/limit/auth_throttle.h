@@ -2,8 +2,9 @@
  * `rate_limited` before any signature or password is checked. The retry delay is jittered over
  * EDGE_AUTH_THROTTLE_JITTER_MS.
  *
- * One program that keeps retrying an invalid token could lock out all other users at the same address. To prevent this,
- * a token that this edge has accepted before is exempt from the limit on rejected tokens. */
+ * One of the limits counts rejected tokens. A program that keeps retrying an invalid token could use up that limit, and
+ * so lock out all other users at the same address. To prevent this, a token that this edge has accepted before is
+ * exempt from that limit. */
 #ifndef EDGE_AUTH_THROTTLE_H
 #define EDGE_AUTH_THROTTLE_H
 
@@ -22,9 +23,9 @@ void edge_auth_throttle_set_limits(edge_core *core);
 
 /* Counts a hello. Over the limit, responds with an error and returns false. */
 bool edge_auth_throttle_hello(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
-/* Returns true if the client's address may have a token verified; `token` may be NULL. An address loses that right
- * for a while if too many of its tokens were rejected. The client then gets an error, and the result is false.
- * Sessions that are already authenticated are exempt. */
+/* Returns true if the edge may verify this token, which may be NULL. If too many tokens from the client's address were
+ * rejected recently, responds with an error and returns false. Authenticated sessions and previously accepted tokens
+ * are exempt. */
 bool edge_auth_throttle_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token);
 /* Like edge_auth_throttle_token, for a request that has no session yet. Sends no response. */
 bool edge_auth_throttle_allows(const edge_core *core, uint64_t address, const char *token, mesh_time now);

@@ -7,10 +7,10 @@
 
 /* Returns the 24-hour quota of the session's user; 0 means unlimited. */
 uint64_t edge_daily_quota_limit(const edge_session *s, mesh_tenant_limit limit);
-/* Adds the user's daily quotas to msg, which sends a message, creates a chat or adds members. The stores enforce the
- * quotas. If `chat` is true, msg counts towards the quota for new chats. If `people` is true, it counts towards the
- * quota for invitations. This also lists the users of API keys in msg, because the limit on chats per user does not
- * apply to them. */
+/* Adds the user's daily quotas to msg, for the stores to enforce. msg sends a message, creates a chat or adds members.
+ * If `chat` is true, msg counts towards the quota for new chats. If `people` is true, it counts towards the quota for
+ * invitations. Also records in msg which of its users are the default user of an API key, because the limit on chats
+ * per user does not apply to them. */
 void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const edge_session *s, bool chat, bool people,
                             Mesh__Msg *msg);
 /* If the fault reports an exhausted quota, counts it in the metrics and returns the error message for the client,

@@ -1,5 +1,5 @@
-/* Load shedding. Tracks, per shard, the requests in flight and the responses in the current and the previous window of
- * EDGE_LOAD_SHED_MS. */
+/* Load shedding. For each shard, counts the requests in flight and the responses received. Responses are counted in
+ * windows of EDGE_LOAD_SHED_MS, and the counts of the current and the previous window are kept. */
 #include "edge/limit/load_shed.h"
 
 #include <assert.h>
@@ -15,7 +15,8 @@ typedef struct shard {
      * smoothing keeps a brief pause, such as a leader failover, from making the shard look slow. */
     size_t served_before;
     mesh_ms since;
-    /* Time of the shard's last response. If the shard was idle, the time of the first new request instead. */
+    /* Time of the shard's last response. A request sent while no other is in flight also sets this time, so that an
+     * idle period does not count as a slow response. */
     mesh_ms heard_at;
     bool slow; /* the last response took longer than EDGE_LOAD_SHED_SLOW */
 } shard;

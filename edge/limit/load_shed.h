@@ -20,9 +20,9 @@
 #define EDGE_LOAD_SHED_MS 300   /* target for the maximum queueing delay */
 #define EDGE_LOAD_SHED_SLOW 250 /* a response slower than this many ms indicates queueing */
 #define EDGE_LOAD_SHED_MIN 128  /* lower bound of an edge's limit on requests in flight per shard */
-/* Limit on the sum of all edges' minimum limits for one shard. With many edges, each edge's minimum is an equal share
- * of this value instead of EDGE_LOAD_SHED_MIN. Otherwise the edges could queue seconds of work at a shard even with
- * their limits at the minimum. */
+/* Upper bound on the sum of all edges' minimum limits for one shard. With many edges, each edge's minimum is an equal
+ * share of this value instead of EDGE_LOAD_SHED_MIN. Without this bound, the minimums of many edges could add up to
+ * seconds of queued work at a shard. */
 #define EDGE_LOAD_SHED_MIN_TOTAL 1024
 #define EDGE_BUSY_MS 500 /* mean retry delay for FAULT_BUSY, with 50% jitter */
 
@@ -34,7 +34,8 @@ void edge_load_shed_destroy(edge_load_shed **shed_p);
 void edge_load_shed_count_edges(edge_load_shed *shed, const mesh_conf *conf);
 /* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. */
 bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
-/* Returns true if requests to the shard are queueing. This happens before edge_load_shed_open rejects any. */
+/* Returns true if requests to the shard are queueing. This is an early signal: it can be true while edge_load_shed_open
+ * still accepts requests. */
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* counts a request regardless of the limit */
 void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, mesh_ms now);

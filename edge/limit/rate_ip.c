@@ -61,7 +61,8 @@ static int64_t free_at(const row *r)
     return last;
 }
 
-/* Returns the row of the address. If there is none, evicts the row whose buckets will be full again soonest. */
+/* Returns the table row of the address. If the address has none, evicts one of the rows in which it can be stored: the
+ * row whose buckets will be full again soonest. */
 static row *take(edge_rate_ip *rates, uint64_t address)
 {
     row *ways = &rates->rows[first_way(address)];

@@ -1,11 +1,11 @@
 /* Per-IP rate limits for expensive operations, independent of the user.
  *
- * Each kind of operation has its own rate. An address may use the allowance of EDGE_ADDRESS_BURST_S seconds at once.
- * The burst is needed because a whole office can share one address and reconnect together, for example after an edge
- * restart. The limiter is the generic cell rate algorithm (GCRA, ITU-T I.371), which needs one number per bucket.
+ * Each kind of operation has its own rate. An address may use EDGE_ADDRESS_BURST_S seconds' worth of that rate in one
+ * burst. The burst is needed because a whole office can share one address and reconnect together, for example after an
+ * edge restart. The limiter is the generic cell rate algorithm (GCRA, ITU-T I.371), which needs one number per bucket.
  *
- * The table has a fixed size of EDGE_ADDRESS_ROWS. A new address evicts the address that has used the least of its
- * allowance. Millions of addresses with little traffic therefore cannot evict one address with heavy traffic. */
+ * The table has a fixed size of EDGE_ADDRESS_ROWS rows. A new address evicts the address that has used the least of its
+ * burst. Millions of addresses with little traffic therefore cannot evict one address with heavy traffic. */
 #ifndef EDGE_RATE_IP_H
 #define EDGE_RATE_IP_H
 
@@ -32,8 +32,8 @@ void edge_rate_ip_destroy(edge_rate_ip **rates_p);
 /* Sets the rate per second of each kind; 0 means unlimited. */
 void edge_rate_ip_set(edge_rate_ip *rates, const int64_t per_s[EDGE_ADDRESS_KINDS]);
 
-/* Returns whether the address (see edge_conn_limit_key) may do n more operations of this kind. If not, *after_ms is the
- * time until it may. Address 0 has no limit. */
+/* Returns true if the address (a hash from edge_conn_limit_key) may do n more operations of this kind. Otherwise sets
+ * *after_ms to the time that it must wait. Address 0 has no limit. */
 bool edge_rate_ip_allows(const edge_rate_ip *rates, uint64_t address, edge_address_kind kind, unsigned n, mesh_ms now,
                          uint32_t *after_ms);
 void edge_rate_ip_charge(edge_rate_ip *rates, uint64_t address, edge_address_kind kind, unsigned n, mesh_ms now);
