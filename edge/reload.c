@@ -25,9 +25,11 @@ struct edge_reload {
     edge_listener *listener; /* NULL until the port is open */
     edge_jwks_fetch *fetch;  /* NULL if edge.token_jwks_url is not set */
     mesh_buf fetched;        /* the last valid JWK Set that was fetched */
-    mesh_ms refetch_at;      /* earliest time at which an unknown key causes another fetch */
+    /* Earliest time at which a token with an unknown key may trigger another fetch of the JWK Set. */
+    mesh_ms refetch_at;
     mesh_file_stamp api_file;
-    bool api_changed; /* the last check saw a change to the API key file, which is not loaded yet */
+    /* True if the last check saw a change to the API key file, and the new contents are not loaded yet. */
+    bool api_changed;
     mesh_ms check_at;
 };
 
@@ -54,9 +56,9 @@ static bool read_api_keys(edge_reload *r)
     return read;
 }
 
-/* Fetches the JWK Set again if a token matched no key. Such fetches are rate limited, but a fetch over the limit is
- * only delayed, not dropped. An attacker who sends forged tokens therefore cannot keep the edge from loading a new
- * key. */
+/* Fetches the JWK Set again if a token matched no key. Such fetches are rate limited, so an attacker could use up the
+ * limit with forged tokens. A fetch over the limit is therefore delayed instead of dropped, and the edge still loads a
+ * new key. */
 static void refetch_keys(edge_reload *r, mesh_ms now)
 {
     if (edge_core_key_missing(r->core) && now >= r->refetch_at && edge_jwks_fetch_now(r->fetch)) {

@@ -14,7 +14,8 @@
 #include "mesh/loop.h"
 
 /* Interval between checks of the API key file. After a change, the file is read only once it has stayed the same for
- * one interval, so that a partly written file is not loaded. A revoked key therefore stops working within 4 seconds. */
+ * one interval, so that a partly written file is not loaded. A revoked key therefore stops working within two intervals
+ * (4 seconds). */
 #define EDGE_RELOAD_CHECK_MS 2000
 
 typedef struct edge_reload edge_reload;

@@ -1,4 +1,4 @@
-/* Event loop of an edge node: connects the links to other nodes and the client sockets to the core.
+/* Event loop of an edge node. It connects the core to the client sockets and to the links to other nodes.
  *
  * Client sockets are read in libuv's poll phase. Each loop iteration (a turn) then receives from the links, runs the
  * core's timers, writes to the clients and sends to other nodes. All messages for one node since the previous
@@ -185,7 +185,8 @@ static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice requ
     edge_media_conns_add(s->files, fd, address, request);
 }
 
-/* Limits the request body of an unauthenticated client to the size of a hello frame. */
+/* Returns the size limit for a request body: EDGE_FRAME_MAX with a valid token, and otherwise the size limit of a hello
+ * frame. */
 static size_t body_max(void *arg, const edge_http_head *head)
 {
     const serve *s = arg;

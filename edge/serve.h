@@ -7,8 +7,8 @@
 
 #define EDGE_STOP_MS 27000 /* maximum time from SIGTERM to exit, even if clients remain */
 
-/* Runs the edge node `self` in the calling thread until mesh_loop_stopping() is true. It then drains: it stops
- * accepting sockets, asks clients to reconnect, and returns after the last one disconnects.
+/* Runs the edge node `self` in the calling thread until mesh_loop_stopping() is true. The edge then drains: it stops
+ * accepting sockets and asks clients to reconnect. The function returns after the last client disconnects.
  *
  * The caller must set up signals and logging first, and call mesh_link_setup if TCP endpoints are used. Returns 0, or 1
  * if the edge could not start (the reason is logged). */

@@ -19,8 +19,9 @@ void libparley_cursor_print(const libparley_cursor *place, char out[LIBPARLEY_CU
 /* Returns false and leaves *out unchanged if the text is not a cursor. */
 bool libparley_cursor_parse(const char *text, libparley_cursor *out);
 
-/* Opens or creates the state file and reads its cursor. An empty file leaves *out unchanged. Returns the descriptor, or
- * -1 with errno set; errno is 0 if the file is not a state file. */
+/* Opens or creates the state file and reads its cursor into *out. An empty file leaves *out unchanged. Returns the file
+ * descriptor, or -1 on an error. After an error, errno is 0 if the file is not a state file, and otherwise gives the
+ * system error. */
 int libparley_cursor_open(const char *path, libparley_cursor *out);
 bool libparley_cursor_write(int fd, const libparley_cursor *place); /* on failure, returns false and sets errno */
 

@@ -7,8 +7,9 @@
  * subscriptions, or the edge may have missed updates, the edge subscribes to the affected users again. That work is
  * spread over one second, and clients keep showing the last values in the meantime.
  *
- * A downgrade tells the router to send less of a user's presence, or none. The edge sends one when the user has no
- * subscribers left on this edge, or when the remaining subscribers may see less than before. */
+ * A downgrade is a request to the router to send fewer parts of a user's presence, or none. The edge sends a downgrade
+ * when the user has no subscribers left on this edge, or when the remaining subscribers may see fewer parts than the
+ * router is sending. */
 #ifndef EDGE_WATCH_H
 #define EDGE_WATCH_H
 
@@ -19,21 +20,23 @@
 #define EDGE_WATCH_MAX 200  /* maximum users in one watch list */
 #define EDGE_WATCH_TIMES 20 /* maximum `watch` requests from one client per EDGE_WATCH_PERIOD_MS */
 #define EDGE_WATCH_PERIOD_MS 10000
-/* watch lists sent to routers per EDGE_WATCH_TICK_MS; raised for a mass resubscription */
+/* Maximum number of watch lists sent to routers per EDGE_WATCH_TICK_MS. The edge exceeds it if that is necessary to
+ * resubscribe all lists within one second. */
 #define EDGE_WATCH_PER_TICK 256
 #define EDGE_WATCH_TICK_MS 20
-/* Interval between batches of downgrades, which tell routers to send less of a user's presence, or none. */
+/* Interval between batches of downgrades. A downgrade asks a router to send fewer parts of a user's presence, or
+ * none. */
 #define EDGE_WATCH_DOWNGRADE_MS 250
 #define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* maximum users in one such batch */
 #define EDGE_WATCH_LISTS (1u << 24)      /* maximum number of lists on one edge (asserted) */
 
-/* Identifies a subscription by the index of its list and its position in that list; 0 means none. It is half the size
- * of a pointer, which matters with millions of subscriptions. */
+/* Identifies a subscription by the index of its watch list and its position in that list; 0 means none. This number is
+ * half the size of a pointer, which matters with millions of subscriptions. */
 typedef uint32_t edge_subscription_number;
 
 typedef struct edge_watched_user { /* a user with subscribers on this edge */
     presence_item item;
-    edge_subscription_number newest; /* head of the list of subscriptions */
+    edge_subscription_number newest; /* Head of the linked list of all subscriptions to this user. */
     uint32_t since_s, last_seen_s;
     mesh_slot slot;
     /* A Mesh__PresenceState. It is NONE if the state is unknown, or if no subscriber on this edge may see it. */
@@ -55,8 +58,8 @@ typedef struct edge_status_message {
 typedef struct edge_subscription { /* one session's subscription to one user */
     edge_watched_user *user;
     edge_subscription_number older, newer; /* other subscriptions to the same user */
-    /* The value of edge_watch_slot.round when the router last reported `permissions`, or 0 if it never has. The
-     * permissions are valid while the two values are equal. */
+    /* The slot's generation counter (edge_watch_slot.round) at the time when the router last reported `permissions`, or
+     * 0 if it never has. The permissions are valid while the slot's counter still has this value. */
     uint16_t known_round;
     uint16_t requested_round; /* the value of edge_watch_slot.round when `permissions` was last requested */
     uint8_t position;         /* position in the watch list */
@@ -69,8 +72,8 @@ typedef struct edge_watch { /* the watch list of one session */
     edge_session *session;
     TAILQ_ENTRY(edge_watch) subscribe_queue; /* linked while subscribe_queued is true */
     TAILQ_ENTRY(edge_watch) notify_queue;    /* linked while notify_queued is true */
-    /* Serial number of this list within its session, starting at 1. It identifies router responses that refer to a
-     * list that the client has since replaced. */
+    /* Serial number of this list within its session, starting at 1. Routers repeat the number in their responses, so
+     * the edge can ignore a response for a list that the client has since replaced. */
     uint32_t number;
     uint32_t index; /* index in edge_watches.lists */
     uint16_t n;
@@ -86,12 +89,12 @@ typedef struct edge_watch { /* the watch list of one session */
 
 TAILQ_HEAD(edge_watch_list, edge_watch);
 
-/* Subscription state for one slot of the hash ring, which is a group of users that one router owns.
+/* Subscription state for one slot of the hash ring. A slot is a group of users that one router owns.
  *
  * `round` is a generation counter. The permissions that the router has reported for these users are valid only while
- * the counter is unchanged. The edge increments it when the slot moves to another router, or when a missed frame
- * might have changed permissions. That invalidates all of the slot's permissions in constant time, without scanning
- * the subscriptions. */
+ * the counter is unchanged. The edge increments the counter when the slot moves to another router, or when a frame
+ * that might have changed permissions is lost. One increment invalidates all of the slot's permissions, without
+ * scanning the subscriptions. */
 typedef struct edge_watch_slot {
     mesh_peer router; /* MESH_NO_PEER if none is up */
     uint16_t round;   /* the generation counter; starts at 1 */
@@ -109,7 +112,8 @@ typedef struct edge_watches { /* all presence subscriptions; one per edge core, 
     edge_watch_place *lists; /* all watch lists, indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
-    /* The permissions of some watched users have been invalidated since the last edge_watch_resubscribe. */
+    /* True if the permissions of any watched user have been invalidated since the last call of
+     * edge_watch_resubscribe. */
     bool invalidated;
     struct edge_watch_list subscribe_queue; /* lists to send to routers */
     struct edge_watch_list notify_queue;    /* lists with updates for their client */
@@ -134,9 +138,9 @@ edge_watch *edge_watch_of(edge_subscription *sub);
 bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub);
 /* Requests the subscriber's permissions from the router. */
 void edge_watch_request_permissions(edge_core *core, edge_subscription *sub);
-/* Schedules a downgrade, which tells the router to send less of this user's presence, or none. A downgrade is needed
- * if the user has no subscribers left on this edge, or if the router sends more than the remaining subscribers may
- * see. */
+/* Schedules a downgrade if one is needed. A downgrade asks the router to send fewer parts of this user's presence, or
+ * none. It is needed if the user has no subscribers left on this edge, or if the router sends more than the remaining
+ * subscribers may see. */
 void edge_watch_check(edge_core *core, edge_watched_user *person);
 
 /* ---- subscriber index and status messages: edge/presence/watch_index.c ---- */
@@ -162,8 +166,8 @@ void edge_watch_update_routers(edge_core *core);
 /* Invalidates the permissions that this router has reported. Called when one of its frames was lost. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
 /* Call this when a router has taken over slots of the hash ring. Invalidates the cached presence permissions of the
- * users in those slots. `gained` is the bitmap Hints.gained_slots; if it is not valid, all of the router's slots are
- * invalidated. */
+ * users in those slots. `gained` is the bitmap Hints.gained_slots. If the bitmap has the wrong size, all of the
+ * router's slots are invalidated. */
 void edge_watch_gained(edge_core *core, mesh_peer router, mesh_slice gained);
 /* renews all subscriptions whose permissions were invalidated */
 void edge_watch_resubscribe(edge_core *core);

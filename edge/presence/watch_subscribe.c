@@ -76,8 +76,9 @@ void edge_watch_check(edge_core *core, edge_watched_user *person)
     all->downgrades[all->n_downgrades++] = person;
 }
 
-/* Returns the batch that is being built for this router, creating it if necessary. Each router has two: one for
- * unsubscribing (`nobody` is true) and one for lowering permissions. */
+/* Returns the batch that is being built for this router, creating it if necessary. Each router has two batches. One
+ * unsubscribes from users who have no subscribers left (`nobody` is true). The other reduces the presence details that
+ * the router sends. */
 static watch_batch *batch_of(const mesh_turn *turn, watch_batch **open, mesh_peer router, bool nobody)
 {
     watch_batch **at = &open[2u * router + nobody];
@@ -129,8 +130,8 @@ static void flush_downgrades(const mesh_turn *turn, edge_core *core)
             send_downgrades(turn, core, (mesh_peer)(i / 2), i % 2 != 0, open[i]);
         }
     }
-    /* Free the users that have no subscribers left. This must follow the sending above, because the batches point to
-     * the users' IDs. */
+    /* Free the users that have no subscribers left. Do this only after the batches have been sent, because the batches
+     * point to the users' IDs. */
     for (size_t i = 0; i < n; i++) {
         if (all->downgrades[i]->newest == 0) {
             edge_watch_remove(core, all->downgrades[i]);
@@ -158,8 +159,8 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
     }
 }
 
-/* Returns the router to which this subscription must be sent. Returns MESH_NO_PEER if it need not be sent, or if
- * that router is down. */
+/* Returns the router to which this subscription must be sent. Returns MESH_NO_PEER if that router is down, or if the
+ * subscription's current permissions are already known or requested. */
 static mesh_peer router_to_query(const edge_core *core, const edge_subscription *sub)
 {
     const edge_watch_slot *slot = &core->watches->slots[sub->user->slot];

@@ -21,8 +21,9 @@
 #define EDGE_AUTH_GATE_BYTES_MAX (4u * 1024 * 1024)
 
 /* Starts holding the requests of s until the store accepts the token that s has just presented. token_until is that
- * token's expiry in monotonic time. It becomes the session's expiry only when the store accepts the token.
- * refresh_id is the ID of a `refresh` request that gets its response at that point, or 0 for none. */
+ * token's expiry in monotonic time. It becomes the session's expiry only when the store accepts the token. If the token
+ * came in a `refresh` request, refresh_id is that request's ID, and the response is sent on acceptance. Otherwise
+ * refresh_id is 0. */
 void edge_auth_gate_close(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_ms token_until,
                           uint64_t refresh_id);
 /* Holds a copy of one encoded request, or rejects the request if a limit is reached. A token check must be in

@@ -182,9 +182,9 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
 }
 
 /* Returns true if the entry moves the session's user into or out of a channel's staff: from subscriber to admin, or
- * back. The staff are the owner, the admins and the users of API keys. Becoming the owner does not count, because the
- * user may already have been an admin. The user of an API key is on the staff in any role, so its role changes do not
- * count either. */
+ * back. The staff are the owner, the admins and the users of API keys. Becoming the owner returns false, because the
+ * user may already have been an admin. The user of an API key is on the staff in any role, so its role changes also
+ * return false. */
 static bool is_own_staff_change(const edge_session *s, const Mesh__Entry *entry)
 {
     if (s->key_user != NULL && strcmp(s->key_user, s->user) == 0) {
@@ -203,9 +203,9 @@ bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__E
     if (!converts || (s->features & EDGE_FEATURE_CHANNELS) != 0) {
         return false;
     }
-    /* The entry converts a group to a channel, or back. A conversion to a channel lists the users who stay full
-     * members, so the user becomes a subscriber if not listed. A conversion to a group lists the former subscribers,
-     * so the user becomes a full member if listed. */
+    /* The entry converts a group to a channel, or back. The meaning of entry->users depends on the direction:
+     * - To a channel: it lists the users who stay full members. A user who is not listed becomes a subscriber.
+     * - To a group: it lists the former subscribers. A user who is listed becomes a full member. */
     bool listed = false;
     for (size_t i = 0; i < entry->n_users && !listed; i++) {
         listed = strcmp(entry->users[i], s->user) == 0;

@@ -9,8 +9,8 @@
 #include "mesh/wire.h"
 
 /* A chat entry is sent to clients in one of two forms. Sessions with the feature "edits" get the full form. Other
- * sessions get the plain form. In the plain form, a message has its current content but none of the fields that
- * "edits" added, and a change such as an edit is an empty placeholder.
+ * sessions get the plain form. In the plain form, a message has its current content but none of the fields that the
+ * feature added. An entry that records a change, such as an edit, becomes an empty placeholder.
  *
  * There is one exception. When a member deletes a message only for themselves, all other members get that deletion
  * in the plain form, so that it stays private. */
@@ -19,9 +19,10 @@ edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
-/* Returns true if s must receive the entry as the removal or addition of its own user. This applies to clients
- * without the feature "channels", which cannot represent a channel subscriber. It is the case when a role change, or
- * a conversion between group and channel, makes the user start or stop being a subscriber. */
+/* Returns true if the entry must be shown to s as if its own user had been removed from the chat or added to it. A
+ * client without the feature "channels" cannot represent a channel subscriber, so it sees a subscriber as a non-member.
+ * A user starts or stops being a subscriber through a role change, or through a conversion between group and
+ * channel. */
 bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry);
 /* Converts the entry to the form that this session receives. */
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,
@@ -29,14 +30,14 @@ void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, con
 /* Returns true if the chat belongs in the chat list of s. A client without the feature "channels" sees a channel
  * only if its user is the owner or an admin, and sees it as a group. */
 bool edge_client_event_is_listed(const edge_session *s, const Mesh__Summary *chat);
-/* Removes the channels that the client does not support from `summaries`, which were converted from `chats`. Returns
- * the number that remain. */
+/* Removes from `summaries` each chat that does not belong in the chat list of s (see edge_client_event_is_listed).
+ * summaries[i] must have been converted from chats[i]. Returns the number that remain. */
 size_t edge_client_event_keep_listed(const edge_session *s, Mesh__Summary *const *chats, Client__Summary **summaries,
                                      size_t n);
 Client__Reaction **edge_client_event_reactions(mesh_arena *arena, Mesh__Reaction *const *from, size_t n);
 Client__Contact *edge_client_event_contact(mesh_arena *arena, const Mesh__Contact *from);
-/* Converts the changes of a user's state whose state_seq is above `after`, and adds them to `out`. The caller must
- * have initialized `out`. */
+/* Converts the changes to a user's state in `items`, and adds them to `out`. Includes only changes whose state_seq is
+ * above `after`. The caller must have initialized `out`. */
 void edge_client_event_state(mesh_arena *arena, unsigned features, Mesh__StateItem *const *items, size_t n,
                              uint64_t after, Client__StateChanges *out);
 Client__CardShown edge_client_event_card(const Mesh__Card *from);

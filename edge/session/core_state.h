@@ -29,12 +29,14 @@ struct edge_core {
     mesh_peer self;
     const mesh_table *zones;        /* valid time zone names; NULL accepts any name */
     const struct edge_media *media; /* NULL if file storage is disabled */
-    mesh_time media_clock;          /* clock for file timestamps; if wall is 0, the edge's clock is used */
-    mesh_buf files_to_mark;         /* queue of edge_media_pending_use: attachments to mark as in use */
-    mesh_buf file_use_results;      /* queue of edge_media_use_result: results of file usage queries */
+    /* Clock for the timestamps of uploaded files. If its `wall` is 0, the system clock is used instead. */
+    mesh_time media_clock;
+    mesh_buf files_to_mark; /* queue of edge_media_pending_use: attachments to mark as in use */
+    /* Queue of edge_media_use_result: the stores' responses on whether a message still uses a file. */
+    mesh_buf file_use_results;
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
-    bool key_missing; /* a token matched no key since the last call of edge_core_clear_key_missing */
+    bool key_missing; /* True if a token has matched no key since the last call of edge_core_clear_key_missing. */
     /* client input that is held while a token verification key is fetched: edge/core/key_wait.h */
     struct edge_key_wait *key_wait;
     edge_api_keys api_keys;
@@ -69,13 +71,13 @@ struct edge_core {
     struct edge_focuses *focuses;     /* chats that sessions have open: edge/presence/focus.h */
     struct edge_channels *channels;   /* channels that sessions watch: edge/channel/channel.h */
     struct edge_watches *watches;     /* presence subscriptions: edge/presence/watch.h */
-    /* by peer: state of each router's stream of presence, typing and read count updates */
+    /* The state of each router's stream of presence, typing and read count updates, indexed by peer. */
     edge_hint_source *hint_sources;
     uint64_t last_corr;
     bool draining;
     /* edge/session/stall.h */
-    /* If the next event loop iteration starts after this time, the edge has stalled (edge/session/stall.h). 0 before
-     * the first iteration. */
+    /* If the next event loop iteration starts after this time, the edge has stalled (edge/session/stall.h). The value
+     * is 0 before the first iteration. */
     mesh_ms stall_at;
     mesh_ms stall_drained_at; /* after a stall, writes are rejected until this time */
     void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* set to edge_session_cleanup_closed */

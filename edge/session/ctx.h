@@ -4,8 +4,8 @@
 
 #include "edge/session/session.h"
 
-/* The context of one client request. It lives on the stack for one call. If the request waits for the mesh, a new
- * context is built when the response arrives. */
+/* The context of one client request. It lives on the stack for one call. If the request needs a response from another
+ * node, a new context is built when that response arrives. */
 typedef struct edge_ctx {
     const mesh_turn *turn; /* current time, outgoing mesh messages and scratch arena */
     edge_core *core;

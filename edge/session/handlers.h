@@ -1,8 +1,10 @@
-/* Declares the handler of every request type in edge/auth/request_types.h. For example, the row of `send` declares
+/* Declares the handler of every request type in the table in edge/auth/request_types.h. For example, the table row for
+ * `send` produces this declaration:
  *
  *     void edge_handle_send(const edge_ctx *ctx, const Client__Send *body);
  *
- * Only edge/core/dispatch.c calls handlers. A file that defines one includes this header to have its type checked.
+ * Only edge/core/dispatch.c calls handlers. A file that defines a handler includes this header, so that the compiler
+ * checks the handler's signature.
  *
  * A handler validates the fields, and then either responds itself (edge/session/ctx.h) or sends a message to the mesh
  * (edge/upstream/upstream.h). The body is valid only during the call. */

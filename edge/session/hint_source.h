@@ -1,5 +1,5 @@
-/* State of each router's stream of hints, which are best-effort updates: presence, typing indicators and read
- * counts. edge/presence/hints.h uses this state to detect lost frames and routers that have stopped sending. */
+/* State of each router's stream of hints. Hints are best-effort updates of presence, typing indicators and read counts.
+ * edge/presence/hints.h uses this state to detect lost frames and routers that have stopped sending. */
 #ifndef EDGE_HINT_SOURCE_H
 #define EDGE_HINT_SOURCE_H
 
@@ -24,7 +24,7 @@ typedef struct edge_hint_source {
 /* Returns an array indexed by peer. The caller frees it. */
 edge_hint_source *edge_hint_source_new(const mesh_conf *conf);
 /* Restarts the timers that detect when a router has stopped sending. Called when the first subscription is created,
- * because routers send nothing before that. */
+ * because routers send no hints to an edge without subscriptions. */
 void edge_hint_source_begin(edge_core *core, mesh_time now);
 
 #endif

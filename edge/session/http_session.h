@@ -10,7 +10,7 @@ bool edge_http_session_has_capacity(const edge_core *core);
 edge_session *edge_http_session_open(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 /* Returns the request's token as a string in turn->arena; empty if there is none. */
 const char *edge_http_session_token(const mesh_turn *turn, const edge_api_request *call);
-/* Sets the HTTP request, by its ID `caller`, that gets the session's next response; 0 means none. */
+/* Directs the session's next response to the HTTP request whose ID is `caller`. 0 means that no request is waiting. */
 void edge_http_session_await(edge_core *core, edge_session *s, uint64_t caller);
 
 #endif

@@ -39,7 +39,7 @@ typedef struct edge_reply {
 typedef struct edge_poll_cursor { /* the sync position that the client has after receiving one poll response */
     bool has_cursor;
     uint64_t era, inbox_seq, state_seq;
-    /* server-sent events only: seq of the last entry that the client has from its watched channel */
+    /* Server-sent events only: seq of the last entry that the client has received from the channel that it watches. */
     uint64_t channel_seq;
 } edge_poll_cursor;
 
@@ -51,21 +51,22 @@ typedef struct edge_http_session {
     /* HTTP status of the latest error that is queued for the next response, or 0 if there is none. */
     unsigned status;
     uint32_t after_ms; /* retry delay of the error in `status` */
-    /* Long polling: while a poll is waiting, the time at which it gets an empty response. Between polls, the time at
-     * which the session ends. */
+    /* Long polling: a deadline with two meanings. If a poll is waiting, the poll gets an empty response at this time.
+     * If no poll is waiting, the session ends at this time. */
     mesh_ms until;
-    uint64_t attempt;     /* poll: the client's connection counter, from its last hello */
+    uint64_t attempt;     /* poll: `attempt` from the client's last hello, a counter that orders its polls */
     uint64_t n_responses; /* poll: responses sent so far */
-    /* Long polling: the client's positions after the last two responses. The index of the latest is n_responses & 1. */
+    /* Long polling: the client's sync positions after the last two responses. The latest is cursors[n_responses &
+     * 1]. */
     edge_poll_cursor cursors[2];
     mesh_buf last_response; /* poll: a copy of the last response, kept until the next poll acknowledges it */
     bool resend;            /* poll: send last_response again */
     bool sse;               /* poll: responses are server-sent events */
-    bool patient;           /* poll: defer `welcome` until there is another event */
+    bool patient;           /* poll: do not respond with only the `welcome` event; wait for another event */
     /* Long polling: the store has not accepted the waiting poll's token yet, so the poll must not receive events. */
     bool unverified;
-    /* Long polling: size of the deferred `welcome` (see `patient`). The poll gets a response only when more bytes
-     * than this are queued. */
+    /* Long polling: size of the queued `welcome` event while `patient` holds it back. The poll gets a response only
+     * when more bytes than this are queued. */
     size_t deferred_bytes;
     mesh_ms token_ends_ms;               /* single request: expiry of the token, wall time */
     struct edge_held_request *held;      /* request that waits for its token check: edge/api/revocation_check.h */
@@ -74,7 +75,7 @@ typedef struct edge_http_session {
     bool as_other;                       /* an API key acts for a user other than its own */
     char *erase;                         /* user to erase at erase_at, or NULL: edge/api/api_users.h */
     mesh_ms erase_at;
-    /* Single request: JSON text that lists the request's unknown fields, which is added to the response. */
+    /* Single request: JSON text that lists the request's unknown fields. The text is added to the response. */
     mesh_buf ignored;
 } edge_http_session;
 

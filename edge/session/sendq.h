@@ -14,8 +14,8 @@ typedef struct edge_sendq { /* a zeroed queue is empty */
 } edge_sendq;
 
 size_t edge_sendq_size(const edge_sendq *queue);
-/* Returns the bytes to write next: the rest of the current chunk, or else a new chunk of whole frames of up to
- * EDGE_CHUNK bytes. */
+/* Returns the bytes to write next. A chunk is the payload of one WebSocket message. The result is the rest of the
+ * current chunk, or else a new chunk of whole frames of up to EDGE_CHUNK bytes. */
 mesh_slice edge_sendq_chunk(edge_sendq *queue, edge_codec_kind codec);
 /* Removes bytes of the current chunk that were written. An empty queue frees its memory. */
 void edge_sendq_take(edge_sendq *queue, size_t bytes);

@@ -1,4 +1,5 @@
-/* A client session: its state machine, the events queued for it, and closing it.
+/* A client session: its state machine, the events queued for it, and closing it. An attach is the request that
+ * subscribes the session to its user's inbox.
  *
  *  HELLO           The connection is open but unauthenticated.
  *  SINGLE_REQUEST  A single authenticated HTTP request (edge/core/api_request.h). The session has no device or inbox,
@@ -9,11 +10,14 @@
  *  DRAINING        `reconnect` was sent. Delivery continues.
  *  CLOSED          Input is ignored. The close code is sent after the queued events.
  *
- * The attach has its own state machine: WAIT -> QUEUED -> SENT -> DONE. The attach leaves WAIT at the time attach_at,
- * or earlier if a router comes up or the ring changes. A QUEUED attach is sent in this turn or a later one. From DONE,
- * the session attaches again after a gap, a ring change or the loss of its router. It goes to PAUSED when the send
- * queue is full, and from there to SENT once half of the queue is written. The state is NONE before hello and after
- * closing. */
+ * The attach has its own state machine, normally WAIT -> QUEUED -> SENT -> DONE:
+ *
+ *  NONE    Before hello and after closing.
+ *  WAIT    Lasts until the time attach_at, or until a router comes up or the ring changes.
+ *  QUEUED  The attach is sent in this event loop iteration or a later one.
+ *  SENT    The attach awaits its response.
+ *  DONE    The session attaches again after a gap in the entries, a ring change or the loss of its router.
+ *  PAUSED  Follows DONE when the send queue is full. Changes to SENT once half of the queue is written. */
 #ifndef EDGE_SESSION_H
 #define EDGE_SESSION_H
 
@@ -28,16 +32,17 @@
 #include "mesh/msg/turn.h"
 #include "mesh/table.h"
 
-/* Hard limit of the send queue: EDGE_SENDQ_MAX plus room for the largest response, a full page in JSON. Only a
- * client that sends requests without reading the responses can exceed it. That client is disconnected as too slow. */
+/* Hard limit of the send queue: EDGE_SENDQ_MAX plus room for the largest response, which is a full page of results in
+ * JSON. Only a client that sends requests without reading the responses can exceed this limit. That client is
+ * disconnected as too slow. */
 #define EDGE_SENDQ_HARD_MAX (EDGE_SENDQ_MAX + 4096u * 1024)
-/* Number of frames over the rate limit that a session may send before it is closed for flooding. This allowance refills
- * at edge.rate per second. */
+/* A session is closed for flooding once the rate limit has rejected more than this many of its frames. The allowance
+ * refills at edge.rate per second. */
 #define EDGE_LIMITED_MAX 1000
 #define EDGE_CLOSE_MS 30000 /* time to flush the queue of a closed session */
 #define EDGE_PINGS_PER_HEARTBEAT 3
-/* If a router sends nothing about a session for this long, the session subscribes to its inbox again. This is three
- * times the interval of the router's periodic report, SessionHeads. */
+/* If a router sends nothing about a session for this long, the session subscribes to its inbox again. The timeout is
+ * three times the interval at which a router reports its sessions (SessionHeads). */
 #define EDGE_ROUTER_SILENCE_MS 15000
 
 typedef enum edge_state {
@@ -88,7 +93,8 @@ typedef struct edge_auth_gate { /* requests held during a token check; see edge/
     unsigned n_requests;
     uint64_t refresh_id; /* the `refresh` request that presented the token; 0: none */
     mesh_ms token_until; /* the expiry of that token, monotonic */
-    /* When the held requests time out. MESH_NEVER if none of them has an ID, since only those can time out. */
+    /* When the held requests time out. Only requests with an ID can time out, so this is MESH_NEVER if none has an
+     * ID. */
     mesh_ms deadline;
 } edge_auth_gate;
 
@@ -109,13 +115,13 @@ struct edge_session {
     edge_activity activity;
     struct edge_request_list requests;
     unsigned n_requests; /* number of requests that await a response, including those not sent to a router yet */
-    /* Number of requests that are not sent yet, because attachments must first be marked as in use
+    /* Number of requests that are not sent to a router yet, because their attachments must first be marked as in use
      * (edge/handler/handle_media.h). */
     unsigned n_unsent;
     /* messages that wait for the moderation webhook, oldest first */
     TAILQ_HEAD(, edge_held_message) held;
     unsigned n_held;
-    /* Number of reads that are postponed until the send queue drains (edge/upstream/backpressure.h). */
+    /* Number of read requests that are postponed until the send queue drains (edge/upstream/backpressure.h). */
     unsigned n_postponed;
     TAILQ_HEAD(, edge_focus) focuses; /* chats that the client has open, oldest first */
     unsigned n_focuses;
@@ -142,7 +148,7 @@ struct edge_session {
     char *jti;          /* ID of the token, or NULL */
     char *token_device; /* device that the token is bound to; NULL: any */
     mesh_ms issued_ms;
-    /* The requests that are held until the user's store accepts the token. NULL once it has. */
+    /* The requests that are held until the user's store accepts the token. NULL if no token check is pending. */
     edge_auth_gate *gate;
     uint64_t hello_id;
     uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
@@ -152,7 +158,8 @@ struct edge_session {
     char *key_user;
     bool by_key;    /* authenticated with an API key */
     bool app_claim; /* the token has the claim `app`, and the application itself signed it */
-    /* The store may not have received the current token for its revocation check, so the session must attach again. */
+    /* True if the store may not have received the current token yet. The session must then attach again, so that the
+     * store checks the token for revocation. */
     bool token_unsent;
     bool attach_pending; /* an attach has been sent, and none has succeeded since */
     /* The session's input is held while the edge fetches its token's signing key (edge/core/key_wait.h). */
@@ -167,15 +174,17 @@ struct edge_session {
     uint64_t acked_sent;
     mesh_ms ack_due; /* when to send the queued ack; 0 means in this event loop iteration */
     uint64_t head;   /* latest known inbox entry */
-    /* The latest inbox entry at the time of the attach. The client gets `live` when `forwarded` reaches it. */
+    /* The latest inbox entry at the time of the attach. The client gets the `live` event when `forwarded` reaches this
+     * value. */
     uint64_t live_at;
-    /* The inbox_seq that this session was missing at the router's last periodic report, or 0. If it is still missing
-     * at the next report, the session attaches again. */
+    /* The inbox_seq of the entry that this session was missing at the router's last periodic report, or 0. If that
+     * entry is still missing at the next report, the session attaches again. */
     uint64_t missing_seq;
     uint64_t state_seq;  /* last state change sent to the client: edge/inbox/state_feed.h */
     uint64_t state_head; /* latest state change that the edge knows to exist */
     edge_state_read state_read;
-    bool hides_last_seen;  /* the user hides their last seen time, and so does not see that of others */
+    /* The user hides their last seen time, and therefore cannot see other users' last seen times. */
+    bool hides_last_seen;
     uint64_t audience_seq; /* state_seq of the change that last updated hides_last_seen */
     uint64_t generation;
     uint64_t attach_corr;   /* correlation ID of the attach in flight */
@@ -191,9 +200,11 @@ struct edge_session {
     mesh_ms token_until; /* expiry of the token, monotonic */
     mesh_ms attach_at;   /* in EDGE_ATTACH_WAIT: when to try the next attach */
     mesh_ms drain_at;    /* when to send `reconnect`; MESH_NEVER: not draining */
-    /* In state CLOSED, when the session was closed. In state DRAINING, when it will be closed. */
+    /* In state CLOSED, the time at which the session was closed. In state DRAINING, the time at which it will be
+     * closed. */
     mesh_ms closed_at;
-    /* When the send queue was last empty or had bytes written. Used to detect a client that has stopped reading. */
+    /* The last time that the send queue was empty or that bytes from it were written. Used to detect a client that has
+     * stopped reading. */
     mesh_ms progress_at;
 
     edge_token_bucket limit;         /* rate limit for frames of any type */
@@ -208,13 +219,14 @@ struct edge_session {
 
 edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now);
 void edge_session_drop_token(edge_core *core, edge_session *s); /* frees s->token */
-/* Returns how long a client may be silent before its session is closed. The edge checks the client's liveness after one
- * heartbeat interval, and then EDGE_PINGS_PER_HEARTBEAT times per interval. */
+/* Returns how long a client may be silent before its session is closed. After one heartbeat interval of silence, the
+ * edge starts to check that the client is alive, EDGE_PINGS_PER_HEARTBEAT times per interval. */
 mesh_ms edge_session_silence(const edge_core *core);
 size_t edge_session_count(const edge_core *core);
 edge_session *edge_session_find(const edge_core *core, edge_session_id id); /* NULL if there is none */
-/* Looks up the session that a message from the router `from` refers to, and updates its router_seen_at. Returns NULL
- * if the session is not subscribed to its inbox at that router, and counts the unexpected message in the metrics. */
+/* Looks up the session that a message from the router `from` refers to, and updates the session's router_seen_at. If
+ * the session is not subscribed to its inbox at that router, counts the unexpected message in the metrics and returns
+ * NULL. */
 edge_session *edge_session_find_attached(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id);
 
 /* ---- state ---- */
@@ -230,9 +242,9 @@ void edge_session_queue_ack(edge_core *core, edge_session *s);
  * Delayed acks are sent in the order in which they were queued. */
 void edge_session_defer_ack(edge_core *core, edge_session *s, mesh_ms due);
 void edge_session_unqueue_ack(edge_core *core, edge_session *s);
-/* Returns true if the client has explicitly reported that the user is active. Messages delivered to it then count as
- * seen, so the user's other devices get no push notification. A client that never reports its state does not count
- * as active here, although its user appears as active in presence. */
+/* Returns true if the client has explicitly reported that the user is active. Messages delivered to such a client count
+ * as seen, so the user's other devices get no push notification. Returns false for a client that never reports its
+ * state, although presence shows that client's user as active. */
 bool edge_session_is_active(const edge_session *s);
 
 /* ---- sending events ---- */
@@ -255,9 +267,8 @@ void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s
 /* Sends FAULT_RATE_LIMITED for a limit that applies to one chat. chat_limit is the value of Error.chat_limit. */
 void edge_session_chat_limited(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t after_ms,
                                const char *detail, const char *chat_limit);
-/* Handles a request to a router that got no response. The client's request `id` fails with FAULT_UNAVAILABLE. An
- * `id` of 0 means that the edge itself sent the request, to read the user's state. edge/inbox/state_feed.c may then
- * retry that read. */
+/* Called when a request to a router got no response. The client's request `id` fails with FAULT_UNAVAILABLE. If `id` is
+ * 0, the request was the edge's own read of the user's state, and edge/inbox/state_feed.c may retry it. */
 void edge_session_unanswered(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id); /* no effect if id is 0 */
 void edge_session_ready(edge_core *core, edge_session *s); /* tells the I/O layer that s has output or must be closed */

@@ -24,8 +24,8 @@ mesh_ms edge_stall_tick(edge_core *core, mesh_ms now)
     return now + EDGE_STALL_TICK_MS;
 }
 
-/* Also check for a stall that edge_stall_tick has not recorded yet. After a stall, the event loop handles socket
- * input before it calls that function. */
+/* This also checks for a stall that edge_stall_tick has not recorded yet. After a stall, the event loop handles socket
+ * input before it calls edge_stall_tick. */
 bool edge_stall_is_recent(const edge_core *core, mesh_ms now)
 {
     return is_overdue(core, now) || now < core->stall_drained_at;

@@ -1,15 +1,18 @@
-/* Rejects the writes that waited while the edge was stalled, for example by SIGSTOP or swapping.
+/* Rejects the write requests that waited while the edge was stalled, for example by SIGSTOP or swapping.
  *
  * A client that gets no response gives up and continues on another edge. If the stalled edge later executed the old
  * write, it could undo a newer one that was already acknowledged.
  *
  * The edge cannot see how long a request waited in the listen queue, a socket buffer or the TLS relay. It therefore
- * watches its own event loop. After a pause of router.ttl_ms, it rejects every write with FAULT_UNAVAILABLE for
- * EDGE_STALL_DRAIN_MS, while it reads that input. Clients that are still waiting retry. A write is checked when it is
- * read, because it may then be held for a token check that outlasts this period. It is checked again when it is sent to
- * a router, because it may have been held since before the stall.
+ * watches its own event loop, and treats a pause of router.ttl_ms as a stall. For the next EDGE_STALL_DRAIN_MS, the
+ * edge reads the input that piled up and rejects every write with FAULT_UNAVAILABLE. Clients that are still waiting
+ * retry.
  *
- * A shorter pause is not a stall. It is normal on a busy host, and no request has reached its timeout yet. */
+ * Each write is checked twice:
+ * - When it is read, because a token check may then hold it until the rejection period is over.
+ * - When it is sent to a router, because it may have been read before the stall and held since.
+ *
+ * A pause shorter than router.ttl_ms is normal on a busy host, and no request has reached its timeout yet. */
 #ifndef EDGE_STALL_H
 #define EDGE_STALL_H
 

@@ -15,8 +15,8 @@ void edge_timer_wheel_init(edge_timer_wheel *wheel, mesh_ms now)
 
 void edge_timer_wheel_put(edge_timer_wheel *wheel, edge_session *s, mesh_ms at)
 {
-    /* Round the deadline up to a tick, and use at least the next tick. edge/core/session_timeout.c may be emptying
-     * the current tick's bucket, and would otherwise visit s again at once. */
+    /* Round the deadline up to a tick, and never choose the current tick. edge/core/session_timeout.c may be emptying
+     * the current tick's bucket, and would visit s again at once. */
     int64_t tick = at / EDGE_TICK_MS + (at % EDGE_TICK_MS != 0);
     tick = mesh_later(tick, wheel->tick + 1);
     tick = mesh_earlier(tick, wheel->tick + EDGE_TIMER_WHEEL - 1);
@@ -32,7 +32,8 @@ void edge_timer_wheel_remove(edge_timer_wheel *wheel, edge_session *s)
 edge_session *edge_timer_wheel_first(edge_timer_wheel *wheel, mesh_ms now)
 {
     int64_t last = now / EDGE_TICK_MS;
-    /* After a long stall, skip ahead to at most one revolution behind, so that each bucket is visited only once. */
+    /* After a long stall, advance the wheel until it is at most one revolution behind `now`, so that each bucket is
+     * visited only once. */
     wheel->tick = mesh_later(wheel->tick, last - EDGE_TIMER_WHEEL);
     while (wheel->tick < last && TAILQ_EMPTY(&wheel->buckets[wheel->tick % EDGE_TIMER_WHEEL])) {
         wheel->tick++;

@@ -21,7 +21,7 @@ void edge_token_cache_fini(edge_core *core);
 const edge_token_cache_entry *edge_token_cache_find(const edge_core *core, const edge_session *s, mesh_ms now);
 /* Caches the token of s. Takes ownership of *name_p, which may be NULL. */
 void edge_token_cache_put(edge_core *core, const edge_session *s, mesh_ms until, char **name_p);
-/* Updates the cached display name after s has changed it. */
+/* Updates the cached display name after the session s has changed its user's name. */
 void edge_token_cache_rename(edge_core *core, const edge_session *s);
 
 #endif

@@ -7,8 +7,8 @@
 #include "edge/media/media_usage.h"
 #include "mesh/wire.h"
 
-/* Maximum number of files waiting to be marked. The queue fills if the disk or object storage stalls. Further files are
- * not marked, so their messages time out and the clients retry. */
+/* Maximum number of files waiting to be marked. The queue fills if the disk or object storage stalls. While it is full,
+ * new files are not marked, so their messages time out and the clients retry. */
 #define EDGE_ATTACHMENTS_QUEUE_MAX 4096
 
 /* Queues the files that msg references to be marked as in use. `corr` is the correlation ID of the request that waits

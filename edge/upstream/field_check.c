@@ -53,7 +53,7 @@ const char *edge_field_check_text(const edge_ctx *ctx, const char *field, const 
 }
 
 /* Returns true if every node of the cluster accepts the length of this name. Nodes below feature level 7 count code
- * points instead of grapheme clusters, and reject or drop a name that has more than `max` of them. */
+ * points instead of grapheme clusters. They reject or drop a name with more than `max` code points. */
 static bool fits_cluster(const edge_core *core, const char *name, size_t max)
 {
     size_t n;
@@ -149,8 +149,8 @@ static bool has_level(const edge_ctx *ctx)
 
 static uint32_t refuse_wide(const edge_ctx *ctx, const mesh_wide_value *value, uint32_t fault)
 {
-    /* Fail with a temporary error if the edge has not received the hash ring yet. It has just started, and does not
-     * know whether all nodes are upgraded. */
+    /* If the edge has not received the hash ring yet, fail with a temporary error. The edge has just started, and does
+     * not know whether all nodes are upgraded. */
     if (mesh_ring_epoch(ctx->core->ring) == 0) {
         edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
         return FAULT_UNAVAILABLE;

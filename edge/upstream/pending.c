@@ -148,8 +148,8 @@ static void set_postponed(edge_core *core, edge_request *r)
     mesh_stats_add(core->stats, EDGE_METRIC_POSTPONED, 1);
 }
 
-/* r is a request that forwards a message. This function reads the original message from its store. r itself is sent
- * later, once the original's attachments are marked as in use. */
+/* Reads from the store the original message that the request r forwards. r itself is sent later, once the original's
+ * attachments are marked as in use. */
 static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
                                 const Mesh__Forwarded *copied)
 {

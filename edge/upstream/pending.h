@@ -8,9 +8,9 @@
 #define EDGE_ATTACH_MS 2000 /* timeout of an inbox subscription request (attach), which is then retried */
 
 /* Callback for the response to a pending request. The response is either an error (a fault) or of the expected type.
- * `saved` holds the data that the sender stored in the request's field of that name, and is valid only during the
- * call. The callback returns false to have the response converted to a client event as usual. It is not called if
- * the request times out or its router goes down; the client then gets FAULT_UNAVAILABLE. */
+ * `saved` holds the data that the sender stored in edge_request.saved, and is valid only during the call. If the
+ * callback returns false, the response is converted to a client event as usual. If the request times out or its router
+ * goes down, the callback is not called and the client gets FAULT_UNAVAILABLE. */
 typedef bool edge_on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved);
 
 struct edge_request {
@@ -24,16 +24,16 @@ struct edge_request {
     mesh_ms sent_at, deadline;
     edge_on_response *on_response; /* NULL: the response is converted to a client event */
     mesh_buf saved;                /* data for on_response */
-    /* A copy of the encoded request, kept if it may have to be sent later: for a read, or a request that is not sent
-     * yet. Otherwise empty. */
+    /* A copy of the encoded request, for sending it later. It is kept for a read, which may have to be repeated, and
+     * for a request that is not sent yet. Otherwise it is empty. */
     mesh_buf packed;
     /* Number of steps that must finish before the request is sent: one for each attachment that is not yet marked as
      * in use, and one while the original of a forwarded message is being read. See edge/handler/handle_media.h. */
     unsigned n_unmarked;
     /* Not sent yet, because the attachments of this request or of an earlier one are still being marked as in use. */
     bool unsent;
-    /* This read waits for the client's send queue to drain. Until then it is in the session's list of requests, but
-     * not in the core's tables of requests in flight. */
+    /* This read waits for the client's send queue to drain. While it waits, it is in the session's list of requests,
+     * but not in the core's tables of requests in flight. */
     bool postponed;
     bool resumed;   /* a postponed read that is now in flight */
     bool uncharged; /* the response does not count towards the user's rate limit */
@@ -41,22 +41,23 @@ struct edge_request {
     TAILQ_ENTRY(edge_request) of_session;
 };
 
-/* Sends msg to the router that owns key, and records the request. client_id is 0 for an attach or a state read.
+/* Sends msg to the router that owns key, and records the request. client_id is the ID of the client's request. It is 0
+ * for the edge's own requests: an attach or a read of the user's state.
  *
- * Returns NULL if nothing was sent. *refused_p is then FAULT_UNAVAILABLE if the router is down or a write follows a
- * stall (edge/session/stall.h), or FAULT_BUSY if the shard is overloaded (edge/limit/load_shed.h). Attaches are exempt
- * from load shedding.
+ * Returns NULL if the request is rejected, and sets *refused_p to the reason:
+ * - FAULT_UNAVAILABLE: the router is down, or msg is a write and the edge has just stalled (edge/session/stall.h).
+ * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). Attaches are exempt from this check.
  *
  * Sending can be deferred. A read may be postponed (edge/upstream/backpressure.h). A message with attachments waits
- * until they are marked (edge/handler/handle_media.h), and the session's later writes wait behind it. */
+ * until they are marked as in use (edge/handler/handle_media.h), and the session's later writes wait behind it. */
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
                                 Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p);
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r); /* decodes r->packed */
 /* Sends the requests of s that were waiting for attachments to be marked as in use. Sends them in order, and stops
  * at the first one that must still wait. */
 void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *s);
-/* Postpones the read r because the client's send queue is full. Its response is dropped, and the read is sent again
- * later. */
+/* Postpones the read r, which was already sent, because the client's send queue is full. The response is dropped, and
+ * the read is sent again later. */
 void edge_pending_postpone(edge_core *core, edge_request *r);
 /* Sends a postponed read. Returns false if its router is down. */
 bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r);

@@ -1,5 +1,6 @@
-/* Steps that most request handlers share: qualifying IDs with the tenant, charging the rate limit, and sending one
- * message to the router that owns its key. A function that rejects a request also sends the error to the client. */
+/* Steps that most request handlers share: adding the tenant prefix to IDs, charging the rate limit, and sending one
+ * message to the router that owns the message's routing key. A function that rejects a request also sends the error to
+ * the client. */
 #ifndef EDGE_UPSTREAM_H
 #define EDGE_UPSTREAM_H
 
@@ -18,8 +19,8 @@ char *edge_upstream_key_in_slot(const edge_ctx *ctx, uint32_t slot);
 /* Charges the rate limit and sends msg. On failure, responds with busy, rate_limited or unavailable and returns
  * NULL. */
 edge_request *edge_upstream(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
-/* The two halves of edge_upstream: charging the rate limit, and sending. They are for callers that wait in between,
- * such as moderation. On failure, each responds with an error. */
+/* The two halves of edge_upstream: charging the rate limit, and sending. They are for callers that must wait between
+ * the two steps, for example for the moderation webhook. On failure, each function responds with an error. */
 bool edge_upstream_charge(const edge_ctx *ctx, const Mesh__Msg *msg);
 edge_request *edge_upstream_send(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
 void edge_upstream_busy(const edge_ctx *ctx);

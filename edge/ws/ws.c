@@ -241,8 +241,9 @@ static bool start_lws(edge_ws *ws)
     };
     lws_set_log_level(LLL_ERR | LLL_WARN, on_lws_log);
     mesh_err err = mesh_lws_open(&ws->lws, ws->conf.uv, &info);
-    /* After startup, lws logs only client errors, which the edge already counts in metrics. The log level is
-     * process-wide and a client library may raise it again, so also install a handler that discards the lines. */
+    /* After startup, lws logs only client errors, which the edge already counts in metrics, so turn its logging off.
+     * The log level is process-wide, and a client library may raise it again. Therefore also install a handler that
+     * discards the lines. */
     lws_set_log_level(0, drop_lws_log);
     return err == MESH_OK;
 }

@@ -1,13 +1,13 @@
 /* WebSocket server: wraps libwebsockets (lws) and moves messages between client sockets and the edge core.
  *
  * Input: lws delivers chunks of any size. They are reassembled (edge/ws/ws_reassembly.h) and passed to edge_core_input
- * as one message. A message is rejected if its actual or declared size exceeds edge_core_input_max, or if partial
- * messages use too much memory in total. In that case edge_core_refuse is called and the rest of the message is
- * discarded.
+ * as one message. A message is rejected if its actual or declared size exceeds edge_core_input_max. It is also rejected
+ * if all partially received messages together use too much memory. In both cases edge_core_refuse is called and the
+ * rest of the message is discarded.
  *
  * Output: the data from edge_core_pending is sent as one WebSocket message, in fragments of EDGE_WS_PIECE bytes. A
- * fragment is written only after lws has flushed the previous one. A slow client therefore costs one fragment here; the
- * rest waits in the core's bounded queue.
+ * fragment is written only after lws has flushed the previous one. For a slow client, lws therefore buffers at most one
+ * fragment. The rest waits in the core's bounded queue.
  *
  * Known limitations of lws 4.1.6:
  * - Unmasked client frames are accepted, because lws does not report them.
@@ -25,8 +25,8 @@
 #define EDGE_WS_CLOSE_MS 5000      /* timeout for the closing handshake */
 #define EDGE_WS_CHECK_MS 1000      /* how often blocked sockets are checked */
 #define EDGE_WS_KILLS_PER_TURN 256
-/* Backpressure threshold, in bytes queued for other nodes. Above it, reading from clients pauses for the rest of the
- * event loop iteration. */
+/* Backpressure threshold. While more than this many bytes are queued for other nodes, the edge stops reading from
+ * clients for the rest of the event loop iteration. */
 #define EDGE_WS_OUT_HIGH (8u * 1024 * 1024)
 
 typedef struct edge_ws edge_ws;

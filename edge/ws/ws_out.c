@@ -26,8 +26,8 @@ void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* Adds s to the list of closing sockets, which is sorted by close_at. `first` must be true if close_at is the
- * current time, and puts s at the front of the list. */
+/* Adds s to the list of closing sockets, which is sorted by close_at. To keep that order, pass `first` = true if
+ * close_at is the current time. s then goes to the front of the list instead of the back. */
 static void wait_for_close(edge_ws *ws, edge_ws_socket *s, mesh_ms close_at, bool first)
 {
     s->closing = 1;
@@ -47,9 +47,10 @@ static void kill_socket(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 }
 
 /* Starts the closing handshake by writing the close frame directly, after any data that libwebsockets has buffered.
- * The socket is closed when the peer responds or the timeout expires. The usual way to close is to return -1 from
- * the WRITEABLE callback. That does not work with Debian's libwebsockets on libuv, which then closes the socket
- * twice and loses the close frame. */
+ * The socket is closed when the peer responds or the timeout expires.
+ *
+ * The usual way to close is to return -1 from the WRITEABLE callback. With Debian's libwebsockets on libuv, that closes
+ * the socket twice and loses the close frame. */
 static void start_close(edge_ws *ws, edge_ws_socket *s, uint16_t code, const char *reason, mesh_time now)
 {
     uint8_t frame[LWS_PRE + 4 + CLOSE_REASON_MAX];
@@ -82,10 +83,11 @@ void edge_ws_gone(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 
 /* ---- output ---- */
 
-/* Checks the liveness of a session that has been silent for a heartbeat interval.
+/* Checks that a client is alive after it has been silent for a heartbeat interval.
  *
- * libwebsockets responds to client pings without reporting them, so get the time of the last received data from the
- * kernel. Also send a ping: browsers and libraries respond to it even while the application is suspended. */
+ * The client may only seem silent, because libwebsockets responds to client pings without reporting them. So ask the
+ * kernel when data last arrived. Also send a ping: browsers and libraries respond to it even while the application is
+ * suspended. */
 static void check_liveness(edge_ws *ws, edge_ws_socket *s, mesh_time now)
 {
     struct tcp_info info = { 0 };
@@ -169,7 +171,8 @@ void edge_ws_write(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* Closes blocked sockets whose session the core has closed. Such a socket might never become writable again. */
+/* Closes each socket that is waiting to become writable although the core has closed its session. Such a socket might
+ * never become writable again. */
 static void check_blocked(edge_ws *ws, mesh_time now)
 {
     for (edge_ws_socket *s = mesh_table_first(ws->blocked); s; s = mesh_table_next(ws->blocked)) {
@@ -221,8 +224,8 @@ void edge_ws_flush(edge_ws *ws, mesh_time now)
             edge_core_closed(ws->conf.core, id, now, ws->conf.out);
             continue;
         }
-        /* Stop at the first session that was already served in this loop iteration. The list is round robin, so
-         * every ready session has then been served once. */
+        /* Stop at the first session that was already served in this loop iteration. Sessions are served round robin, so
+         * a repeat means that every ready session has been served once. */
         if (s->turn == ws->turn) {
             break;
         }

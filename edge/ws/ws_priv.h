@@ -58,13 +58,13 @@ struct edge_ws {
     edge_ws_reassembly_pool partials;
     mesh_buf paused; /* IDs of the sessions whose reading is paused */
     uint32_t turn;
+    /* Arguments for established(). libwebsockets calls that function while adopting a socket, but cannot pass user
+     * data to it. */
     struct {
         bool pending;
         edge_session_id session;
         edge_codec_kind kind;
         edge_conn_limit *address;
-        /* Arguments for established(). libwebsockets calls it while it adopts a socket, and cannot pass user data to
-         * it. */
     } adopting;
     uint8_t piece[LWS_PRE + EDGE_WS_PIECE];
     mesh_stats *stats;

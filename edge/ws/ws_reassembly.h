@@ -9,8 +9,8 @@
 #include "mesh/err.h"
 
 #define EDGE_WS_REASSEMBLY_MAX (64u * 1024 * 1024) /* bytes for all partial messages of one edge */
-/* Maximum bytes allocated in advance for a frame. It is limited because a client can declare a large frame and never
- * send it. */
+/* Maximum bytes allocated for the part of a frame that has not arrived yet. The limit exists because a client can
+ * declare a large frame and never send it. */
 #define EDGE_WS_REASSEMBLY_AHEAD 65536u
 
 typedef struct edge_ws_reassembly { /* a partially received message; a zero-initialized struct is empty */
@@ -24,9 +24,9 @@ typedef struct edge_ws_reassembly_pool {
     size_t max;  /* limit for `held`, normally EDGE_WS_REASSEMBLY_MAX */
 } edge_ws_reassembly_pool;
 
-/* Appends a chunk. `declared` is the number of frame bytes that follow it, and `max` is the message size limit.
- * Errors: MESH_TOO_BIG if the actual or declared size exceeds max; MESH_FULL if the pool is exhausted. On an error, p
- * is unchanged. */
+/* Appends a chunk to p. `declared` is the number of bytes of the frame that are still to come after this chunk. `max`
+ * is the message size limit. Returns MESH_TOO_BIG if the actual or declared size exceeds max, or MESH_FULL if the pool
+ * is exhausted. On an error, p is unchanged. */
 MESH_MUST mesh_err edge_ws_reassembly_put(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p, mesh_slice piece,
                                           uint64_t declared, size_t max);
 /* Frees the buffer of p, if it has one. */

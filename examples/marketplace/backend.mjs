@@ -15,7 +15,7 @@ const PRODUCTS = [
 ];
 const orders = new Map(); // by chat ID
 
-const WORD_MS = 80; // the speed at which the assistant writes
+const WORD_MS = 80; // delay between two words of the assistant's reply
 const failure = (status, message) => Object.assign(new Error(message), { status });
 
 export async function startMarketplace({ port, chatUrl, key, tokenSecret, hookSecret, files }) {
@@ -41,7 +41,7 @@ export async function startMarketplace({ port, chatUrl, key, tokenSecret, hookSe
     return {};
   }
 
-  // The dashboard shows unread messages without a connection to parley, as an email digest would.
+  // The dashboard gets the user's unread counts without opening a client connection, as an email digest would.
   async function dashboard(user) {
     const { unread = 0, chats = 0 } = await parley.call('unread', { as: user });
     return { unread, chats };
@@ -63,7 +63,7 @@ export async function startMarketplace({ port, chatUrl, key, tokenSecret, hookSe
       await parley.call('chat.event', { chat, name: 'draft', data: words.slice(0, count).join(' ') });
       await sleep(WORD_MS);
     }
-    // A webhook can be delivered twice. The idempotency key prevents a second reply.
+    // A webhook can be delivered twice. clientMsgId is an idempotency key, which prevents a second reply.
     await parley.call('send', { chat, body: words.join(' '), asName: 'Assistant', clientMsgId: `reply-${seq}` });
   }
 
