@@ -9,8 +9,8 @@
 #include "mesh/err.h"
 
 #define EDGE_WS_REASSEMBLY_MAX (64u * 1024 * 1024) /* bytes for all partial messages of one edge */
-/* Maximum bytes allocated for the part of a frame that has not arrived yet. The limit exists because a client can
- * declare a large frame and never send it. */
+/* A frame's declared size causes at most this many bytes to be allocated in advance. The limit exists because a client
+ * can declare a large frame and never send it. */
 #define EDGE_WS_REASSEMBLY_AHEAD 65536u
 
 typedef struct edge_ws_reassembly { /* a partially received message; a zero-initialized struct is empty */
