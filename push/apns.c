@@ -38,8 +38,8 @@ static mesh_err refresh(push_apns *apns, mesh_time now)
     return err;
 }
 
-/* Returns true for an intact P-256 private key. libjwt does not check this: it would sign with a damaged key or one on
- * another curve, and would prompt for a passphrase. */
+/* Returns true for an intact P-256 private key. libjwt does not validate keys: it would sign with a damaged key or a
+ * key on another curve, and would prompt for the passphrase of an encrypted key. */
 static bool is_p256_key(mesh_slice pem)
 {
     push_pair *pair = NULL;

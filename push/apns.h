@@ -17,15 +17,15 @@
 
 typedef struct push_apns push_apns;
 
-/* Loads the APNs key. Returns NULL if APNs is not configured, with *why set to NULL, or if the configuration is
- * invalid, with *why set to a static error message. */
+/* Loads the APNs key. If APNs is not configured, returns NULL and sets *why to NULL. If the configuration is invalid,
+ * returns NULL and sets *why to a static error message. */
 push_apns *push_apns_new(const mesh_conf *conf, const char **why);
 void push_apns_destroy(push_apns **apns_p);
 /* Fills in `request` with the APNs HTTP request for `task`. Returns NULL on success, or the reason why the task's
  * device cannot be notified. */
 const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time now, push_request *request);
-/* Discards the provider token, so that the next request signs a new one. Does nothing unless the current token is
- * the one created at the monotonic time made_at. */
+/* Discards the provider token, so that the next request signs a new one. `made_at` is the monotonic time at which the
+ * rejected token was signed. If that token has already been replaced, the call does nothing. */
 void push_apns_renew(push_apns *apns, mesh_ms made_at);
 
 #endif

@@ -93,9 +93,9 @@ static mesh_ms jitter(push_core *core, mesh_ms most)
     return (mesh_ms)mesh_rand_below(&core->rand, (uint64_t)mesh_later(most, 0) + 1);
 }
 
-/* Returns the retry time for a notification whose push service is paused: the end of the pause plus random jitter.
- * The jitter grows with the length of the outage. Without that growth, the stores would resubmit the notifications
- * for all devices every few minutes throughout a long outage. */
+/* Returns the retry time for a notification whose push service is paused: the end of the pause plus random jitter. The
+ * jitter grows as the outage lasts longer. With a fixed jitter, the stores would resubmit every device's notification
+ * every few minutes throughout a long outage. */
 static mesh_ms after_pause(push_core *core, const push_service *service, mesh_time now)
 {
     mesh_ms down = service->sender.down_at > 0 ? now.mono - service->sender.down_at : 0;
@@ -185,8 +185,8 @@ void push_core_down(push_core *core, mesh_peer store)
 
 /* ---- requests ---- */
 
-/* Returns true if the push service needs a new FCM access token now, and fills in `task` with the request for it.
- * All notifications queued for the service share the token. */
+/* Returns true if an FCM access token must be fetched now, and fills in `task` with the token request. All
+ * notifications queued for the service share one token. */
 static bool next_access_task(push_service *service, mesh_time now, push_task *task)
 {
     if (service->sender.platform != FCM || service->fetching || !service->first || now.mono < service->fetch_at) {
@@ -242,7 +242,8 @@ static void log_service_error(const push_service *service, const push_response *
     }
 }
 
-/* Returns the retry delay: exponential backoff on the service's consecutive failures, with jitter. */
+/* Returns the retry delay, with jitter. The delay grows exponentially with the number of consecutive failures of the
+ * push service. */
 static mesh_ms retry_delay(push_core *core, const push_service *service, const push_response *response)
 {
     mesh_ms middle = response->wait_min + (response->wait_max - response->wait_min) / 2;

@@ -20,11 +20,12 @@
 /* maximum open jobs from all stores; further jobs are deferred immediately */
 #define PUSH_JOBS_MAX 10000
 #define PUSH_DEVICES_MAX 64 /* devices per job */
-/* maximum time that a notification stays queued; the store then resubmits the job with fresh content */
+/* Maximum time that a notification stays queued. After this time, the node returns it to the store, which resubmits it
+ * with up-to-date content. */
 #define PUSH_STALE_MS 5000
 #define PUSH_BUSY_MS 1000 /* retry delay for a notification that was deferred by overload */
-/* When a push service is paused, each retry is delayed by a random extra time. The upper bound of that time is a
- * quarter of the outage so far, but at least PUSH_JITTER_MS and at most PUSH_JITTER_MAX_MS. */
+/* When a push service is paused, each retry gets a random extra delay. The upper bound of the delay is a quarter of the
+ * outage's duration so far, clamped between PUSH_JITTER_MS and PUSH_JITTER_MAX_MS. */
 #define PUSH_JITTER_MS 30000
 #define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum random extra delay of a retry */
 #define PUSH_ANSWERS_MAX 200                 /* maximum distinct response reasons that get their own metric label */
@@ -69,8 +70,8 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
 /* Completes a task for which the caller could not build an HTTP request. `why` is the reason. */
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 
-/* Returns notifications to their stores if they have been queued for PUSH_STALE_MS or their service is paused. Call
- * it in each event loop iteration. Returns the deadline for the next call. */
+/* Returns a notification to its store if the notification has been queued for PUSH_STALE_MS or its push service is
+ * paused. Call this function in each event loop iteration. Its result is the deadline for the next call. */
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out);
 /* Starts shutdown: all notifications that are not in flight are returned to their stores. */
 void push_core_stop(push_core *core);

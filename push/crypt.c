@@ -135,8 +135,8 @@ void push_crypt_pair_point(const push_pair *pair, uint8_t point[PUSH_POINT])
 
 /* ---- encryption ---- */
 
-/* Computes HMAC-SHA-256. One call is enough for each step of HKDF (extract and expand, RFC 5869), because no derived
- * value is longer than one hash. */
+/* Computes HMAC-SHA-256. Each step of HKDF (extract and expand, RFC 5869) needs only one HMAC call, because no value
+ * that Web Push derives is longer than one SHA-256 hash. */
 static void mac(const uint8_t *key, size_t key_size, const void *data, size_t size, uint8_t out[HASH])
 {
     const uint8_t *ok = HMAC(EVP_sha256(), key, (int)key_size, data, size, out, NULL);
@@ -177,8 +177,8 @@ static mesh_err derive(const push_seal *seal, const uint8_t own[PUSH_POINT], uin
     return MESH_OK;
 }
 
-/* Encrypts the text, followed by the byte 0x02, which marks the last record, and by zero padding (RFC 8188, section
- * 2). */
+/* Encrypts three parts in order: the text, the byte 0x02 that marks the last record, and zero padding (RFC 8188,
+ * section 2). */
 static void encrypt(const uint8_t *key, const uint8_t *nonce, mesh_slice text, size_t padded, mesh_buf *out)
 {
     static const uint8_t zeros[PUSH_RECORD] = { 0 };

@@ -38,9 +38,9 @@ typedef struct push_seal {
     const uint8_t *salt;  /* random, PUSH_SALT bytes */
 } push_seal;
 
-/* Pads text with zeros to `padded` bytes, encrypts it for the subscriber and appends the record.
- * Errors: MESH_MALFORMED if the subscriber's key is not on the curve; MESH_TOO_BIG if text exceeds `padded` or the
- * record exceeds PUSH_RECORD. */
+/* Pads `text` with zeros to `padded` bytes, encrypts it for the subscription and appends the result to `out`.
+ * Errors: MESH_MALFORMED if the subscription's key is not on the P-256 curve; MESH_TOO_BIG if `text` is longer than
+ * `padded` or the result would exceed PUSH_RECORD bytes. */
 MESH_MUST mesh_err push_crypt_seal(const push_seal *seal, mesh_slice text, size_t padded, mesh_buf *out);
 
 #endif

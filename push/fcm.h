@@ -16,8 +16,8 @@
 
 typedef struct push_fcm push_fcm;
 
-/* Loads the Firebase service account. Returns NULL if FCM is not configured, with *why set to NULL, or if the
- * configuration is invalid, with *why set to a static error message. */
+/* Loads the Firebase service account. If FCM is not configured, returns NULL and sets *why to NULL. If the
+ * configuration is invalid, returns NULL and sets *why to a static error message. */
 push_fcm *push_fcm_new(const mesh_conf *conf, const char **why);
 void push_fcm_destroy(push_fcm **fcm_p);
 /* Fills in a notification request, or an access token request if task->device is NULL. With `dry`, FCM only validates

@@ -1,4 +1,4 @@
-/* Sends the requests that the push core schedules to APNs, FCM and Web Push services. */
+/* Sends HTTP requests to APNs, FCM and Web Push services. The push core schedules the requests. */
 #include "push/gateway.h"
 
 #include <stdlib.h>
@@ -34,8 +34,8 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
     }
 }
 
-/* Reports problems with the key file that `setting` names. If `why` is not NULL, the key failed to load and `why` is
- * logged. Otherwise warns if other users can read the file. */
+/* Logs problems with the key file that `setting` names. `why` is the reason why the key failed to load, or NULL. A
+ * failed load is logged as an error. Otherwise, logs a warning if other users can access the file. */
 static void report_key(const mesh_conf *conf, const char *platform, const char *setting, const char *why)
 {
     const char *file = mesh_conf_str(conf, setting);
@@ -111,8 +111,8 @@ push_core *push_gateway_core(push_gateway *gateway)
     return gateway->core;
 }
 
-/* Builds the HTTP request for a task. The core issues tasks only for configured platforms, so the gateway's `apns`,
- * `fcm` or `web` is never NULL here. */
+/* Builds the HTTP request for a task. The core issues tasks only for configured platforms, so the gateway field for the
+ * task's platform (`apns`, `fcm` or `web`) is never NULL. */
 static const char *make_request(push_gateway *gateway, const push_task *task, mesh_time now)
 {
     push_request_clear(&gateway->request);

@@ -11,11 +11,13 @@ typedef struct push_notification {  /* the notification for one device, and its 
     struct push_service *service;   /* the device's push service, with its queue */
     struct push_notification *next; /* next in the service's queue */
     mesh_ms queued_at;              /* arrival time (monotonic) */
-    mesh_ms decided_at;             /* when the policy was applied (wall clock); the payload uses this time */
-    mesh_ms expires_at;             /* when the notification expires (wall clock) */
+    /* Wall-clock time at which the push policy was applied. The payload is built later, but as of this time. */
+    mesh_ms decided_at;
+    mesh_ms expires_at; /* when the notification expires (wall clock) */
     /* input for classifying the response; some fields are set only when the response arrives */
     push_response_context context;
-    /* delivery result; its string fields are set only when it is sent to the store */
+    /* The delivery result. Its string fields stay unset here; push_job_respond fills them in when it builds the
+     * response to the store. */
     Mesh__PushFate result;
     char reason[PUSH_REASON_MAX + 1];
 } push_notification;

@@ -34,7 +34,8 @@ static void set_code(push_json_answer *answer, const char *text)
     answer->code[n] = '\0';
 }
 
-/* Extracts an FCM error. Prefers the name of the invalid field, then the FCM error code, then the general status. */
+/* Sets answer->code from an FCM error. Uses the first of these that is present: the name of the invalid field, the FCM
+ * error code, the general status. */
 static void read_firebase(const json_t *error, push_json_answer *answer)
 {
     const char *code = NULL, *field = NULL;
@@ -50,8 +51,8 @@ static void read_firebase(const json_t *error, push_json_answer *answer)
     }
     const char *status = json_string_value(json_object_get(error, "status"));
     code = code ? code : status;
-    /* Detect a malformed device token from the error's message text. FCM often omits the field name in this case,
-     * and uses the same code, INVALID_ARGUMENT, as for an invalid payload. */
+    /* For a malformed device token, FCM often omits the field name and returns INVALID_ARGUMENT, the same code as for
+     * an invalid payload. Only the error's message text distinguishes the two cases. */
     const char *message = json_string_value(json_object_get(error, "message"));
     if (!field && code && strcmp(code, "INVALID_ARGUMENT") == 0 && message &&
         strcasestr(message, "registration token")) {
@@ -144,7 +145,8 @@ static json_t *alert(const push_payload *note)
                                   : json_pack("{s:s}", "body", note->body);
 }
 
-/* Builds the `aps` dictionary. mutable-content lets the app fetch the messages and show more detail. */
+/* Builds Apple's `aps` dictionary. Its mutable-content flag lets the app fetch the chat messages and add detail to the
+ * notification before it is shown. */
 static json_t *aps(const push_payload *note, json_t *shown)
 {
     json_t *aps = json_pack("{s:i, s:s, s:i}", "badge", (int)note->badge, "sound", "default", "mutable-content", 1);
@@ -181,8 +183,8 @@ static json_t *message_with(const push_payload *note, const char *ttl, const cha
                      badge, "android", android, "apns", apple);
 }
 
-/* Builds an FCM message without the `notification` field. Such a message wakes an Android app, which then displays
- * the text itself. iOS throttles such messages, so the message also includes a regular alert for Apple devices. */
+/* Builds a data message: an FCM message without the `notification` field. It wakes an Android app, which then displays
+ * the text itself. iOS throttles data messages, so this one also includes a regular alert for Apple devices. */
 static json_t *data_message(const push_payload *note, const char *ttl, const char *badge)
 {
     json_t *data = alert(note);

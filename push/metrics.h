@@ -12,8 +12,8 @@ void push_metrics_destroy(push_metrics **stat_p);
 void push_metrics_count_result(push_metrics *stat, Mesh__PushVerdict verdict);
 /* Counts a response by its reason. Only the first PUSH_ANSWERS_MAX distinct reasons get their own label. */
 void push_metrics_count_response(push_metrics *stat, Mesh__PushPlatform platform, const char *answer);
-/* `jobs` is the number of open jobs. `in_flight` (requests in flight) and `paused` (paused services) are indexed by
- * platform. */
+/* Appends the metrics to `out`. `jobs` is the number of open jobs. `in_flight` and `paused` are arrays, indexed by
+ * platform, that count requests in flight and paused push services. */
 void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs, const size_t *in_flight,
                         const size_t *paused, mesh_buf *out);
 

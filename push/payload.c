@@ -37,9 +37,9 @@ static void put_text(char *out, size_t max, const char *text, size_t n)
     out[used + fits] = '\0';
 }
 
-/* Returns true if the notification may show a preview of the chat's newest message. The message must be plain text,
- * not encrypted or structured content. A muted chat gets no preview: it notifies only because of a mention, and the
- * newest message may be a different one. */
+/* Returns true if the notification may show a preview of the chat's newest message. The message must be plain text, not
+ * encrypted or structured content. A muted chat gets no preview: only a mention of the user triggers its notification,
+ * and the newest message may not be the one with the mention. */
 static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
 {
     const Mesh__Entry *entry = chat->last;

@@ -1,12 +1,12 @@
 /* Builds the content of a push notification.
  *
  * A device shows one parley notification, and each new one replaces it. The text must therefore summarize all unseen
- * messages, which the PushJob counts. When the user has read everything elsewhere, the device gets a silent
+ * messages, which the PushJob counts. When the user has read everything on another device, this device gets a silent
  * notification instead.
  *
- * Without previews, the text is a message count in the user's language, with no names or content. If push.previews and
- * the user's preference both allow it, the text is the newest message, provided that it is plain text. Chat IDs are
- * sent only as per-device hashes. */
+ * The text is normally a message count in the user's language, with no names or content. If the setting push.previews
+ * and the user's preference both allow previews, the text is the newest message, provided that it is plain text. Chat
+ * IDs are sent only as per-device hashes. */
 #ifndef PUSH_PAYLOAD_H
 #define PUSH_PAYLOAD_H
 
@@ -23,7 +23,8 @@
 typedef struct push_payload {
     char title[PUSH_PAYLOAD_TITLE_MAX + 1]; /* empty if there is no title */
     char body[PUSH_PAYLOAD_BODY_MAX + 1];
-    char tag[PUSH_PAYLOAD_HASH + 1]; /* collapse key; constant for a user and device */
+    /* Collapse key: a notification replaces an earlier one with the same key. Constant for a user and device. */
+    char tag[PUSH_PAYLOAD_HASH + 1];
     /* hash of the ID of the chat with the newest message; empty for a test notification */
     char chat[PUSH_PAYLOAD_HASH + 1];
     bool silent;    /* shows nothing; tells the app that the messages were read */
@@ -34,8 +35,8 @@ typedef struct push_payload {
 
 void push_payload_build(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                         bool previews, mesh_ms ttl, mesh_ms wall, push_payload *note);
-/* Computes the first 16 bytes of SHA-256(device 0x00 id) in hex. Both IDs are given without the tenant, so that an app
- * can compute the same hash for its chats. */
+/* Hashes the device ID, a zero byte and `id` (a chat or user ID) with SHA-256, and writes the first 16 bytes in hex.
+ * Pass both IDs without the tenant prefix, so that an app can compute the same hash for its chats. */
 void push_payload_hash(const char *device, const char *id, char out[PUSH_PAYLOAD_HASH + 1]);
 
 #endif

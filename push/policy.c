@@ -46,7 +46,7 @@ static uint32_t minute_of_week(const push_zone *zone, mesh_ms wall)
     return (uint32_t)((local + 3 * 24 * 60) % PUSH_WEEK_MIN); /* 1970 began on a Thursday */
 }
 
-/* Returns the minutes left in the quiet window that contains `minute`, or 0 if there is none. */
+/* Returns the minutes left in the period of quiet hours that contains `minute` (of the week), or 0 if there is none. */
 static uint32_t quiet_minutes(const Mesh__PushWishes *wishes, uint32_t minute)
 {
     uint32_t longest = 0;
@@ -65,13 +65,13 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
 {
     mesh_ms at = wall;
     uint32_t minutes;
-    /* Advance `at` to the end of its quiet window, and repeat, because one window may begin where another ends. The
-     * number of iterations is limited, because windows that cover the whole week would otherwise loop forever. */
+    /* Advance `at` to the end of the quiet period that contains it. Repeat, because one period may begin where another
+     * ends. Limit the iterations, because the loop would never end if the periods cover the whole week. */
     for (size_t i = 0; i <= wishes->n_quiet && (minutes = quiet_minutes(wishes, minute_of_week(zone, at))) > 0; i++) {
         mesh_ms next = at - at % MINUTE + (mesh_ms)minutes * MINUTE;
         int32_t before = push_zone_offset(zone, at / 1000);
-        /* If the UTC offset changes before `next` (daylight saving time), shift `next` so that it keeps its local
-         * time. */
+        /* The UTC offset may change between `at` and `next` (daylight saving time). Correct `next` by the difference,
+         * so that the quiet period still ends at its configured local time. */
         next += (mesh_ms)(before - push_zone_offset(zone, next / 1000)) * 1000;
         at = mesh_later(next, at + MINUTE);
     }
@@ -103,8 +103,8 @@ push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *coun
     if (quiet > 0) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "quiet hours", quiet };
     }
-    /* Defer the notification if the device was notified too recently. A last notification time (`rang_ms`) in the
-     * future is ignored: it came from an incorrect clock and must not silence the device. */
+    /* Defer the notification if the device was notified too recently. `rang_ms` is the time of the last notification. A
+     * value in the future came from an incorrect clock, and is ignored so that it does not silence the device. */
     if (device->rang_ms > 0 && (mesh_ms)device->rang_ms <= wall && next_allowed_at(device) > wall) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "rang a moment ago", next_allowed_at(device) };
     }

@@ -19,11 +19,11 @@ typedef enum kind {
     OVER,
     OURS, /* permanent failure caused by our request */
     GONE, /* the registration is no longer valid */
-    /* Either the registration is invalid or our config is wrong. Treated as GONE if the service recently accepted
-     * other notifications, because that shows that the config works. */
+    /* Either the registration is invalid or our config is wrong. If the service recently accepted other notifications,
+     * our config works, so this kind is treated as GONE. */
     MAYBE_GONE,
-    /* The service rejected this device. If it recently accepted other notifications, the rejection counts against
-     * this registration. Otherwise it is treated as CONFIG. */
+    /* The service rejected this device. If the service recently accepted other notifications, the rejection counts
+     * toward the removal of the device's registration. Otherwise this kind is treated as CONFIG. */
     REFUSED,
     CONFIG,        /* configuration error that affects all devices */
     DEVICE_CONFIG, /* configuration error that affects only some devices, such as iOS devices reached through FCM */
@@ -64,7 +64,7 @@ static const rule apns[] = {
     { 410, 410, NULL, GONE, 0, 0, PUSH_SAME_RATE, 0 },
     { 413, 413, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
     { 429, 429, "TooManyProviderTokenUpdates", RETRY, 60, 1200, PUSH_SAME_RATE, 0 },
-    /* this limit applies to one device, so the service's send rate stays the same */
+    /* APNs applies this rate limit to one device, so do not slow down requests for other devices. */
     { 429, 429, NULL, RETRY, 60, 900, PUSH_SAME_RATE, 0 },
     { 503, 503, "Shutdown", RETRY, 900, 1800, PUSH_SAME_RATE, PUSH_NEW_CONNECTION },
     { 500, 599, NULL, RETRY, 900, 1800, PUSH_SAME_RATE, 0 },
@@ -171,7 +171,8 @@ static mesh_ms read_retry_after(const char *text, mesh_ms wall)
     return mesh_later(read_date(text) - wall, 0);
 }
 
-/* If a Web Push service granted less than half of the requested TTL, adds that fact to the result's reason text. */
+/* A Web Push service may keep a notification for less time than requested. If it granted less than half of the
+ * requested TTL, adds the granted TTL to response->reason. */
 static void report_short_ttl(const push_reply *reply, const push_response_context *context, push_response *response)
 {
     unsigned long seconds = reply->ttl ? strtoul(reply->ttl, NULL, 10) : ULONG_MAX;
@@ -180,8 +181,8 @@ static void report_short_ttl(const push_reply *reply, const push_response_contex
     }
 }
 
-/* Sets response->reason to the clock skew if our clock differs from the response's Date header by more than
- * PUSH_CLOCK_MS. Such a skew would explain why the service rejects our auth tokens. */
+/* Compares our clock with the response's Date header. If they differ by more than PUSH_CLOCK_MS, reports the skew in
+ * response->reason, because it would explain why the service rejects our auth tokens. */
 static void report_clock_skew(const push_reply *reply, const push_response_context *context, push_response *response)
 {
     mesh_ms date = read_date(reply->date);
@@ -244,8 +245,9 @@ static void classify_retry(const rule *r, const push_reply *reply, const push_re
     }
 }
 
-/* Returns true if the reply indicates a failure of the whole push service. Two failures are excluded: status 507,
- * which concerns only one device, and a request that the server did not process, which is simply retried. */
+/* Returns true if the reply indicates a failure of the whole push service. Status 507 does not count, because it
+ * concerns only one device. Neither does a request that the server reports as not processed, which is simply
+ * retried. */
 static bool is_service_failure(const push_reply *reply)
 {
     if (reply->transport_error == PUSH_ANSWERED) {

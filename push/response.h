@@ -17,10 +17,11 @@
 
 #define PUSH_REASON_MAX 64   /* maximum length of a result reason */
 #define PUSH_REFUSALS_MAX 10 /* a registration is removed after this many consecutive rejections */
-/* A device's registration is removed after PUSH_REFUSALS_MAX rejections, but only if at least this much time has passed
- * since the first of them. */
+/* Minimum time from a device's first rejection to the removal of its registration. Removal requires both this time and
+ * PUSH_REFUSALS_MAX consecutive rejections. */
 #define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000)
-/* If APNs reports an auth token younger than this as expired, our clock is assumed to be wrong. */
+/* If APNs rejects an auth token as expired although the token is younger than this, our clock is assumed to be
+ * wrong. */
 #define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)
 #define PUSH_ACCESS_YOUNG_MS (60 * 1000) /* like PUSH_TOKEN_YOUNG_MS, for FCM access tokens */
 #define PUSH_CLOCK_MS (5 * 60 * 1000)    /* clock skew above this is reported as the cause of a failure */

@@ -1,10 +1,11 @@
-/* Flow control and circuit breaker for one push service. APNs, the APNs sandbox, FCM and each Web Push origin have
- * their own sender, so a stalled service does not block the others. Does no I/O; internal to push/core.c.
+/* A sender provides flow control and a circuit breaker for one push service. APNs, the APNs sandbox, FCM and each Web
+ * Push origin have their own sender, so a stalled service does not block the others. Does no I/O; internal to
+ * push/core.c.
  *
  * The window is the number of requests that may be in flight:
- * - It starts at 1, because Apple allows only one request on a new connection until it has accepted a token.
+ * - It starts at 1, because Apple allows only one request on a new connection until Apple has accepted an auth token.
  * - Each accepted notification increases it by 1, up to the service's limit.
- * - A failure or a 429 response halves it.
+ * - A service failure halves it. So does a response that is classified as PUSH_SLOWER, such as a 429 from FCM.
  * - After PUSH_FAILURES_MAX consecutive failures, the service is paused with exponential backoff, starting at 2 s.
  * - A configuration error pauses the service for PUSH_PAUSE_MS.
  * - After a pause, one request probes the service. The others wait until a request is accepted. */

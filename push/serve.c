@@ -25,7 +25,8 @@ typedef struct serve {
     push_webhooks *hooks;
 } serve;
 
-/* Handles an operator command; only drain is supported. The link accepts commands from operators only. */
+/* Handles an operator's command; only `drain` is supported. No permission check is needed here, because the link layer
+ * accepts commands only from operators. */
 static void handle_command(serve *s, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Done done = MESH__DONE__INIT;

@@ -11,8 +11,8 @@ static bool is_idle(const push_service *service)
     return !service->first && service->sender.in_flight == 0 && !service->fetching;
 }
 
-/* Returns the table index for a new push service: the next free one, or that of the least recently used idle
- * service. Returns PUSH_SENDERS_MAX if there is none. */
+/* Returns the table index for a new push service. Uses the next free index or, if the table is full, the index of the
+ * least recently used idle service. Returns PUSH_SENDERS_MAX if the table is full and no service is idle. */
 static size_t find_place(const push_services *services)
 {
     size_t place = services->n;

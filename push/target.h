@@ -7,7 +7,7 @@
 #define PUSH_ENDPOINT_MAX 1000 /* maximum length of a Web Push endpoint URL */
 
 /* Writes the name of the device's push service, such as "apns" or a Web Push origin, to `name`. Returns NULL on
- * success, or why the registration is invalid. */
+ * success, or an error message if the registration is invalid. */
 const char *push_target_sender(const Mesh__PushTarget *target, char name[PUSH_SENDER_NAME_MAX + 1]);
 
 #endif

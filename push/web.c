@@ -24,8 +24,8 @@ struct push_web {
     size_t n_tokens;
 };
 
-/* Validates push.web_contact, the operator's contact address that goes into each VAPID token. Push services reject a
- * token without one, and Apple also rejects an address that contains localhost. */
+/* Validates the setting push.web_contact, the operator's contact address in each VAPID token. Push services reject a
+ * token that has no contact address. Apple also rejects an address that contains "localhost". */
 static bool contact_valid(const char *contact)
 {
     bool mail = strncmp(contact, "mailto:", 7) == 0 && strchr(contact, '@');
@@ -101,8 +101,8 @@ static cached_token *find_token(push_web *web, const char *origin, const push_we
     return place;
 }
 
-/* Returns a VAPID token, or NULL if signing fails. A token is reused for PUSH_WEB_TOKEN_MS, which lets push services
- * cache the result of verifying it. */
+/* Returns a VAPID token, or NULL if signing fails. A token is reused for PUSH_WEB_TOKEN_MS, so that push services can
+ * cache the result of the signature check. */
 static const char *get_token(push_web *web, const char *origin, const push_web_key *key, mesh_time now)
 {
     cached_token *p = find_token(web, origin, key);

@@ -14,12 +14,12 @@
 #define PUSH_WEB_SMALL 512
 #define PUSH_WEB_LARGE 2000                   /* the larger padded size; a payload that exceeds it is not sent */
 #define PUSH_WEB_TOKEN_MS (6LL * 3600 * 1000) /* how long a VAPID token is reused */
-#define PUSH_WEB_TOKEN_LIFETIME_S (12 * 3600) /* lifetime of a VAPID token; the maximum is 24 hours */
+#define PUSH_WEB_TOKEN_LIFETIME_S (12 * 3600) /* lifetime of a VAPID token; RFC 8292 allows at most 24 hours */
 
 typedef struct push_web push_web;
 
-/* Loads the VAPID keys. Returns NULL if Web Push is not configured, with *why set to NULL, or if the configuration is
- * invalid, with *why set to a static error message. */
+/* Loads the VAPID keys. If Web Push is not configured, returns NULL and sets *why to NULL. If the configuration is
+ * invalid, returns NULL and sets *why to a static error message. */
 push_web *push_web_new(const mesh_conf *conf, const char **why);
 void push_web_destroy(push_web **web_p);
 const char *push_web_request(push_web *web, const push_task *task, mesh_time now, push_request *request);

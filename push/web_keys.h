@@ -1,5 +1,5 @@
-/* The VAPID key file, which identifies this server to Web Push services. `parley push keys` writes it as PEM blocks,
- * newest first.
+/* The VAPID key file. Its keys identify this server to Web Push services. `parley push keys` writes the keys as PEM
+ * blocks, newest first.
  *
  * A subscription is bound to the key that it was created with. New subscriptions use the first key, and the other keys
  * are kept for older subscriptions. */

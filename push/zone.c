@@ -236,9 +236,8 @@ static bool follow_link(const char *dir, char name[PUSH_ZONE_NAME_MAX + 1])
     return found;
 }
 
-/* Loads a zone. If no file has this name, looks the name up as an alias in tzdata.zi. This is needed because
- * browsers report old names such as Asia/Calcutta, and recent distributions install files for those only with the
- * package tzdata-legacy. */
+/* Loads a zone. If no file has this name, looks the name up as an alias in tzdata.zi. Browsers report old names such as
+ * Asia/Calcutta, but recent distributions have files for the old names only in the separate package tzdata-legacy. */
 static mesh_err load(const char *dir, const char *name, push_zone **zone_p)
 {
     mesh_buf file = { 0 };

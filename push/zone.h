@@ -31,9 +31,9 @@ int32_t push_zone_offset(const push_zone *zone, int64_t utc);
 typedef struct push_zones push_zones;
 push_zones *push_zones_new(const char *dir);
 void push_zones_destroy(push_zones **zones_p);
-/* Returns the zone with a name such as "Europe/Berlin"; the cache owns it. Returns NULL, which means UTC, if the name
- * is empty or invalid. Also returns NULL, and logs a warning, if the file is missing or corrupt. That result is cached
- * too. */
+/* Returns the zone with a name such as "Europe/Berlin"; the cache owns the zone. Returns NULL, which means UTC, if the
+ * name is empty or invalid. If the zone's file is missing or corrupt, logs a warning, returns NULL and caches the
+ * failure. */
 const push_zone *push_zones_get(push_zones *zones, const char *name);
 
 #endif

@@ -37,7 +37,7 @@ static int weekday_of(int64_t days) /* 0 is Sunday */
     return (int)(((days + 4) % 7 + 7) % 7);
 }
 
-/* days in the year before this month (1 to 12); 13 gives the year's length */
+/* Returns the number of days in the year before `month` (1 to 12). Month 13 gives the length of the year. */
 static int month_start(int64_t year, int month)
 {
     static const int starts[] = { 0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365 };
@@ -55,7 +55,8 @@ static int64_t day_of(const push_zone_day *day, int64_t year)
     }
     int64_t first = start + month_start(year, day->month);
     int64_t found = first + (day->day - weekday_of(first) + 7) % 7 + 7 * (day->week - 1);
-    return found >= start + month_start(year, day->month + 1) ? found - 7 : found; /* week 5 is the last one */
+    /* Week 5 means the last such weekday of the month, which may be only the fourth. */
+    return found >= start + month_start(year, day->month + 1) ? found - 7 : found;
 }
 
 int32_t push_zone_rule_offset(const push_zone_rule *rule, int64_t utc)

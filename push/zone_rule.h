@@ -9,9 +9,11 @@
 #define PUSH_ZONE_RULE_MAX 100 /* maximum length of a rule, in bytes */
 
 typedef struct push_zone_day { /* start or end of daylight saving time */
-    char form;                 /* 'M': month, week, weekday; 'J': day 1..365 without 29 February; 'n': day 0..365 */
+    /* The POSIX date format. 'M': month, week and weekday. 'J': day of the year from 1 to 365, not counting 29
+     * February. 'n': day of the year from 0 to 365, counting 29 February. */
+    char form;
     int month, week, day;
-    /* Time of the change, in seconds after local midnight, measured with the UTC offset before the change. It may be
+    /* Local time of the clock change, in seconds after midnight, as shown by the clock before the change. It may be
      * negative. */
     int32_t time;
 } push_zone_day;

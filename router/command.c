@@ -9,7 +9,8 @@
 
 typedef struct command {
     mesh_peer from, edge;
-    /* correlation IDs of the operator's request and of the request to the edge; 0 if unused */
+    /* Correlation IDs: `from_corr` of the operator's request, and `corr` of the request relayed to the edge. Both are 0
+     * if this entry is unused. */
     uint64_t from_corr, corr;
 } command;
 

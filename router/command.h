@@ -1,7 +1,7 @@
 /* Operator commands (drain, stats) at a router.
  *
- * Edges accept no node links, so operators cannot connect to them. The router relays a command for an edge over the
- * link that the edge opened to it, and relays the response back. */
+ * Edges accept no incoming node links, so an operator cannot connect to an edge. The operator sends the command to a
+ * router instead, which relays the command and its response over the link that the edge opened to the router. */
 #ifndef ROUTER_COMMAND_H
 #define ROUTER_COMMAND_H
 
@@ -17,8 +17,8 @@ void router_command_destroy(router_command **commands_p);
 void router_command_up(router_command *commands, mesh_peer peer);
 void router_command_down(router_command *commands, mesh_peer peer);
 
-/* Handles an Operate from an operator: relays it to an edge or responds at once. Returns true if this router must
- * drain. */
+/* Handles an operator's command (an Operate message): relays it to an edge or responds at once. Returns true if this
+ * router must drain. */
 bool router_command_handle(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out);
 /* Inspects a message from an edge. Returns true if it was the response to a command and has been relayed to the
  * operator. */

@@ -15,8 +15,8 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
     return fits; /* returning less than the full size makes libcurl abort the request */
 }
 
-/* Opens a socket for libcurl if the address filter permits the address. Checking the exact address of the connection,
- * rather than an earlier lookup result, prevents DNS rebinding. */
+/* Opens a socket for libcurl if the address filter permits the address. The filter checks the address that libcurl is
+ * about to connect to, not the result of an earlier DNS lookup. This prevents DNS rebinding. */
 static curl_socket_t open_public(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
     push_curl_request *request = arg;

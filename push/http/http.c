@@ -1,5 +1,5 @@
-/* Asynchronous HTTP client: runs libcurl's multi interface on the libuv loop, which watches libcurl's sockets and
- * timer. */
+/* Asynchronous HTTP client built on libcurl's multi interface. The libuv event loop watches libcurl's sockets and runs
+ * libcurl's timer. */
 #include "push/http/http.h"
 
 #include <assert.h>
@@ -134,8 +134,8 @@ static push_transport_error transport_error_of(const transfer *t, CURLcode code)
     }
 }
 
-/* Returns true if the whole body arrived. If the response has no length and ends when the connection closes, an
- * empty body counts as incomplete, because it may have been truncated. */
+/* Returns true if the whole body arrived. Some responses declare no length and end when the connection closes. For such
+ * a response, an empty body counts as incomplete, because the connection may have been cut after the headers. */
 static bool is_body_complete(const transfer *t, CURLcode code, long status)
 {
     curl_off_t length = -1;
@@ -261,8 +261,8 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
     return n * size;
 }
 
-/* Sets TCP_USER_TIMEOUT, so that the kernel closes a connection whose peer has stopped acknowledging data. A
- * silently dropped connection then fails before its requests time out. */
+/* Sets TCP_USER_TIMEOUT, so that the kernel closes a connection whose peer has stopped acknowledging data. If the
+ * network silently drops a connection, its requests then fail without waiting for the request timeout. */
 static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
     unsigned ms = PUSH_HTTP_CONNECT_MS;

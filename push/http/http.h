@@ -21,7 +21,7 @@
 #define PUSH_HTTP_ANSWER_MS 20000   /* default timeout for the whole request */
 #define PUSH_HTTP_BODY_MAX 16384    /* default maximum size of a response body, in bytes */
 #define PUSH_HTTP_IDLE_S (4 * 3600) /* how long an idle connection is kept */
-#define PUSH_HTTP_KEEPALIVE_S 60    /* TCP keepalive interval; libcurl sends no HTTP/2 PING here */
+#define PUSH_HTTP_KEEPALIVE_S 60    /* TCP keepalive interval; libcurl sends no HTTP/2 PINGs for this client */
 #define PUSH_HTTP_CONNECTIONS_MAX 1000
 
 typedef struct push_request { /* owned by the caller; push_http_post copies what it needs */
@@ -32,7 +32,7 @@ typedef struct push_request { /* owned by the caller; push_http_post copies what
     mesh_ms renewed_at; /* use only connections opened after this time (monotonic); 0 for any */
     bool untrusted_host;
 } push_request;
-void push_request_clear(push_request *request); /* resets it for reuse and keeps the memory */
+void push_request_clear(push_request *request); /* resets the request for reuse; keeps its buffers */
 void push_request_fini(push_request *request);
 void push_request_header(push_request *request, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

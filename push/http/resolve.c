@@ -1,5 +1,5 @@
-/* DNS lookups with a cache and address filtering. Each lookup has its own thread. libuv's thread pool is not used,
- * because it runs only two lookups at a time, so two unresponsive name servers would block all others. */
+/* DNS lookups with a cache and address filtering. Each lookup runs in its own thread. libuv's thread pool would run
+ * only two lookups at a time, so two lookups stuck on unresponsive name servers would block all other lookups. */
 #include "push/http/resolve.h"
 
 #include <arpa/inet.h>
@@ -28,7 +28,7 @@ typedef struct lookup {
     char head[PUSH_RESOLVE_HOST_MAX + 9];
     push_resolve_done *done; /* NULL for a background refresh of a cached name */
     void *arg;
-    /* Until it is joined, only the lookup's thread may access the fields below. */
+    /* Only the lookup's thread may access the fields below until that thread has been joined. */
     char *host, *port;
     int status;
     struct addrinfo *list;

@@ -1,8 +1,9 @@
 /* Caching DNS resolver for untrusted host names. It checks all addresses of a name against the address filter. The HTTP
- * client then pins those addresses, so a second lookup cannot return different ones (DNS rebinding).
+ * client then connects only to those addresses, so a second lookup cannot substitute others (DNS rebinding).
  *
- * A client can register hosts whose name servers never respond, so concurrent lookups are limited. A cached result is
- * used for up to PUSH_RESOLVE_OLD_MS while it is refreshed in the background, so services in active use never wait. */
+ * A chat client can register a Web Push host whose name servers never respond, so the number of concurrent lookups is
+ * limited. A cached result stays usable for PUSH_RESOLVE_OLD_MS and is refreshed in the background. Requests to a
+ * frequently used host therefore never wait for a lookup. */
 #ifndef PUSH_RESOLVE_H
 #define PUSH_RESOLVE_H
 

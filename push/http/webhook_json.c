@@ -61,8 +61,8 @@ static void put_users(json_t *to, const char *name, char *const *users, size_t n
     put_list(to, name, list);
 }
 
-/* Returns the name of an entry's kind in webhook payloads. A deletion that lists a user hides the message only for
- * that user, so it is reported as "hidden". */
+/* Returns the name of an entry's kind in webhook payloads. A deletion entry with a user in its `users` field hides the
+ * message for that user only, so its kind is reported as "hidden". */
 static const char *kind_name(const Mesh__Entry *entry)
 {
     static const char *const names[] = { "unknown", "text",    "created", "added",  "removed", "left", "renamed",
@@ -105,7 +105,7 @@ static void put_role(json_t *to, const char *name, Mesh__Role role)
     put_string(to, name, (size_t)role < sizeof names / sizeof *names ? names[role] : "");
 }
 
-/* Adds an enum whose values are 0 (unset), 1 and 2. */
+/* Adds an enum field as a string: `first` for the value 1 and `second` for 2. The value 0 (unset) is omitted. */
 static void put_choice(json_t *to, const char *name, unsigned value, const char *first, const char *second)
 {
     put_string(to, name, value == 1 ? first : value == 2 ? second : "");
@@ -377,7 +377,7 @@ static json_t *moderation_of_event(const Mesh__ChatEvent *event)
     return payload;
 }
 
-/* Builds the moderation request for a display name or status text. These belong to no chat, so the payload has no
+/* Builds the moderation request for a display name or status text. Neither belongs to a chat, so the payload has no
  * top-level `chat` and `kind` fields. */
 static void put_profile_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
 {

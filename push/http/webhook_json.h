@@ -17,8 +17,8 @@ typedef struct push_webhook_verdict { /* the caller frees body and refuse; if bo
     char *refuse;                     /* rejection reason, which may be empty */
     const char *invalid;              /* static string that says why the response is invalid */
 } push_webhook_verdict;
-/* Parses the backend's response. null and "" count as absent, and a rejection overrides every other field. Returns
- * MESH_MALFORMED if the response is invalid; only verdict->invalid is set in that case. */
+/* Parses the backend's moderation response. A field that is null or "" counts as absent. If `refuse` is present, all
+ * other fields are ignored. If the response is invalid, returns MESH_MALFORMED and sets only verdict->invalid. */
 MESH_MUST mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict);
 
 #endif

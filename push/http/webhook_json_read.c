@@ -16,12 +16,12 @@ static size_t skip_string(mesh_slice text, size_t at)
     return at + 1;
 }
 
-/* Finds the rejection in a moderation response that jansson could not parse. Returns the reason from a non-empty
+/* Scans a moderation response that jansson could not parse. Returns the rejection reason, which is a non-empty
  * top-level `refuse` string, or NULL if there is none.
  *
- * jansson rejects a whole document for one duplicate key, huge number, NaN, NUL or unpaired surrogate. If the
- * backend echoes part of the message, the sender could use one of these to make a rejection unparsable and so bypass
- * moderation. This function therefore scans the text instead of parsing it. */
+ * jansson fails on a whole document if it contains a duplicate key, huge number, NaN, NUL or unpaired surrogate. A
+ * backend may echo part of the chat message in its response. Without this scan, a sender could put such a value in the
+ * message to make the backend's rejection unparsable, and so bypass moderation. */
 static char *find_rejection(mesh_slice text)
 {
     static const char key[] = "\"refuse\"";

@@ -6,8 +6,9 @@
 #include "mesh/conf/conf.h"
 #include "push/http/http.h"
 
-#define PUSH_HOOK_WHY 100              /* maximum length of a failure reason */
-#define PUSH_HOOK_SECRET_MS (5 * 1000) /* reload interval of the secret file, so rotation needs no restart */
+#define PUSH_HOOK_WHY 100 /* maximum length of a failure reason */
+/* how often the secret file is reloaded, so that rotating a secret needs no restart */
+#define PUSH_HOOK_SECRET_MS (5 * 1000)
 
 typedef struct push_webhook_secret { /* cached secret file of one webhook; zero-initialize it */
     mesh_buf text;

@@ -353,8 +353,8 @@ void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level)
 {
     mesh_peer_levels_set(&core->levels, peer, level);
     if (mesh_ring_level(core->ring) < mesh_peer_levels_lowest(&core->levels)) {
-        /* Renew the lease at once. The renewal reports the lowest feature level among the router's peers, and this
-         * peer's level may now allow the cluster level to rise. */
+        /* Renew the lease at once, because this peer's feature level may allow the cluster's level to rise. Each
+         * renewal reports the lowest level among the router's peers to shard 0. */
         core->next_lease = mesh_earlier(core->next_lease, core->now.mono);
     }
 }
@@ -369,7 +369,8 @@ void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time 
     (void)boot;
     mesh_turn turn = begin_turn(core, now, out);
     mesh_role role = mesh_conf_node(core->conf, peer)->role;
-    /* A second "up" without a "down" means that the store restarted and lost its pending requests. */
+    /* The store is reported up again without having been reported down. It has therefore restarted and lost its pending
+     * requests. */
     if (role == MESH_STORE && core->up[peer]) {
         store_down(&turn, core, peer);
     }

@@ -1,17 +1,17 @@
 /* The router core: a pure state machine that receives messages and the time, and produces messages. It persists
- * nothing; edges and stores resend its state after a restart.
+ * nothing; after a restart, edges and stores resend what it needs.
  *
  * Chat requests. The router gives a request its own correlation ID (corr), forwards it to the leader of the chat's
- * shard, and returns the response to the edge. A chat list needs two steps (router/handler/chats.c).
+ * shard, and returns the response to the edge. A request for the chat list needs two steps (router/handler/chats.c).
  *
- * Delivery. Sessions attach to the router that owns their user. For a Deliver from a store's outbox, the router
- * sends an Append to the recipients' store, unless their inboxes already contain the entry. It then sends the entry
- * to their sessions and acknowledges it to the outbox.
+ * Delivery. Sessions attach to the router that owns their user. A store's outbox sends a chat entry to the router in a
+ * Deliver message. Unless the recipients' inboxes already contain the entry, the router sends an Append to the store
+ * that holds those inboxes. The router then sends the entry to the recipients' sessions and acknowledges the Deliver.
  *
  * Flow control. Each session gets its inbox entries strictly in order; its field `next` is the position of the next
- * one. The router pauses while ROUTER_CREDIT entries are unacknowledged. A newly appended entry is sent from memory
- * if it is the next one. Otherwise the router only records it as the session's `head`, the newest known position,
- * and catches up by reading pages from the store, one at a time.
+ * entry to send. The router stops sending while ROUTER_CREDIT entries are unacknowledged. A newly appended entry is
+ * sent from memory if it is at position `next`. Otherwise the router only records its position as the session's `head`
+ * (the newest known position), and catches up by reading pages from the store, one at a time.
  *
  * Failures:
  * - A store is not the leader, is down or is unresponsive: the request is retried at the next store
@@ -20,7 +20,8 @@
  * - The pending requests exceed the count or size limit: FAULT_BUSY.
  * - An edge goes down: its sessions are removed.
  * - This router does not own the user according to its ring: FAULT_NOT_OWNER with the ring's epoch.
- * - A new ring moves a slot to another router: its sessions are closed, and their edges attach them there. */
+ * - A new ring moves a slot to another router: the slot's sessions are closed, and their edges attach them to the new
+ *   router. */
 #ifndef ROUTER_CORE_H
 #define ROUTER_CORE_H
 
@@ -57,8 +58,8 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out);
 mesh_ms router_core_hints(router_core *core, mesh_time now, mesh_out *out);
 /* Starts draining: releases the lease and rejects new attaches. */
 void router_core_leave(router_core *core, mesh_time now, mesh_out *out);
-/* Returns true if the current ring contains this router with its current boot ID, rather than one from before a
- * restart. */
+/* Returns true if the current ring lists this router with its current boot ID. An entry from before the router
+ * restarted does not count. */
 bool router_core_in_ring(const router_core *core);
 /* Checks whether draining is complete: out of the ring, with no pending requests. */
 bool router_core_is_drained(const router_core *core, mesh_time now);

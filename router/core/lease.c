@@ -14,7 +14,8 @@
 #include "router/upstream/retry.h"
 #include "router/upstream/upstream.h"
 
-/* All lease requests use this correlation ID, so the router accepts a late response to an earlier one too. */
+/* All lease requests use this correlation ID, so that the router also accepts a late response to an earlier lease
+ * request. */
 #define LEASE_CORR 1
 #define LEASE_SHARD 0
 
@@ -89,7 +90,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         router_upstream_replied(core, from, turn->now);
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
-    /* mesh_ring_set fails in the usual case that the received ring is not newer than this router's. */
+    /* mesh_ring_set fails if the received ring is not newer than this router's ring, which is the usual case. */
     if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) {
         if (msg->ring->epoch < mesh_ring_epoch(core->ring)) {
             router_lease_push(turn, core, from); /* the store's ring is older than ours, so send it ours */
@@ -141,9 +142,9 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.boot = core->boot;
     lease.leaving = core->leaving;
     lease.level = mesh_peer_levels_lowest(&core->levels);
-    /* Tell shard 0 if some store or edge has not reported its feature level yet, because the lowest level in this lease
-     * may then be too high. Before the first ring exists (epoch 0), ignore missing edges: the cluster is new, so no
-     * edge can be running an older release. */
+    /* A store or edge that has not reported its feature level yet may run an older release, so lease.level may be too
+     * high. Report this to shard 0. Before the first ring exists (epoch 0), ignore edges that have not reported: the
+     * cluster is new, so no edge can be running an older release. */
     lease.level_incomplete =
         mesh_peer_levels_missing(&core->levels, MESH_STORE, turn->now) ||
         (mesh_ring_epoch(core->ring) > 0 && mesh_peer_levels_missing(&core->levels, MESH_EDGE, turn->now));

@@ -34,8 +34,8 @@ static void continue_quota_check(const mesh_turn *turn, router_core *core, const
     }
 }
 
-/* Handles a store's response that authorizes a custom event or typing indicator and contains that event. Publishes
- * the event to the chat's viewers, and sends the requester a plain Done. */
+/* Handles a store's response that authorizes a custom event or typing indicator. The response contains the event.
+ * Publishes the event to the chat's viewers, and sends the requester a Done without the event. */
 static void publish_event(const mesh_turn *turn, router_core *core, const router_request *req,
                           const Mesh__Msg *response)
 {
@@ -177,8 +177,8 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            /* Record that the store is the leader, because it handled the request. A DISK_FULL error does not prove
-             * that. */
+            /* The store handled the request, so record it as the leader. A DISK_FULL error is excluded, because it does
+             * not prove that the store is the leader. */
             router_upstream_replied(core, from, turn->now);
         }
         finish(turn, core, req, msg);

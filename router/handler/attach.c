@@ -1,7 +1,7 @@
 /* Attaches client sessions to this router. The router registers the session, then forwards the attach to the user's
- * store. That store writes it to its log and responds with the inbox position to resume from. If an inbox entry
- * arrives before that response, the router only records it as the session's `head`, the newest known inbox position.
- * router/inbox/session.c sends the entries to the session afterwards. */
+ * store. The store writes the attach to its log and responds with the inbox position to resume from. If an inbox entry
+ * arrives before the response, the router only records the entry's position as the session's `head` (the newest known
+ * inbox position). router/inbox/session.c sends the entries after the response has arrived. */
 #include "router/handler/attach.h"
 
 #include "mesh/alloc.h"
@@ -83,14 +83,15 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
  * its hello requests (`attempt`), and the connection with the higher number is newer. If a hello has no number, the
  * router compares the socket ages that the edges report.
  *
- * Socket ages are imprecise. A socket appears younger by the time that its attach spent in transit, and both
- * attaches may have been queued while this router was stalled. The router therefore trusts the ages only if they
- * differ widely or if both edges have reported them twice. Otherwise it makes both sessions attach again, which
- * their clients do not notice. */
+ * Socket ages are imprecise. A delayed attach makes its socket appear younger than it is, and both attaches may have
+ * been queued while this router was stalled. The router therefore trusts the ages in only two cases:
+ * - The attaching session's socket appears younger than the other by more than ROUTER_AGE_ERROR_MS.
+ * - The age of each socket has been reported twice.
+ * Otherwise the router makes both sessions attach again, which their clients do not notice. */
 
 /* Estimates when the session's client socket was opened, from the socket age that the edge reports. Network delay
- * always makes the estimate too late. If core->ages has an estimate from a previous attach of this session, this
- * function therefore returns the earlier of the two. */
+ * always makes an estimate too late, so an earlier estimate is more accurate. If core->ages has an estimate from a
+ * previous attach of this session, returns the earlier of the two. */
 static mesh_ms opened_at(const router_core *core, const Mesh__Attach *attach, mesh_time now)
 {
     const router_age *known = &core->ages[attach->session % ROUTER_AGES];
@@ -113,8 +114,8 @@ static bool are_numbered(const router_session *s, const Mesh__Attach *attach)
     return s->attempt > 0 && attach->attempt > 0 && s->attempt != attach->attempt;
 }
 
-/* Returns true if the client sent the hello of session s after the hello of the session in `attach`. `at` is the
- * time at which the attaching session's socket was opened. */
+/* Returns true if session `s` is newer than the session in `attach`, meaning that the client sent its hello later. `at`
+ * is the time at which the attaching session's socket was opened. */
 static bool is_later(const router_session *s, const Mesh__Attach *attach, mesh_ms at)
 {
     return are_numbered(s, attach) ? s->attempt > attach->attempt : s->opened_at > at;
@@ -150,8 +151,8 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
 
 /* Compares an attach with the other sessions of the same device. The session whose hello was sent later wins,
  * regardless of which attach arrives first: a delayed attach must not evict a session that the client opened
- * afterwards. Raises *generation above the generation of every earlier session, so that the store also sees the new
- * session as the newest.
+ * afterwards. The store orders a device's sessions by a counter, the generation, so this function also raises
+ * *generation above that of every earlier session.
  *
  * Returns MESH_OK if the attach may proceed. Otherwise returns:
  * - MESH_STALE if the device has a later session whose token a store has accepted.
@@ -204,9 +205,10 @@ static void reject(const mesh_turn *turn, router_core *core, mesh_peer from, con
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
-/* Merges an edge's retry of an attach with the original attach, if that is still pending at the store. The store's
- * response will then answer the retry. Returns true if the two were merged. The caller must not forward the retry
- * then, because that would add load to a slow store and invalidate its response to the original. */
+/* Merges an edge's retry of an attach with the original attach, if the original is still pending at the store. The
+ * store's response then answers the retry. Returns true if the two were merged, in which case the caller must not
+ * forward the retry. Forwarding would add load to a slow store, and the router would discard the response to the
+ * original. */
 static bool merge_retry(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
@@ -274,8 +276,8 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     if (!attach->fresh) {
         set_verified(turn, core, s); /* This is a reattach, so a store has already accepted the session's token. */
     }
-    /* Treat the session's copy of the per-user state (drafts, settings and so on) as current. If updates were lost
-     * before now, the edge detects that from the attach response, so the router need not report them. */
+    /* Treat the session's state feed (drafts, settings and so on) as up to date. The router need not report updates
+     * that were lost before now, because the edge detects them from the attach response. */
     s->state_synced_at = turn->now.mono;
     send_to_store(turn, core, s, &forward, from);
 }

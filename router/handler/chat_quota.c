@@ -37,8 +37,8 @@ bool router_chat_quota_is_required(const Mesh__Msg *response)
     return response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_ASK_ROOM;
 }
 
-/* Saves the original request and the users that remain to be checked in req->context. Format: size of the packed
- * request (4 bytes), packed request, packed Room. */
+/* Saves the original request and the users that remain to be checked (`open`) in req->context. Format: size of the
+ * packed request (4 bytes), packed request, packed `open`. */
 static void save_context(router_request *req, const Mesh__Msg *request, const Mesh__Room *open)
 {
     mesh_buf held = { 0 };
@@ -94,9 +94,9 @@ static void charge_daily_quota(const mesh_turn *turn, router_core *core, mesh_pe
     send_check(turn, core, from, request, open, &msg, spend->user);
 }
 
-/* Asks one shard whether its users are below their chat limit. `open` lists the users who are still unchecked. This
- * request covers the first of them and all others on the same shard. The remaining users are checked after the
- * response arrives. */
+/* Asks one shard whether its users are below their chat limit. `open` lists the users who are still unchecked. The
+ * check covers the first user in `open` and every other listed user on that user's shard. The remaining users are
+ * checked after the response arrives. */
 static void check_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                         const Mesh__Room *open)
 {
@@ -122,18 +122,18 @@ static bool all_valid(const Mesh__Room *room)
     return i == room->n_users;
 }
 
-/* Returns true if a limit or quota check has passed. Stores of the previous release do not know these checks and reject
- * them as malformed. That also counts as passed, so that a rolling upgrade never blocks users. Such a shard's limits
- * are not enforced until it is upgraded. */
+/* Returns true if a limit or quota check has passed. A store that runs the previous release does not know these checks
+ * and rejects them as malformed. This rejection counts as a pass, so that a rolling upgrade never blocks users. That
+ * store's shard enforces no such limits until it is upgraded. */
 static bool is_accepted(const Mesh__Msg *response)
 {
     return response->body_case == MESH__MSG__BODY_DONE ||
            (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_MALFORMED);
 }
 
-/* Unpacks a request that the chat's store rejected with FAULT_ASK_ROOM, and sets *open to the users whose chat
- * limits must be checked. Returns NULL if the request exceeds the size limits of mesh/wire.h. That can happen if
- * router/handler/forward.c has copied a forwarded chat message into the request. */
+/* Unpacks a request that the chat's store rejected with FAULT_ASK_ROOM, and sets *open to the users whose chat limits
+ * must be checked. Returns NULL if the request exceeds the size limits of mesh/wire.h. A request can grow past those
+ * limits when router/handler/forward.c copies a forwarded chat message into it. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {

@@ -3,12 +3,13 @@
  * Step 1: the user's store returns the user's chats (ROUTER_CHATS_ROWS).
  *
  * Step 2: the stores of those chats return each chat's name, last entry and unread count. The router sends one request
- * per shard in parallel (ROUTER_CHATS_HEADS). These requests refer by from_corr to a parent request
- * (ROUTER_CHATS_LIST), which is never sent. The parent collects the responses and holds the deadline. If a shard misses
- * the deadline, its chats are listed with the data from step 1 and marked unavailable.
+ * per shard in parallel (ROUTER_CHATS_HEADS). A parent request (ROUTER_CHATS_LIST), which is never sent, collects the
+ * responses and holds the deadline. Each per-shard request identifies the parent in its from_corr field. If a shard
+ * misses the deadline, its chats are listed with the data from step 1 and marked unavailable.
  *
- * Step 3, only for a resync: the router fetches the avatars of peers on other shards (router/handler/chat_avatars.h).
- * An avatar that misses the same deadline is omitted. For other lists, the edge fetches the avatars. */
+ * Step 3, only for a resync: for each direct chat whose other user is on another shard, the router fetches that user's
+ * avatar (router/handler/chat_avatars.h). An avatar that misses the parent's deadline is omitted. If the list is not
+ * for a resync, the edge fetches the avatars. */
 #include "router/handler/chats.h"
 
 #include <assert.h>
@@ -230,8 +231,9 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
 
 /* Requests the summaries of the chats in `heads`, with one request per shard.
  *
- * A request that fails immediately frees `list` if no other chats are pending. This cannot cause a use after free:
- * chats remain pending until the last request, and this function does not use `list` after that one. */
+ * If a request fails immediately and no other chats are pending, `list` is freed during the loop. This is safe: it can
+ * happen only for the last request, because the chats of later requests are still pending. The loop does not use `list`
+ * after the last request. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads,
                           Mesh__ApiKey *api_key)
 {
@@ -265,8 +267,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         router_session_not_synced(core, req);
         return;
     }
-    /* The request `list` only collects responses and is never sent. Setting `bound` prevents a ring change from sending
-     * it to a store. */
+    /* The request `list` only collects responses and is never sent. Setting `bound` pins it to its shard, so that a
+     * ring change does not reroute it and send it to a store. */
     list->bound = true;
     list->from = req->from;
     list->from_corr = req->from_corr;
@@ -287,8 +289,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
     request_heads(turn, core, list, heads, rows != NULL ? rows->api_key : NULL);
 }
 
-/* Returns the valid chats from a page of the user's chats: at most MESH_CHAT_LIST_MAX, without duplicates. Other
- * chats are counted as malformed. */
+/* Returns the valid chats from a page of the user's chats: at most MESH_CHAT_LIST_MAX, without duplicates. Each skipped
+ * chat is counted in the metric for malformed messages. */
 static Mesh__Heads rows_of(const mesh_turn *turn, router_core *core, const Mesh__UserChatPage *page)
 {
     Mesh__Heads heads = MESH__HEADS__INIT;
@@ -350,8 +352,8 @@ void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer f
     (void)request_rows(turn, core, &ask, from);
 }
 
-/* Filters a store's response: keeps one summary for each chat that was requested, and counts any others as
- * malformed. */
+/* Filters a store's response, keeping one summary for each requested chat. Each dropped summary is counted in the
+ * metric for malformed messages. */
 static Mesh__ChatList filter_requested(const mesh_turn *turn, router_core *core, const Mesh__Heads *asked,
                                        const Mesh__ChatList *got)
 {

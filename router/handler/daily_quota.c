@@ -24,8 +24,9 @@ static size_t invited_count(const Mesh__Msg *request)
                                                                : 0;
 }
 
-/* Returns the hash by which the store recognizes a retry and avoids charging it twice. For a chat creation or edit,
- * the hash covers the whole request, so that reusing a client_msg_id with different members is charged again. */
+/* Returns the hash by which the store recognizes a retry and avoids charging it twice. For a chat creation or edit, the
+ * hash covers the whole request. A request that reuses a client_msg_id with different members is therefore charged
+ * again. */
 static uint64_t hash_of(const router_core *core, const Mesh__Msg *request)
 {
     const mesh_hash_key *key = mesh_conf_hash_key(core->conf);

@@ -1,7 +1,7 @@
 /* Tracks the load of each edge, for edge discovery (edge/handler/discovery.h).
  *
- * Every few seconds an edge reports its load and requests that of the other edges, which it advertises to clients. When
- * an edge starts, drains or goes down, the router notifies all edges at once. */
+ * Every few seconds, an edge reports its own load and requests the load of the other edges, so that it can advertise
+ * those edges to clients. When an edge starts, drains or goes down, the router notifies all edges at once. */
 #ifndef ROUTER_EDGE_LOAD_H
 #define ROUTER_EDGE_LOAD_H
 

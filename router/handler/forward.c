@@ -51,17 +51,17 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
         return NULL;
     }
     const Mesh__Entry *entry = response->page->entries[0];
-    /* The store withholds a message's text if it was edited after the user left the chat, and such a message cannot
-     * be forwarded. A store below feature level 6 does not set `withheld`. It returns an edited message with no
-     * content instead, which is unambiguous because a real edit cannot leave a message empty. */
+    /* If a message was edited after the user left the chat, the store withholds its text, and it cannot be forwarded. A
+     * store below feature level 6 does not set `withheld`, but returns an edited message with no content. This is
+     * unambiguous, because a real edit cannot leave a message empty. */
     bool withheld = entry->withheld || (entry->edited_seq > 0 && entry->body.len == 0 && entry->n_attachments == 0);
     bool is_message = entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
     return is_message && !entry->deleted && !withheld ? entry : NULL;
 }
 
-/* Sends the client's request to the destination chat's store even if the original message can no longer be read. The
- * request may be a retry of a forward that already succeeded, and the store then acknowledges it. If it is not a
- * retry, the store rejects it, because the router has not filled in the original's author. */
+/* Sends the client's request to the destination chat's store, even if the original message can no longer be read. The
+ * request may be a retry of a forward that already succeeded, which the store must still acknowledge. The store rejects
+ * any other request with an unreadable original, because the original's author is not filled in. */
 void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     ProtobufCMessage *message;
