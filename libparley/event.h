@@ -8,8 +8,8 @@
 
 /* Returns the number of events that the frame yields, which is at least 1. */
 size_t libparley_event_count(const Client__Event *frame);
-/* Fills *e with event i of the frame; *e borrows from the frame and the arena. `me` is the local user's ID. A nonzero
- * `type` overrides the event type, for events that the library generates. */
+/* Fills *e with event number i of the frame. The strings in *e point into the frame and the arena. `me` is the local
+ * user's ID. A nonzero `type` overrides the event type; the library uses this for events that it generates itself. */
 void libparley_event_fill(parley_event *e, const Client__Event *frame, size_t i, parley_type type, const char *me,
                           mesh_arena *arena);
 

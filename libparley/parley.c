@@ -90,8 +90,8 @@ static void save(parley *p);
 static void on_state(void *arg, client_state state)
 {
     parley *p = arg;
-    /* Save the `hello.attempt` number in the state file. If a device has two connections, the server keeps the one
-     * with the higher number, so the program must continue above this number after a restart. */
+    /* Each hello carries an increasing `attempt` number. If a device has two connections, the server keeps the one with
+     * the higher number. Save the number in the state file, so that a restarted program continues with a higher one. */
     if (state == CLIENT_HELLO) {
         p->place.attempt = p->committed.attempt = client_session_attempt(p->session);
         save(p);
@@ -348,8 +348,8 @@ static void on_late(uv_timer_t *timer)
     commit_position(timer->data);
 }
 
-/* Marks the event that parley_next last returned as handled, and saves the inbox position. If no events are queued, the
- * position advances to the session's cursor. */
+/* Marks the event that parley_next last returned as handled, and saves the inbox position. If the queue is empty, the
+ * program has handled everything received, so the position advances to the session's cursor. */
 static void settle(parley *p)
 {
     if (p->session) {
@@ -412,8 +412,8 @@ static void on_limit(uv_timer_t *limit)
 static void run(parley *p, int timeout_ms)
 {
     if (timeout_ms == 0) {
-        /* Run several loop iterations. One iteration can leave work for the next, and parley_fd would not become
-         * readable for that work. */
+        /* Run several loop iterations. An iteration can leave work for the next one, but that work does not make
+         * parley_fd readable, so a caller that polls parley_fd would not wake up for it. */
         for (int i = 0; i < ROUNDS_MAX && !p->head && !p->woken; i++) {
             uv_run(&p->loop, UV_RUN_NOWAIT);
             if (uv_backend_timeout(&p->loop) != 0) {

@@ -51,7 +51,9 @@ typedef enum parley_type {
     PARLEY_ENDED = 3,
 
     /* Chat events, each delivered once and in order. They set chat, seq, user and time_ms. */
-    PARLEY_MESSAGE = 10, /* a message; `text` is "" if deleted or attachment-only; `ref` is its reply target */
+    /* A message. `text` is "" if the message was deleted or has only attachments. `ref` is the message that it replies
+     * to. */
+    PARLEY_MESSAGE = 10,
     PARLEY_EDITED = 11,  /* message `ref` was edited; `text` is its new text */
     PARLEY_DELETED = 12, /* message `ref` was deleted; seq is 0 if you deleted it after leaving the chat */
     PARLEY_REACTED = 13, /* the reaction in `text` was added to message `ref`, or removed if `off` is set */
@@ -64,23 +66,29 @@ typedef enum parley_type {
     PARLEY_RULED = 20,   /* a member's role or the permissions of roles changed; see `frame` */
 
     /* Responses. Each request gets exactly one of these, with its ID in `request`. */
-    PARLEY_DONE = 30,    /* success; `chat` and `seq` identify a sent message; `more` means another page exists */
+    /* The request succeeded. After a send, `chat` and `seq` identify the new message. For a list, `more` means that
+     * another page exists. */
+    PARLEY_DONE = 30,
     PARLEY_REFUSED = 31, /* failure; see `text` and `code`. A retry helps only if `text` says how long to wait */
 
     /* Results of parley_chats, parley_history and parley_messages, delivered before their PARLEY_DONE. */
-    PARLEY_CHAT = 40, /* a chat: `text` is its name, `seq` its last message, `user` the peer if it is direct */
+    /* A chat. `text` is its name, and `seq` identifies its last message. In a direct chat, `user` is the other
+     * member. */
+    PARLEY_CHAT = 40,
     PARLEY_PAST = 41, /* a history entry; `past` is its type, from PARLEY_MESSAGE to PARLEY_RULED */
 
     /* The device cannot resume from its last position, because it is new or was offline for more than 30 days. The
      * current chats follow as PARLEY_CHAT events with request 0. Use parley_history to fetch missed messages. */
     PARLEY_RESYNC = 50,
-    PARLEY_TYPING = 51, /* `people` lists who is typing in `chat`, or is ""; requires a call to parley_typing */
-    /* A channel has changed. `text` is its name, `seq` its last entry, and `ref` the post that mentions you, if
-     * any. `off` means that you are no longer a subscriber. No further notice of new posts follows until you call
-     * parley_read. */
+    /* `people` lists the users who are typing in `chat`, or is "" if there are none. Call parley_typing to subscribe to
+     * these events. */
+    PARLEY_TYPING = 51,
+    /* A channel has changed. `text` is its name, `seq` its last entry, and `ref` the post that mentions you, if any.
+     * `off` means that you are no longer a subscriber. After a notice of new posts, you receive no further such notice
+     * for the channel until you call parley_read. */
     PARLEY_NOTICE = 52,
-    /* The posts of the followed channel `chat` have stopped after `seq`. You lost access, the channel became a group,
-     * or you opened too many other chats. */
+    /* The channel `chat`, which you followed with parley_follow, delivers no posts after `seq`. Either you lost access,
+     * the channel became a group, or you opened too many other chats. */
     PARLEY_UNFOLLOWED = 53,
     PARLEY_OTHER = 60 /* any other protocol event; see `frame` */
 } parley_type;        /* later versions may add types; ignore unknown ones */
@@ -120,9 +128,9 @@ typedef struct parley_options { /* only url and token are required; the rest may
     const char *url;            /* ws://host[:port] or wss://host[:port]; wss verifies the certificate for host */
     const char *token;          /* authentication token, issued by your backend or by `parley token USER` */
     const char *device; /* device ID, default "libparley"; a new connection replaces the device's previous one */
-    /* Path of a state file, which lets the next start resume without missing messages. It stores the inbox position.
-     * It also stores a received message if the requests that you made while handling it stay pending for a long
-     * time. */
+    /* Path of a state file, which lets the next start resume without missing messages. The file stores the inbox
+     * position. If requests that you made while handling a message stay pending for a long time, the file also stores
+     * that message, so that it can be delivered again after a restart. */
     const char *state;
     const char *cursor;   /* alternative to `state`: a saved result of parley_cursor */
     const char *software; /* program name for the server's log */
@@ -131,9 +139,9 @@ typedef struct parley_options { /* only url and token are required; the rest may
 
 /* Creates a handle. Never returns NULL: invalid options are reported as PARLEY_ENDED, like any other failure. */
 parley *parley_open(const parley_options *options);
-/* Closes the handle and discards pending requests. p may be NULL. With the `state` option, a message is delivered
- * again at the next start if a request that you made while handling it was discarded. Without that option, wait for
- * the responses that matter before closing. */
+/* Closes the handle and discards pending requests. p may be NULL. If you made a discarded request while handling a
+ * message, the `state` option has that message delivered again at the next start. Without that option, wait for the
+ * responses that matter before closing. */
 void parley_close(parley *p);
 /* Returns a description of the last error, or "" if there was none. It is valid until the next call with p. */
 const char *parley_error(const parley *p);
@@ -143,9 +151,10 @@ const char *parley_error(const parley *p);
 /* Returns the next event, waiting up to timeout_ms (0 does not wait, -1 waits indefinitely). Returns NULL on
  * timeout, after parley_wake, or once PARLEY_ENDED has been delivered.
  *
- * Each call marks the previous event as handled. That event is acknowledged only once all requests that you made
- * before the call have their responses. If the program restarts before then, the event is delivered again. If you
- * then repeat the same requests in the same order, the server deduplicates them. */
+ * Each call marks the previous event as handled. The library acknowledges that event to the server only once all
+ * requests that you made before the call have their responses. If the program restarts before the acknowledgment, the
+ * event is delivered again. If you respond to it with the same requests in the same order, the server deduplicates
+ * them. */
 const parley_event *parley_next(parley *p, int timeout_ms);
 /* Interrupts the current or next wait in parley_next, which then returns NULL. Safe in signal handlers and other
  * threads. */
@@ -179,8 +188,8 @@ uint64_t parley_chats(parley *p, uint64_t before);
 /* Fetches up to `limit` messages (at most 200) before sequence number `before`, oldest first. Pass 0 for the newest
  * messages. */
 uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned limit);
-/* Like parley_history, but omits the entries that record edits, deletions, reactions, pins, roles and rules. They do
- * not count toward `limit`. */
+/* Like parley_history, but omits the entries that record edits, deletions, reactions, pins, and changes of roles or
+ * permissions. Omitted entries do not count toward `limit`. */
 uint64_t parley_messages(parley *p, const char *chat, uint64_t before, unsigned limit);
 /* Sends any protocol request, as a packed client.Request of client.proto. The library sets its `id`; you must set its
  * client_msg_id. */
@@ -193,20 +202,21 @@ size_t parley_waiting(const parley *p); /* number of pending requests */
  * groups. Times are in milliseconds since the Unix epoch. */
 
 uint64_t parley_create_channel(parley *p, const char *name); /* the response has the new ID in `chat` */
-/* Joins a chat that is open to anyone, or the chat of an invite link. Pass NULL for the other argument. The response
- * has the fields of PARLEY_CHAT. */
+/* Joins a chat. Pass either `chat`, the ID of a chat that is open to anyone, or `invite`, the secret of an invite link.
+ * The other argument must be NULL. The response has the fields of PARLEY_CHAT. */
 uint64_t parley_join(parley *p, const char *chat, const char *invite);
 uint64_t parley_leave(parley *p, const char *chat);
 /* Delivers the channel's entries after seq `after` as chat events, once and in order, also across reconnects. Pass 0 to
  * start with the next post. parley_cursor does not cover these events, so save the last `seq` to resume after a
- * restart. At most 8 chats can be open through this function and parley_typing; another one replaces the oldest. */
+ * restart. This function and parley_typing together subscribe to at most 8 chats; a ninth replaces the oldest. */
 uint64_t parley_follow(parley *p, const char *chat, uint64_t after);
 uint64_t parley_unfollow(parley *p, const char *chat);
 uint64_t parley_unread(parley *p, const char *chat); /* yields a PARLEY_CHAT with the exact unread count */
 uint64_t parley_convert(parley *p, const char *chat, bool channel); /* to a channel, or back to a group */
-uint64_t parley_notify(parley *p, const char *chat, bool all);      /* notices for all posts, or only for mentions */
-/* Creates an invite link for `uses` users that expires at until_ms; 0 means no limit. The response has the secret for
- * parley_join in `text`. */
+/* Selects which posts cause a PARLEY_NOTICE: all posts, or only those that mention you. */
+uint64_t parley_notify(parley *p, const char *chat, bool all);
+/* Creates an invite link that admits `uses` users and expires at until_ms. For either argument, 0 means no limit. In
+ * the response, `text` is the secret to pass to parley_join. */
 uint64_t parley_invite(parley *p, const char *chat, uint64_t until_ms, unsigned uses);
 uint64_t parley_uninvite(parley *p, const char *chat, const char *invite_id);
 

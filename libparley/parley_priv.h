@@ -18,7 +18,7 @@ typedef struct libparley_item { /* a queued event */
     struct libparley_item *next;
     parley_type type;
     libparley_cursor place; /* inbox position after this event */
-    uint64_t number;        /* record number in the state file; 0 if the event came from the server */
+    uint64_t number;        /* for a message reloaded from the state file, its record number; otherwise 0 */
     size_t size;
     uint8_t frame[]; /* a packed Client__Event */
 } libparley_item;
@@ -62,7 +62,8 @@ struct parley {
 };
 
 void libparley_put(parley *p, libparley_item *item); /* queues the item and takes ownership */
-/* Derives the client_msg_ids of the following requests from the entry that the program is about to handle. */
+/* Derives the client_msg_ids of later requests from m, the entry that the program is about to handle. If m is
+ * redelivered, the repeated requests get the same IDs, so the server can deduplicate them. */
 void libparley_requests_derive_ids(parley *p, const Client__Message *m);
 void libparley_error(parley *p, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

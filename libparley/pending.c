@@ -69,8 +69,8 @@ static bool write_message(parley *p, libparley_pending *entry)
     if (room) {
         entry->number = p->last_record_number;
         write_line(p, &line);
-        /* Flush the message to disk now. The saved inbox position is about to move past it, and the server will then
-         * not resend it. */
+        /* Flush the message to disk now. The saved inbox position is about to move past the message, after which the
+         * server will not resend it. */
         if (p->state_errno == 0 && fdatasync(p->state_fd) != 0) {
             p->state_errno = errno;
         }

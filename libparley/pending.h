@@ -18,8 +18,8 @@
 
 #include "libparley/cursor.h"
 
-/* Late messages are copied to the state file only once this many inbox entries are unacknowledged. The server allows
- * 256. */
+/* A late message (see LIBPARLEY_LATE_MS) is copied to the state file only once this many inbox entries are
+ * unacknowledged. The server stops sending at 256. */
 #define LIBPARLEY_UNACKED_MAX 128
 #define LIBPARLEY_LATE_MS 30000        /* a message counts as late after being pending this long */
 #define LIBPARLEY_LATE_MAX (16u << 20) /* state file size limit; at the limit, no more late messages are saved */
@@ -30,10 +30,10 @@ struct libparley_item;
 typedef struct libparley_pending {
     struct libparley_pending *next;
     uint64_t first, last; /* ID range of the requests made while handling the event */
-    uint64_t since;       /* when it became pending, in loop time (ms) */
+    uint64_t since;       /* when the event became pending, in loop time (ms) */
     uint64_t number;      /* its record number in the state file; 0 if none */
-    /* Inbox position to save once this event's requests are complete. It also covers the following events for which
-     * the program made no requests. */
+    /* Inbox position to save once this event's requests are complete. If the next events cause no requests, the
+     * position moves past them too. */
     libparley_cursor place;
     struct libparley_item *item; /* the message; NULL for other events, or once it is in the file */
 } libparley_pending;

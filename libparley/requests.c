@@ -72,7 +72,8 @@ void libparley_requests_derive_ids(parley *p, const Client__Message *m)
     if (m->seq > 0) {
         snprintf(about, sizeof about, "%s %llu", m->chat, (unsigned long long)m->seq);
     } else {
-        /* A notice or a hidden message has no seq of its own, so identify it by its inbox position and ref_seq. */
+        /* Two kinds of entry have no seq: a channel notice, and a message deletion that the user made after leaving the
+         * chat. Identify these by their inbox position and ref_seq. */
         snprintf(about, sizeof about, "%s 0 %llx %llu %llu", m->chat, (unsigned long long)m->era,
                  (unsigned long long)m->inbox_seq, (unsigned long long)m->ref_seq);
     }
@@ -258,8 +259,9 @@ uint64_t parley_leave(parley *p, const char *chat)
     return submit(p, CLIENT_FRAME_REQUEST(CHAT_LEAVE, chat_leave, &leave));
 }
 
-/* Queues `focus` as a request with an ID, so that the program gets a response. The session also sends its own
- * `focus`, but without an ID, and the server does not respond to that one. */
+/* Queues a `focus` request, which subscribes to the chat's live updates (or unsubscribes, if `off` is set). The session
+ * sends its own `focus` too, but without a request ID, so the server does not respond. This copy has an ID, so that the
+ * program gets a response. */
 static uint64_t confirm_focus(parley *p, const char *chat, bool off)
 {
     Client__Focus focus = CLIENT__FOCUS__INIT;

@@ -4,9 +4,10 @@
 
 #include "mesh/alloc.h"
 
-/* Makes room for one more element in `items`, which holds `n` of `cap` elements. If the array is full, its capacity
- * doubles, or becomes `first_cap` if it was 0. Growing may move the array, and does not zero the new elements.
- * `items` and `cap` are assigned to and evaluated more than once. The caller frees `items` with free(). */
+/* Makes room for one more element in the array `items`, which has `n` elements and capacity `cap`. If the array is
+ * full, `cap` doubles, or becomes `first_cap` if it was 0. Growing may move the array, and does not zero the new
+ * elements. The macro assigns to `items` and `cap`, and evaluates them more than once. The caller frees `items` with
+ * free(). */
 #define MESH_ARRAY_GROW(items, n, cap, first_cap)                                                                      \
     do {                                                                                                               \
         if ((n) == (cap)) {                                                                                            \

@@ -1,4 +1,4 @@
-/* Reads the system clocks. An event loop reads the time once per iteration and passes it to the role's logic. */
+/* Reads the system clocks. An event loop reads the time once per iteration and passes it to the node's logic. */
 #include "mesh/clock.h"
 
 #include <assert.h>

@@ -1,5 +1,5 @@
-/* Monotonic and wall-clock time. Only mesh/clock.c reads a clock. The logic of each role receives the time as an
- * argument, so that tests can control it. */
+/* Monotonic and wall-clock time. Only mesh/clock.c reads a clock. The logic of each node (edge, router, store or push)
+ * receives the time as an argument, so that tests can control the time. */
 #ifndef MESH_CLOCK_H
 #define MESH_CLOCK_H
 

@@ -15,11 +15,11 @@ typedef enum mesh_err {
     MESH_OK = 0,
     MESH_AGAIN,       /* no result yet; retry later */
     MESH_FULL,        /* a limit was reached; nothing changed */
-    MESH_STALE,       /* older than the current state; nothing changed */
+    MESH_STALE,       /* the input is older than the current state; nothing changed */
     MESH_MALFORMED,   /* invalid input */
     MESH_NOT_FOUND,   /* does not exist or is not accessible; the caller cannot tell which */
-    MESH_DENIED,      /* exists, but the role lacks the permission */
-    MESH_CONFLICT,    /* the same key with different content */
+    MESH_DENIED,      /* the object exists, but the operation is not permitted */
+    MESH_CONFLICT,    /* the same key already exists with different content */
     MESH_TOO_BIG,     /* exceeds a documented size limit */
     MESH_IO,          /* disk or network failure */
     MESH_CORRUPT,     /* data on disk differs from what was written */

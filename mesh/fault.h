@@ -31,7 +31,7 @@ typedef enum mesh_fault {
     FAULT_NOT_FOUND = 202,    /* the chat does not exist or the user has no access; indistinguishable by design */
     FAULT_DENIED = 203,       /* the user's role lacks the permission */
     FAULT_REPLACED = 204,     /* replaced by a newer session of the same device */
-    FAULT_NO_SUCH_USER = 205, /* cluster.users = known, and the user is not registered */
+    FAULT_NO_SUCH_USER = 205, /* the user is not registered, which cluster.users = known requires */
     FAULT_REFUSED = 206,      /* rejected by the moderation webhook */
     FAULT_BANNED = 207,       /* the user is banned from the tenant */
     /* conflicts and limits */
@@ -48,19 +48,20 @@ typedef enum mesh_fault {
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* sent to the wrong node, because the sender's hash ring is outdated */
     FAULT_NOT_LEADER = 501,
-    /* The store did not apply the request, because it would put users of other shards into a chat. The router must
-     * first check that those users are below their chat limit. */
+    /* The store did not apply the request, because the request adds users who are stored on other shards to a chat. The
+     * router must first check that those users are below their per-user chat limit. */
     FAULT_ASK_ROOM = 502
 } mesh_fault;
 
-/* Values of a Fault's `detail` field. FAULT_DETAIL_DISK_FULL accompanies FAULT_NOT_LEADER when a store has closed
- * its database because its disk is full. The comment on each other value begins with the error that it accompanies. */
+/* Values of a Fault's `detail` field, which narrows down the cause of an error. The comment on each value begins with
+ * the error codes that the value accompanies. */
+/* not_leader: the store has closed its database because its disk is full */
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 /* denied: the chat already has regular messages, so history cannot be imported */
 #define FAULT_DETAIL_BEGUN "begun"
 /* conflict, not_found: the chat ID belongs to a deleted direct chat */
 #define FAULT_DETAIL_DELETED_DIRECT "deleted_direct"
-#define FAULT_DETAIL_DELETED "deleted"     /* conflict, not_found: the chat ID belongs to another deleted chat */
+#define FAULT_DETAIL_DELETED "deleted"     /* conflict, not_found: the chat ID belongs to a deleted group or channel */
 #define FAULT_DETAIL_LATE "late"           /* denied: the time limit for editing or deleting has passed */
 #define FAULT_DETAIL_REACTIONS "reactions" /* invalid: the member or the message has too many reactions */
 #define FAULT_DETAIL_PINS "pins"           /* invalid: the chat has too many pinned messages */
@@ -68,12 +69,15 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_CONTACTS "contacts"   /* invalid: the user has too many contacts */
 /* invalid: a user to be added has already joined this chat too many times */
 #define FAULT_DETAIL_JOINS "joins"
-#define FAULT_DETAIL_HISTORY "history" /* invalid: a group with the history rule from_join cannot become a channel */
-#define FAULT_DETAIL_STAFF "staff"     /* too_many_members: the channel has too many admins and bots */
-#define FAULT_DETAIL_OWNER "owner"     /* denied: the owner would leave a channel that has no other staff */
-#define FAULT_DETAIL_RULES "rules"     /* invalid: the rule `read` or `grow` does not apply to this chat */
-/* too_many_chats: the next three values say which chat limit the user in Fault.users has reached. The limits are
- * described in store/apply/model/user.h. */
+/* invalid: a group whose members see only the history since they joined (from_join) cannot become a channel */
+#define FAULT_DETAIL_HISTORY "history"
+#define FAULT_DETAIL_STAFF "staff" /* too_many_members: the channel has too many admins and bots */
+#define FAULT_DETAIL_OWNER "owner" /* denied: the owner would leave a channel that has no other staff */
+/* invalid: the chat cannot have the requested rules. `read` can be "anyone" only in a channel, and `grow` requires the
+ * history rule "all". */
+#define FAULT_DETAIL_RULES "rules"
+/* too_many_chats: the next three values say which limit the user in Fault.users has reached. In order, the limits are
+ * STORE_USER_CHATS_MAX, STORE_USER_ASKED_MAX and STORE_USER_INVITED_MAX (store/apply/model/user.h). */
 #define FAULT_DETAIL_OWN_CHATS "own_chats"
 #define FAULT_DETAIL_ASKED "asked"
 #define FAULT_DETAIL_INVITED "invited"
@@ -81,9 +85,10 @@ typedef enum mesh_fault {
 /* denied: either the requester is banned from the chat, or the request would add a banned user, who is named in
  * Fault.users */
 #define FAULT_DETAIL_BANNED "banned"
-#define FAULT_DETAIL_CREATE "create"   /* denied: only the backend may create chats in this tenant */
-#define FAULT_DETAIL_MUTED "muted"     /* denied: the requester is muted in the chat */
-#define FAULT_DETAIL_POSTS "posts"     /* rate_limited: the subscribers of the channel exceed store.channel_posts */
+#define FAULT_DETAIL_CREATE "create" /* denied: only the backend may create chats in this tenant */
+#define FAULT_DETAIL_MUTED "muted"   /* denied: the requester is muted in the chat */
+/* rate_limited: the channel's subscribers together post faster than the setting store.channel_posts allows */
+#define FAULT_DETAIL_POSTS "posts"
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */
 #define FAULT_DETAIL_BANS "bans"       /* invalid: the chat has too many bans */
 #define FAULT_DETAIL_INVITES "invites" /* invalid: the chat has too many invite links */

@@ -17,8 +17,8 @@
 
 mesh_err mesh_file_error(void); /* maps the current errno to an error; never MESH_OK */
 
-/* Appends the whole file to out. On error, out is unchanged. Also returns MESH_TOO_BIG if the file exceeds max
- * bytes. */
+/* Appends the whole file to out. Returns MESH_TOO_BIG if the file exceeds max bytes, or one of the errors above. On
+ * error, out is unchanged. */
 MESH_MUST mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out);
 /* Copies a file of any size to `to`, which must not exist, and syncs it. On error, a partial copy may remain. */
 MESH_MUST mesh_err mesh_file_copy(const char *from, const char *to, unsigned mode);
@@ -40,8 +40,8 @@ typedef struct mesh_file_stamp {                            /* all zero if the f
 
 /* Returns true if the file at path was replaced or modified since *stamp was taken, and updates *stamp. */
 bool mesh_file_changed(const char *path, mesh_file_stamp *stamp);
-/* Returns true if every account on this host can access the file or directory. That requires all parent directories to
- * be accessible too. Stores the file's permission bits in *mode. */
+/* Returns true if every account on this host can access the file or directory: it has a permission bit set for
+ * "others", and they can traverse all of its parent directories. Stores the file's permission bits in *mode. */
 bool mesh_file_is_world_accessible(const char *path, unsigned *mode);
 
 #endif

@@ -1,5 +1,5 @@
-/* Validates IDs, derives chat IDs and maps IDs to slots. The edge builds qualified IDs with it; the ring and the
- * store's keys use the slots. */
+/* Validates IDs, derives chat IDs and maps IDs to slots (hash partitions). The edge uses this module to build qualified
+ * IDs ("tenant/id"). Slots are used to assign users and chats to nodes, and in the store's keys. */
 #include "mesh/id.h"
 
 #include <assert.h>
@@ -19,8 +19,8 @@ static void sodium_once(void)
     }
 }
 
-/* The characters of an ID and of a tenant name, as one bit per ASCII code. Generated IDs mix letters and digits at
- * random, so a chain of comparisons would cause many branch mispredictions. */
+/* The characters allowed in an ID and in a tenant name, as bitmaps with one bit per ASCII code. A chain of comparisons
+ * would cause many branch mispredictions, because generated IDs mix letters and digits at random. */
 #define BIT(c) (UINT64_C(1) << (c) % 64)
 #define BITS(first, last) (2 * BIT(last) - BIT(first))
 static const uint64_t id_chars[4] = { BITS('0', '9') | BIT('.') | BIT(':') | BIT('-'),

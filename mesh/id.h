@@ -20,8 +20,8 @@
 #define MESH_QID_MAX (MESH_TENANT_MAX + 1 + MESH_USER_ID_MAX)
 #define MESH_ID_RULE "1 to 64 characters of A-Z a-z 0-9 _ . : -" /* for error messages */
 #define MESH_USER_ID_RULE "1 to 255 printable ASCII characters without spaces"
-/* The user that `parley serve` and `parley wait` use to check message delivery by messaging itself. Its messages
- * trigger no webhooks. */
+/* `parley serve` and `parley wait` check message delivery by having this user send a message to itself. The user's
+ * messages trigger no webhooks. */
 #define MESH_PROBE_USER "parley-probe"
 #define MESH_SLOTS 4096
 
@@ -36,7 +36,8 @@ typedef uint16_t mesh_slot; /* 0..MESH_SLOTS-1 */
 bool mesh_id_valid(const char *id);             /* validates a bare ID other than a user ID */
 bool mesh_id_valid_n(const char *id, size_t n); /* like mesh_id_valid, for n bytes that may contain NUL */
 bool mesh_id_user_valid(const char *id);        /* validates a bare user ID */
-/* Returns true for MESH_PROBE_USER and for the users of `parley probe`, whose bare IDs add a colon and a suffix. */
+/* Returns true for MESH_PROBE_USER and for the users of `parley probe`, whose bare IDs have the form
+ * "parley-probe:SUFFIX". */
 bool mesh_id_is_probe(const char *qid);
 bool mesh_tenant_valid(const char *tenant);
 bool mesh_qid_valid(const char *qid); /* accepts the qualified ID of a user or a chat */
@@ -47,12 +48,13 @@ bool mesh_qid_chat_valid(const char *qid);
 MESH_MUST mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out);
 const char *mesh_qid_bare(const char *qid); /* the part after '/'; borrowed from qid */
 
-/* Derives the ID of the direct chat between users a and b, regardless of their order: "tenant/d:" + base32 of
- * BLAKE2b-160(tenant 0x00 a 0x00 b) with a <= b. a and b are qualified IDs of the same tenant. */
+/* Derives the ID of the direct chat between users a and b, which are qualified IDs of the same tenant. The two are
+ * sorted so that a <= b, so their order does not matter. The ID is "tenant/d:" + base32 of BLAKE2b-160(tenant 0x00 a
+ * 0x00 b). */
 void mesh_id_direct(const char *a, const char *b, mesh_qid *out);
 bool mesh_id_is_direct(const char *qid);
-/* Derives the ID of a new group from the request that creates it, so a retry gets the same ID: "tenant/g:" + base32 of
- * BLAKE2b-160(tenant 0x00 creator 0x00 client_msg_id). */
+/* Derives the ID of a new group from the request that creates it, so that a retry of the request gets the same ID. The
+ * ID is "tenant/g:" + base32 of BLAKE2b-160(tenant 0x00 creator 0x00 client_msg_id). */
 void mesh_id_group(const char *creator, const char *client_msg_id, mesh_qid *out);
 
 /* Derives a fixed-length ID for a push token, which can have any length: "tenant/k:" + base32 of BLAKE2b-160(tenant

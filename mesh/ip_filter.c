@@ -29,8 +29,8 @@ static const mesh_range non_public[] = {
     { AF_INET6, { 0x20, 0x02 }, 16 },             /* 6to4 embeds IPv4 addresses */
     { AF_INET6, { 0x3f, 0xff }, 20 },             /* documentation */
 };
-/* Contains all public IPv6 addresses. Loopback, link-local, private, multicast, mapped and translated addresses are
- * outside this range. */
+/* The range 2000::/3, which contains all public IPv6 addresses. Loopback, link-local, private, multicast, IPv4-mapped
+ * and IPv4-translated addresses are outside this range. */
 static const mesh_range public6 = { AF_INET6, { 0x20 }, 3 };
 
 static const uint8_t *bytes_of(const struct sockaddr *address, mesh_range *parsed)

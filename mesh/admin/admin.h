@@ -20,16 +20,16 @@
 typedef struct mesh_admin mesh_admin;
 
 typedef struct mesh_admin_node { /* the callbacks run in the node's own thread */
-    const char *name;            /* all pointers are borrowed until mesh_admin_leave */
+    const char *name;            /* all pointers in this struct must stay valid until mesh_admin_leave */
     mesh_loop *loop;
     void (*metrics)(void *arg, mesh_buf *out);
     const char *(*missing)(void *arg); /* returns a static string with the reason for not being ready, or NULL */
     void *arg;
 } mesh_admin_node;
 
-/* Starts the server. `at` is HOST:PORT, [IPv6]:PORT, or PORT for 127.0.0.1; port 0 picks a free port. The process is
- * not ready until `nodes` nodes have joined. Errors, which are also logged: MESH_MALFORMED if `at` is invalid; MESH_IO
- * if the port cannot be opened. */
+/* Starts the server. `at` is HOST:PORT, [IPv6]:PORT, or PORT for 127.0.0.1; port 0 picks a free port. `nodes` is the
+ * number of nodes in the process, which is not ready until all have called mesh_admin_join. Errors, which are also
+ * logged: MESH_MALFORMED if `at` is invalid; MESH_IO if the port cannot be opened. */
 MESH_MUST mesh_err mesh_admin_new(const char *at, size_t nodes, mesh_admin **admin_p);
 void mesh_admin_destroy(mesh_admin **admin_p);
 const char *mesh_admin_url(const mesh_admin *admin); /* URL for local clients, such as http://127.0.0.1:7901 */
@@ -38,8 +38,8 @@ const char *mesh_admin_url(const mesh_admin *admin); /* URL for local clients, s
 void mesh_admin_join(mesh_admin *admin, const mesh_admin_node *node);
 void mesh_admin_leave(mesh_admin *admin, mesh_loop *loop); /* call in the loop's thread before destroying the loop */
 
-/* Merges several pages of Prometheus text and appends the result to out. The rows of each metric are grouped under its
- * first HELP and TYPE lines. */
+/* Merges n pages of metrics in Prometheus text format and appends the result to out. Each metric gets its HELP and TYPE
+ * lines once, followed by its samples from all pages. */
 void mesh_admin_merge(const mesh_buf *pages, size_t n, mesh_buf *out);
 
 #endif

@@ -11,7 +11,7 @@ static mesh_slice slice(const uint8_t *from, const uint8_t *to)
     return (mesh_slice){ .data = from, .size = (size_t)(to - from) };
 }
 
-/* Takes the next metric, with its comments and rows, from a page. Returns false at the end. */
+/* Moves the next metric (its comment lines and samples) from *rest to *metric. Returns false if *rest is empty. */
 static bool next_metric(mesh_slice *rest, mesh_slice *metric)
 {
     if (rest->size == 0) {

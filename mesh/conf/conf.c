@@ -37,8 +37,8 @@ static bool parse_int(const mesh_setting *setting, const char *text, int64_t *ou
     return *out >= setting->min && *out <= setting->max;
 }
 
-/* Returns true if the text can be written as a quoted value in the config file format (ZPL). Any other text would
- * read back differently from a dump of the config. */
+/* Returns true if the text can be written as a quoted value in the config file format (ZPL). Text that fails this check
+ * would not read back unchanged from a dumped config. */
 bool mesh_conf_text_valid(const char *text)
 {
     size_t n = strlen(text);

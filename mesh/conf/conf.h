@@ -56,7 +56,9 @@ typedef struct mesh_node_conf {
     mesh_role role;
     char endpoint[128];  /* empty for edges and operators */
     char public_key[41]; /* z85; empty with inproc */
-    char local[64];      /* Unix socket for operators; set by mesh_conf_open_local, not by the file */
+    /* Unix socket through which operator commands reach the node; set by mesh_conf_open_local, not by the config
+     * file */
+    char local[64];
     uint32_t shard;
     char admin[MESH_ADMIN_MAX];          /* admin port as HOST:PORT or PORT; empty if none */
     char url[MESH_NODE_URL_MAX + 1];     /* edges only: public HTTP(S) URL; empty if not advertised */
@@ -89,7 +91,7 @@ typedef enum mesh_setting_type {
 /* Maximum number of webhooks. Danger: stores use this limit when they apply Raft log entries, so replicas with
  * different values would diverge. To raise it, see proto/README.md, rule 6. */
 #define MESH_HOOKS_MAX 8
-#define MESH_HOOK_KINDS 9 /* bits in mesh_hook_conf.events, including the unused bit 0 */
+#define MESH_HOOK_KINDS 9 /* number of bits used in mesh_hook_conf.events, counting bit 0, which is never set */
 #define MESH_HOOK_UNDELIVERED (1u << 8)
 #define MESH_MODERATION_MS 1000 /* default timeout of the moderation webhook (before_ms) */
 #define MESH_MODERATION_MS_MIN 50
@@ -108,15 +110,17 @@ typedef struct mesh_hook_conf {
     char name[MESH_NODE_NAME_MAX + 1]; /* same syntax as a node name */
     char url[MESH_SETTING_MAX + 1];    /* http or https */
     char secret_file[MESH_SETTING_MAX + 1];
-    /* subscribed events: bit 1 << K for each HookKind K in proto/mesh.proto; 0 for the moderation webhook */
+    /* Bit mask of the subscribed events: bit K is set for HookKind K (proto/mesh.proto). The mask is 0 for the
+     * moderation webhook. */
     uint32_t events;
     mesh_moderation_default before_default;
     uint32_t before_ms;
     uint32_t before_chats;    /* if 1, the moderation webhook also checks group names and avatars */
-    uint32_t before_profiles; /* if 1, it also checks display names and status texts */
+    uint32_t before_profiles; /* if 1, the moderation webhook also checks display names and status texts */
     /* if 1, the moderation webhook also checks the custom events of users */
     uint32_t before_custom_events;
-    /* seconds without delivery after which a message triggers an `undelivered` event; 0 disables the event */
+    /* If a message is still undelivered after this many seconds, the webhook receives an `undelivered` event. 0
+     * disables the event. */
     uint32_t undelivered_s;
     char tenant[MESH_TENANT_MAX + 1]; /* tenant whose events the webhook receives; empty for all tenants */
 } mesh_hook_conf;
@@ -163,9 +167,9 @@ const char *mesh_conf_path(const mesh_conf *conf); /* the loaded file; empty if 
 /* Called once per problem. `what` is one line that begins with the node or setting, and is valid only during the
  * call. */
 typedef void mesh_conf_problem(void *arg, const char *what);
-/* Checks that the config describes a working cluster: all roles are present, each shard has 1, 3 or 5 stores, shards
- * are numbered from 0 without gaps and survive the loss of a zone, and nodes have keys where links need them. Reads no
- * files. Returns the number of problems. */
+/* Checks that the config describes a working cluster. All roles must be present. Shards must be numbered from 0 without
+ * gaps. Each shard must have 1, 3 or 5 stores and, if replicated, survive the loss of a zone. With TCP links, every
+ * node needs a public key. Reads no files. Returns the number of problems. */
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
  */
@@ -189,15 +193,16 @@ bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
 const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf);
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant);
 size_t mesh_conf_nodes(const mesh_conf *conf);
-/* These return the number of nodes and of shards that the config may reach while a node runs. Use them to size arrays.
- * Without mesh_conf_allow_growth, they return the current numbers. */
+/* These return the highest number of nodes, and of shards, that the config can grow to at run time. Use them to size
+ * arrays. If mesh_conf_allow_growth was not called, they return the current numbers. */
 size_t mesh_conf_capacity(const mesh_conf *conf);
 size_t mesh_conf_shard_capacity(const mesh_conf *conf); /* at least 1 */
-/* Returns the upper bound of mesh_peer values. The first mesh_conf_capacity values are for nodes. Each operator node
- * then has MESH_OPERATOR_LINKS - 1 extra values, so that several `parley` commands can be connected at once with the
- * same operator key. For an extra value, mesh_conf_node returns the operator node. */
+/* Returns the number of possible mesh_peer values. The first mesh_conf_capacity values identify nodes. After those come
+ * MESH_OPERATOR_LINKS - 1 extra values for each operator node, so that several `parley` commands can be connected at
+ * once with the same operator key. */
 size_t mesh_conf_peers(const mesh_conf *conf);
-/* `peer` is a node's index or an operator's extra value */
+/* Returns the node with index `peer`. If `peer` is one of an operator's extra values (see mesh_conf_peers), returns
+ * that operator node. */
 const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer);
 mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name); /* MESH_NO_PEER if not found */
 size_t mesh_conf_shards(const mesh_conf *conf);                    /* highest shard number + 1 */
@@ -210,8 +215,8 @@ MESH_MUST mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *nod
  * (mesh/link/hint_socket.h). Its port is the router's port plus router.hints_offset, or minus the offset if the sum
  * exceeds 65535. Returns false if the node publishes no hints. */
 bool mesh_conf_hints(const mesh_conf *conf, const mesh_node_conf *node, char endpoint[MESH_HINTS_ENDPOINT_MAX]);
-/* Returns true if all links are inproc, as under `parley serve`. Other processes can reach such nodes only through
- * mesh_conf_open_local. */
+/* Returns true if all nodes run in one process and use inproc links, as under `parley serve`. Other processes can reach
+ * such nodes only through the sockets that mesh_conf_open_local adds. */
 bool mesh_conf_one_process(const mesh_conf *conf);
 /* Makes a single-process cluster reachable for operator commands. Each listening node gets an additional Unix
  * socket, <dir>/<name>. Also adds the node "operator", and the node "push1" if there is no push node. `parley serve`
@@ -224,9 +229,10 @@ const char *mesh_role_name(mesh_role role);
 /* Reserves mesh_peer values for MESH_NODES_MAX nodes. Call this before allocating any array whose size depends on this
  * config. */
 void mesh_conf_allow_growth(mesh_conf *conf);
-/* Appends the nodes that `next` lists after those of conf, so existing mesh_peer values stay valid. On error, nothing
- * changes and `why` receives the reason. Errors: MESH_CONFLICT if `next` belongs to another cluster, adds an operator,
- * or changes, moves or omits a node; MESH_MALFORMED if mesh_conf_check rejects it; MESH_FULL beyond the capacity. */
+/* Appends the new nodes of `next` to conf. `next` must list conf's nodes first, so that existing mesh_peer values stay
+ * valid. On error, nothing changes and `why` receives the reason. Errors: MESH_CONFLICT if `next` belongs to another
+ * cluster, adds an operator, or changes, reorders or omits a node; MESH_MALFORMED if mesh_conf_check rejects `next`;
+ * MESH_FULL if `next` has more than mesh_conf_capacity nodes. */
 MESH_MUST mesh_err mesh_conf_grow(mesh_conf *conf, const mesh_conf *next, char *why, size_t why_size);
 
 /* ---- per-tenant limits (conf_tenants.c) ---- */
@@ -234,15 +240,15 @@ MESH_MUST mesh_err mesh_conf_grow(mesh_conf *conf, const mesh_conf *next, char *
  * value; MESH_FULL if there are already MESH_TENANTS_MAX tenants. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
 /* Returns the tenant's own limit if it has one, and otherwise the global setting. MESH_TENANT_SOCKETS has no global
- * setting, so its fallback is MESH_TENANT_UNSET. */
+ * setting, so a tenant without that limit gets MESH_TENANT_UNSET. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
 /* Returns the name of tenant i among those with their own limits, or NULL past the end. */
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
 
 /* ---- webhooks (conf_webhooks.c) ---- */
 /* Appends a copy of hook to the webhook list. Errors: MESH_FULL if there are already MESH_HOOKS_MAX webhooks;
- * MESH_MALFORMED if a field is invalid; MESH_CONFLICT if the name is taken. Only one webhook may set before_default,
- * and only one may set undelivered; a second one is a MESH_CONFLICT too. */
+ * MESH_MALFORMED if a field is invalid; MESH_CONFLICT if the name is taken. Adding a second moderation webhook
+ * (before_default is set) or a second webhook with undelivered_s is also a MESH_CONFLICT. */
 MESH_MUST mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook);
 size_t mesh_conf_webhooks(const mesh_conf *conf);
 const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i); /* NULL past the end */

@@ -12,9 +12,9 @@ typedef struct check {
     size_t found;
 } check;
 
-/* Settings that have an effect only if the setting `needs` or `or_needs` is set. The table omits the connection
- * details of push services and of the JWKS URL. Those features are disabled by clearing a single setting, so
- * leftover details are expected. */
+/* The setting `name` has an effect only if the setting `needs` or `or_needs` is set. The table omits the connection
+ * settings for push services and for the JWKS URL. An operator disables such a feature by clearing a single setting, so
+ * it is normal for its other settings to remain. */
 static const struct {
     const char *name, *needs, *or_needs;
 } dependents[] = {
@@ -63,7 +63,8 @@ static void check_dependents(check *c)
     }
 }
 
-/* Returns true if the word is a media type, or the beginning of one followed by an asterisk. */
+/* Returns true if the word is a media type (`image/png`), or a prefix of one that ends with an asterisk
+ * (`image/p*`). */
 static bool is_type_pattern(const char *word)
 {
     static const char name[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$&-^_.+";

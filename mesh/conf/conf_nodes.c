@@ -84,7 +84,7 @@ size_t mesh_conf_nodes(const mesh_conf *conf)
     return conf->n_nodes;
 }
 
-/* Returns operator number n (from 0) in the node list, or NULL if there are fewer operators. */
+/* Returns the nth operator node in the node list, counting from 0, or NULL if there is no such operator. */
 static const mesh_node_conf *find_operator(const mesh_conf *conf, size_t n)
 {
     for (size_t i = 0; i < conf->n_nodes; i++) {

@@ -37,9 +37,11 @@ extern const size_t mesh_conf_settings_count;
 
 bool mesh_conf_text_valid(const char *text); /* true if the text can be written as a quoted config value */
 bool mesh_conf_name_valid(const char *name); /* node or tenant name */
-/* For a type with two possible words, returns the word for the value 0 or 1. Returns NULL for other types. */
+/* Some setting types allow exactly two words, such as "off" (false) and "on" (true). Returns the type's word for
+ * `value`, or NULL for any other type. */
 const char *mesh_conf_choice_word(mesh_setting_type type, bool value);
-/* Returns false if the type has no such word. */
+/* The reverse of mesh_conf_choice_word: sets *number to 0 or 1. Returns false if `text` is not one of the type's
+ * words. */
 bool mesh_conf_choice_parse(mesh_setting_type type, const char *text, int64_t *number);
 bool mesh_conf_url_valid(const char *url); /* http or https, with a host */
 

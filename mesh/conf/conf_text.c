@@ -9,7 +9,7 @@
 #include "mesh/conf/conf_priv.h"
 
 #define INDENT 4u /* spaces per level */
-/* kept below 1,024, because a longer line makes zconfig read past the end of the text */
+/* Maximum line length. It is below 1,024, because a longer line makes zconfig read past the end of the text. */
 #define LINE_MAX_BYTES 1000u
 
 static const char blank[] = " \t";

@@ -6,8 +6,8 @@
 
 #include "mesh/alloc.h"
 
-/* Event names, indexed by HookKind in proto/mesh.proto. `undelivered` is not listed because it is a separate key that
- * takes a delay. */
+/* Event names, indexed by HookKind in proto/mesh.proto. `undelivered` is omitted because it is not enabled through the
+ * `events` list. It has its own config key, whose value is a delay. */
 static const char *const kinds[MESH_HOOK_KINDS] = {
     [1] = "message", [2] = "changed", [3] = "joined", [4] = "left", [5] = "chat", [6] = "read", [7] = "reported"
 };

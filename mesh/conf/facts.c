@@ -22,17 +22,17 @@ enum {
     LOCAL = 1,    /* the value, or the content of the file, may differ between nodes */
     RELOADED = 2, /* an edge reloads it on SIGHUP */
     OPTIONAL = 4, /* the file need not exist */
-    HIDDEN = 8    /* the value may be secret */
+    HIDDEN = 8    /* the value may be secret, so only its fingerprint is reported */
 };
 
 typedef struct rule {
     const char *name; /* a setting, or a prefix that ends with '.' or '_' */
-    unsigned roles;   /* the roles that use the setting; for a path, those that read it as a file */
+    unsigned roles;   /* bit mask of the node roles that use the setting; for a path, the roles that read the file */
     unsigned flags;
 } rule;
 
-/* The first matching row applies. A setting that has no row of its own matches the row of its section, so it is
- * compared among the roles that use that section. */
+/* Determines which nodes report each setting, so that `parley doctor` can compare their values. The first matching row
+ * applies. A setting without its own row matches the row of its section, such as "edge.". */
 static const rule rules[] = {
     { "cluster.hash_key", EDGE | ROUTER | STORE | PUSH, HIDDEN },
     { "cluster.", EDGE | ROUTER | STORE | PUSH, 0 },
@@ -151,7 +151,8 @@ static void print_setting(const mesh_conf *conf, const mesh_setting *setting, un
     }
 }
 
-/* Edges call the moderation webhook, and push nodes call all other webhooks. Stores queue the webhook events. */
+/* Appends the webhook facts. Only the role that calls a webhook reports its secret file: edges for the moderation
+ * webhook, and push nodes for all others. Stores only queue the webhook events. */
 static void print_webhooks(const mesh_conf *conf, mesh_role role, mesh_buf *out)
 {
     mesh_buf all = { 0 };

@@ -1,8 +1,9 @@
 /* Publishes hints (best-effort updates such as typing indicators) on a router and receives them on an edge. The
- * node's event loop calls it in every iteration.
+ * node's event loop calls this module in every iteration.
  *
- * A router has one XPUB socket. It identifies each subscribing edge by its key and subscribes it to that edge's own
- * topic. An edge has one SUB socket per router that is up, and reconnects with exponential backoff. */
+ * A router has one XPUB socket. The router identifies each subscribing edge by its key, and subscribes the edge only to
+ * the topic with the edge's name. An edge has one SUB socket per router that is up, and reconnects with exponential
+ * backoff. */
 #include "mesh/link/hint_socket.h"
 
 #include <assert.h>
@@ -35,7 +36,8 @@ typedef struct source { /* an edge's SUB socket to one router, or a router's own
     bool wanted;
     bool connected;
     mesh_link_sock *socket;
-    uint64_t tries; /* attempts to open the socket; reset when it connects and when `wanted` is set */
+    /* attempts to open the socket, for the backoff; reset when the socket connects or `wanted` becomes true */
+    uint64_t tries;
     mesh_ms retry_at;
 } source;
 
@@ -56,7 +58,8 @@ struct mesh_hint_socket {
 
 /* ---- sockets ---- */
 
-/* Opens the socket of s, and schedules a retry in case it fails. */
+/* Opens the socket of s. Also sets s->retry_at, the time of the next attempt if this socket fails to open or
+ * connect. */
 static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
 {
     const mesh_link_keys *keys = hints->secure ? &hints->keys : NULL;
@@ -141,7 +144,7 @@ void mesh_hint_socket_destroy(mesh_hint_socket **hints_p)
 
 void mesh_hint_socket_up(mesh_hint_socket *hints, mesh_peer router, mesh_time now)
 {
-    for (; hints->n <= router; hints->n++) { /* the router was added to the config at run time */
+    for (; hints->n <= router; hints->n++) { /* Create entries for nodes that were added to the config at run time. */
         hints->sources[hints->n].node = mesh_conf_node(hints->conf, (mesh_peer)hints->n);
     }
     source *s = &hints->sources[router];

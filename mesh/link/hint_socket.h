@@ -1,14 +1,14 @@
 /* Best-effort transport for hints, such as typing indicators and read counts. It uses separate sockets, so hints never
  * delay messages.
  *
- * Each router has one XPUB socket that sends each edge its own frames (mesh/wire.h). Each edge has one SUB socket per
- * router whose link is up. A frame's topic is the edge's name plus a NUL, because topics match by prefix and "edge1"
- * alone would also match "edge10".
+ * Each router has one XPUB socket, which sends each edge only the frames (mesh/wire.h) addressed to that edge. Each
+ * edge has one SUB socket per router whose link is up. A frame's topic is the edge's name plus a NUL, because topics
+ * match by prefix and "edge1" alone would also match "edge10".
  *
  * Access control: TCP uses CURVE with the same ZAP handler as the links (mesh/link/link_auth.h). The XPUB is in manual
- * mode, so the router chooses the subscriptions. It identifies an edge by its key and subscribes it to its own topic,
- * whatever the edge requested. Other roles get no topic. Over inproc there are no keys, and the router trusts the
- * requested topic, because no other process can connect.
+ * mode, so the router chooses the subscriptions. The router identifies an edge by its key and subscribes it to the
+ * topic with that edge's name, whatever topic the edge requested. Nodes other than edges get no topic. Over inproc
+ * there are no keys, and the router trusts the requested topic, because no other process can connect.
  *
  * Loss: a frame is dropped if its edge is disconnected or already has MESH_HINT_SOCKET_HWM frames queued. Nothing is
  * retransmitted here. Frames are numbered, and an edge that detects a gap requests the state again

@@ -1,6 +1,7 @@
 /* Creates and destroys a node's links, sends its outgoing frames and keeps connections alive. The node's event loop
  * calls two functions once per iteration:
- * - mesh_link_tick takes peers with broken connections down, sends due pings and hellos, and retries queued frames.
+ * - mesh_link_tick marks peers as down if their connection is broken, sends the pings and hellos that are due, and
+ *   retries queued frames.
  * - mesh_link_send passes frames to ZeroMQ, and queues those that ZeroMQ does not accept (link_queue.c). */
 #include "mesh/link/link.h"
 
@@ -74,8 +75,8 @@ static void free_frame(void *data, void *hint)
 }
 
 /* Returns when to ping a peer to which a frame has just been sent. The node that dialed the connection pings at
- * multiples of LINK_PING_MS, so that it pings all idle peers in one wakeup. The listening node waits PONG_SLACK_MS
- * longer than the interval. By then it has usually answered the peer's ping, which makes a ping of its own
+ * multiples of LINK_PING_MS, so that it pings all idle peers in one wakeup. The listening node waits LINK_PING_MS +
+ * PONG_SLACK_MS. The dialer's ping usually arrives within that time, and the pong in response makes a separate ping
  * unnecessary. */
 static mesh_ms ping_time(const mesh_link_peer *peer, mesh_time now)
 {
@@ -172,8 +173,8 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now)
 }
 
 /* Returns true if there is pending work that no file descriptor will signal. The event loop calls this before it
- * sleeps. It is needed because sending on a ZeroMQ socket can reset the descriptor's signal for a frame that was
- * already received. */
+ * sleeps. The check is needed because sending on a ZeroMQ socket can clear the descriptor's readable state, even though
+ * a received frame is still waiting. */
 static bool ready(void *arg)
 {
     mesh_link *link = arg;

@@ -1,23 +1,23 @@
 /* Authenticated links between nodes over ZeroMQ.
  *
  * A dialing node has one DEALER socket per peer, and a listening node has one ROUTER socket. Edges dial routers,
- * routers dial stores, and a store dials the stores of its shard that follow it in the config. Frames (mesh/wire.h)
- * flow in both directions.
+ * routers and push nodes dial stores, and a store dials the stores of its shard that follow it in the config. Frames
+ * (mesh/wire.h) flow in both directions.
  *
  * Authentication: TCP links always use CURVE, even on loopback. A ZAP handler maps each key to its node name in the
  * config. A NodeHello with a different name is rejected and counted.
  *
- * Operators: several commands can run concurrently with one operator key. Each is a separate peer, identified by its
- * boot ID (see mesh_conf_peers). Under `parley serve`, nodes are linked over inproc, and operators connect through Unix
- * sockets in a directory owned by the same user (see mesh_conf_open_local). Such a connection can act only as the
- * operator.
+ * Operators: several `parley` commands can run concurrently with one operator key. Each command is a separate peer (see
+ * mesh_conf_peers), identified by its boot ID, a random number chosen at startup. Under `parley serve`, nodes are
+ * linked over inproc, and operators connect through Unix sockets in a directory owned by the same user (see
+ * mesh_conf_open_local). Such a connection can act only as the operator.
  *
  * Failure detection: a node sends a NodePing to a peer to which it has sent nothing for about LINK_PING_MS. Pings and
  * pongs come from the main loop, so a stuck node counts as dead. A peer that is silent for LINK_DEAD_MS goes down. ZMTP
  * heartbeats are not used because they make libzmq 4.3.4 abort.
  *
  * Delivery: everything that is queued when a peer goes down is lost, so every request needs its own ID, deadline and
- * retry. Between `up` and `down`, messages are never duplicated and stay in order, with one exception: control messages
+ * retry. While a peer is up, messages are never duplicated and stay in order, with one exception: control messages
  * (mesh/msg/control.h) overtake all others, so that a busy node is not mistaken for a dead one. */
 #ifndef MESH_LINK_H
 #define MESH_LINK_H
@@ -30,10 +30,11 @@
 #define LINK_PING_MS 500
 #define LINK_DEAD_MS 2000
 #define LINK_QUEUE_MAX (64u * 1024 * 1024) /* send queue limit per peer; exceeding it takes the peer down */
-/* maximum frames read per socket in one event loop iteration; it exceeds ZeroMQ's queue limit per peer
- * (MESH_LINK_HWM) */
+/* Maximum frames read per socket in one event loop iteration. This is more than ZeroMQ can queue for one peer
+ * (MESH_LINK_HWM). */
 #define LINK_DRAIN_FRAMES 1024
-/* time per event loop iteration for handling non-control frames; at least one is always handled */
+/* Time limit for handling non-control frames in one event loop iteration. At least one waiting frame is always
+ * handled. */
 #define LINK_TURN_MS 100
 
 /* Limit on bytes received from all peers but not yet handled. Reading pauses at this limit. */
@@ -53,9 +54,9 @@ typedef struct mesh_link_handler {
     void (*facts)(void *arg, mesh_buf *out);
 } mesh_link_handler;
 
-/* Starts the process's ZAP handler and verifies that it rejects a random key. Secret keys are read from
- * keys_dir/<name>.key. Call once, before creating any link. Not needed if all endpoints are inproc.
- * Errors: MESH_IO if there is no key file; MESH_DENIED if the self-test's random key was accepted. */
+/* Starts the process's ZAP handler, which authenticates connecting nodes, and tests that it rejects a random key.
+ * Secret keys are read from keys_dir/<name>.key. Call once, before creating any link. Not needed if all endpoints are
+ * inproc. Errors: MESH_IO if there is no key file; MESH_DENIED if the random key was accepted. */
 MESH_MUST mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir);
 void mesh_link_teardown(void);
 
@@ -66,12 +67,12 @@ MESH_MUST mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_pe
                                  const mesh_link_handler *handler, void *arg, mesh_link **link_p);
 void mesh_link_destroy(mesh_link **link_p);
 void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and redials after each `down` */
-/* Allows this process to add nodes to conf at run time. The process must run a single node. Call this before that node
- * starts. conf is borrowed until this function is called again with NULL. */
+/* Allows this process to add nodes to conf at run time. Call this only in a process that runs a single node, before
+ * that node starts. conf must stay valid until this function is called again with NULL. */
 void mesh_link_allow_reload(mesh_conf *conf);
-/* After SIGHUP or `parley cluster reload`, reads the config file, adds its new nodes to the config, and dials those
- * that this node's role connects to. Returns true if it added nodes; the caller must then update its own state before
- * it receives messages. Call once per event loop iteration. */
+/* Call once per event loop iteration. After SIGHUP or `parley cluster reload`, this function rereads the config file,
+ * adds the new nodes to the running config, and dials those that this node's role connects to. Returns true if it added
+ * nodes. The caller must then update its own state before it receives any more messages. */
 bool mesh_link_reload(mesh_link *link);
 /* Returns the feature level (mesh/version.h) that a peer stated in its last hello. */
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer);
@@ -89,8 +90,8 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now);
 /* Generates a key pair. Writes the secret key to <keys_dir>/<name>.key (mode 0600) and the z85-encoded public key to
  * public_key. Errors: MESH_IO. */
 MESH_MUST mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_key[41]);
-/* Derives the public key from the secret key in a file, whatever the file's mode. Returns false if the file cannot be
- * read or is not a key. */
+/* Derives the public key from the secret key in a file, without checking the file's permissions. Returns false if the
+ * file cannot be read or is not a key. */
 bool mesh_link_public_key(const char *path, char public_key[41]);
 
 /* Appends the link's metrics to out. */

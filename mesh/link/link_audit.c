@@ -1,6 +1,7 @@
-/* Audit log: writes an `event=audit` line for each operator action on this node. An action is logged when it is
- * requested (result=asked) and again when it is answered, so unanswered requests are recorded too. If a command
- * repeats a request, to paginate or to retry, a new line is written only when the result changes. */
+/* Audit log: writes an `event=audit` line for each operator action on this node. An action is logged when the request
+ * arrives (result=asked) and again with the result, so a request that gets no response is recorded too. A `parley`
+ * command may repeat a request, to paginate or to retry. A repeat is logged only if its result differs from the
+ * previous one. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -25,9 +25,11 @@
 #define RAW_KEY 32
 #define ZAP_ENDPOINT "inproc://zeromq.zap.01"
 #define ZAP_PARTS 7 /* version, request, domain, address, identity, mechanism, key */
-/* Each dialed link needs 3 sockets, and 3 more for hints. The rest is for sockets that are still closing. */
+/* Limit on ZeroMQ sockets. Each peer that this node dials needs 3 sockets for the link and 3 for hints. The remaining
+ * allowance is for sockets that are still closing. */
 #define MAX_SOCKETS (16 * MESH_NODES_MAX)
-#define FILES_WANTED (16 * MESH_NODES_MAX) /* a socket has one descriptor, and its connection another */
+/* Desired limit on open files. A ZeroMQ socket uses one file descriptor, and its connection uses another. */
+#define FILES_WANTED (16 * MESH_NODES_MAX)
 #define SELF_TEST_MS 5000
 
 typedef struct known_key {
@@ -42,8 +44,8 @@ static struct {
     pthread_t thread;
     bool running;
     char keys_dir[PATH_MAX];
-    /* The next three fields need no lock. `node` is written before the ZAP handler's thread starts. `known` only grows,
-     * and an entry is complete before `n_known` includes it. */
+    /* `node`, `known` and `n_known` need no lock. `node` is written before the ZAP handler's thread starts. The array
+     * `known` only grows, and each entry is filled in before the count `n_known` is raised to include it. */
     char node[MESH_NODE_NAME_MAX + 1]; /* node name in the handler's log lines */
     known_key *known;
     atomic_size_t n_known;
@@ -269,7 +271,7 @@ static void load_known_keys(const mesh_conf *conf)
     }
 }
 
-/* The usual soft limit of 1,024 open files is enough for only about 250 links. */
+/* Raises the soft limit on open files, because the usual 1,024 is enough for only about 250 links. */
 static void raise_file_limit(void)
 {
     struct rlimit limit;

@@ -59,8 +59,9 @@ mesh_err mesh_link_make_key(const char *keys_dir, const char *name, char public_
     return ok ? MESH_OK : MESH_IO;
 }
 
-/* Reads a key from fd. Returns NULL on success, or a description of the problem. Does not use mesh/file.h, because the
- * mode must be checked on the descriptor that is read and no copy of the key may remain in memory. */
+/* Reads a key from fd. Returns NULL on success, or a description of the problem. This function avoids mesh/file.h for
+ * two reasons: the file's permissions must be checked on the same descriptor that is read, and no stray copy of the key
+ * may remain in memory. */
 static const char *read_key(int fd, bool any_mode, mesh_link_keys *keys)
 {
     struct stat st;

@@ -1,15 +1,16 @@
-/* Connection state machine of one peer. It reacts to hellos, timeouts and broken connections, and calls the owner's
+/* Connection state machine of one peer. It reacts to hellos, timeouts and broken connections, and calls the node's
  * `up` and `down` handlers.
  *
  *   dialer:   HELLO --response--> UP --timeout, disconnect, full queue--> HELLO, with a new socket and identity
  *   listener: DOWN  --hello-----> UP --timeout, disconnect, full queue--> DOWN, and the identity is discarded
  *
- * A late frame from an earlier connection must not be mistaken for one from the current connection. Each identity
- * (name.boot.number) is therefore used by only one socket:
+ * An identity is a ZeroMQ routing ID of the form name.boot.number: the dialer's name, its random boot ID, and a socket
+ * counter. A late frame from an earlier connection must not be mistaken for one from the current connection. Each
+ * identity is therefore used by only one socket:
  * - The dialer closes its old socket before the new one sends a hello.
  * - The listener accepts a new identity only if it has the current boot ID and a higher number, or a new boot ID.
  *
- * If only the listener takes a peer down, it stops responding. The dialer then times out and redials. */
+ * If only the listener considers the link down, the listener stops responding. The dialer times out and redials. */
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -78,8 +79,8 @@ void mesh_link_peer_send_hello(mesh_link *link, mesh_link_peer *peer)
     mesh_link_peer_send(link, peer, &msg);
 }
 
-/* Sends our hello to a connecting node that we rejected because of its protocol version. That node can then log both
- * versions too. */
+/* Sends our hello to a connecting node that we rejected because of its protocol version. The hello contains our
+ * version, so the rejected node can also log the mismatch. */
 static void show_versions(mesh_link *link, const char *rid)
 {
     Mesh__NodeHello hello = own_hello(link);
