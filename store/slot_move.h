@@ -1,19 +1,19 @@
 /* Drives slot migration between shards (rebalancing). Runs on the shard leader. store/apply/model/slot_move_state.h
  * describes the steps.
  *
- * On the source shard, it sends the slot's rows to the target shard, freezes the slot once the target has caught up,
- * sends the new slot map to shard 0, and then deletes the rows. On the target shard, it moves the pending deliveries
- * that arrived with the slot into the outbox. It keeps no state that a later leader needs: the rows and the other
- * shards' responses show how far a move has progressed.
+ * On the source shard, this module sends the slot's rows to the target shard and freezes the slot once the target has
+ * caught up. It then sends the new slot map to shard 0 and deletes the rows. On the target shard, the module moves the
+ * pending deliveries that arrived with the slot into the outbox. It keeps no state that a later leader needs: the rows
+ * and the other shards' responses show how far a move has progressed.
  *
  * Requests are sent one at a time through any connected router. After a timeout, a request is retried through the next
  * router. After a rejection, it is retried after the delay given in the fault. A move is never abandoned, because a
- * slot that has left must arrive.
+ * slot that has left its source shard must reach the target.
  *
  * Shard 0 may be salvaged from an old copy (store/recovery/salvage.h) whose map still assigns a slot to its former
- * shard. The former shard has finished its part of the move and will not correct the map. The leader of the slot's
- * current shard therefore checks the map every STORE_SLOT_MOVE_MAP_MS and sends shard 0 a MapSet if it is outdated. The
- * MapSet carries the move number, so an older one has no effect. */
+ * shard. The former shard considers the move complete and will not correct the map. The leader of the slot's current
+ * shard therefore checks the map every STORE_SLOT_MOVE_MAP_MS, and sends shard 0 a MapSet if the map is outdated. Each
+ * MapSet carries the number of its move, so a MapSet from an earlier move has no effect. */
 #ifndef STORE_SLOT_MOVE_H
 #define STORE_SLOT_MOVE_H
 
@@ -21,7 +21,7 @@
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_SLOT_MOVE_TRY_MS 2000 /* timeout of a request to another shard */
-/* interval at which the leader checks that the slot map assigns the received slots to this shard */
+/* interval at which the leader checks that slots that moved to this shard are assigned to it in the slot map */
 #define STORE_SLOT_MOVE_MAP_MS 5000
 #define STORE_SLOT_MOVE_MAPS 64 /* maximum corrections of the slot map (MapSet messages) sent per check */
 

@@ -1,13 +1,13 @@
 /* Coordinates snapshot transfers for replicas that need entries which the log no longer contains.
  *
- * Sending (store/replica/transfer.h): any replica can send a snapshot, and retains the log that follows it.
+ * Sending (store/replica/transfer.h): any replica can send a snapshot. The sender retains the log after the snapshot.
  *
- * Receiving (store/replica/fetch.h): consensus requests a snapshot and pauses. The snapshot is written to the incoming
- * database, and the outcome is a verdict for store/database_lifecycle.c:
+ * Receiving (store/replica/fetch.h): Raft requests a snapshot and pauses. The snapshot is written to a separate
+ * "incoming" database. When the fetch ends, core->verdict selects the next action of store/database_lifecycle.c:
  *   STORE_SWITCH        the snapshot is complete: close the core and the database, and open the snapshot instead
  *   STORE_REOPEN_LATER  the disk cannot store the snapshot: reopen the old database, and the fetch starts over
  *
- * store/snapshot_tail.c handles the entries that are committed in the meantime. */
+ * store/snapshot_tail.c handles the entries that are committed during the fetch. */
 #include <string.h>
 
 #include "mesh/log.h"
@@ -106,9 +106,9 @@ static uint64_t needed_log(const store_core *core, bool *copies_p)
          * newer. */
         return manifest.index;
     }
-    /* Ask for the log until this replica has caught up with its leader. Do not check whether it is a member, because
-     * its Raft configuration may come from a snapshot that was taken before it joined. The other stores verify that
-     * the sender belongs to the shard. */
+    /* Ask the other stores to retain the log until this replica has caught up with its leader. Ask even if this
+     * replica's own Raft configuration does not list it: that configuration may come from a snapshot taken before the
+     * replica joined. The other stores verify that the sender belongs to the shard. */
     bool none = core->cons == NULL || store_consensus_follows(core->cons);
     return none ? 0 : store_consensus_last_index(core->cons);
 }
@@ -156,16 +156,17 @@ uint64_t store_snapshot_retain(store_core *core)
     store_log_hold holds[MESH_REPLICAS_MAX];
     uint64_t first = store_consensus_min_catch_up_index(core->cons), dropped = STORE_LOG_RETENTION_NONE;
     size_t n = store_log_retention_holds(core->retain, first, core->now, holds);
-    /* Until the receiver of a snapshot sends its own request to keep the Raft log, the transfer keeps the log for it.
-     * `dropped` records only such requests and never a transfer, because only a request shows whether the receiver can
-     * do without the entries. */
+    /* A replica that is receiving a snapshot may not have asked this store to retain the log yet, so each running
+     * transfer also retains the log. Only a replica's own request says which entries it can do without. Therefore only
+     * requests, and never transfers, are reported in `dropped`. */
     uint64_t kept = store_transfer_oldest(core->transfer);
     kept = kept != STORE_TRANSFER_NONE && kept >= first && may_keep(core, kept) ? kept : STORE_LOG_RETENTION_NONE;
     for (size_t i = 0; i < n; i++) {
         uint64_t index = may_keep(core, holds[i].index) ? holds[i].index : holds[i].tail;
         if (may_keep(core, index)) {
             kept = mesh_min(kept, index);
-        } else if (store_consensus_log_is_long(core->cons, index)) { /* normal compaction keeps a shorter log anyway */
+        } else if (store_consensus_log_is_long(core->cons, index)) {
+            /* Report the request as dropped only if it needs more log than normal compaction keeps anyway. */
             dropped = mesh_min(dropped, index);
         }
     }

@@ -1,11 +1,11 @@
 /* Fetches and applies the log tail: the committed entries that follow a fetched snapshot (store/replica/tail.h).
  *
- * While the snapshot is being fetched, the tail goes into the incoming database. After the store has switched to that
- * database, there are two cases:
- *   - The leader still has the log after the snapshot. Raft sends it, and the tail is deleted unused.
- *   - The leader offers a newer snapshot, which pauses Raft. The tail is then applied and extended until the rows reach
- *     that snapshot's index, so store/snapshot.c only has to replace the log. This may repeat, with fewer entries to
- *     catch up.
+ * While the snapshot is being fetched, the tail is written to the same new database as the snapshot. After the store
+ * has switched to that database, there are two cases:
+ *   - The leader still has the log after the snapshot. Raft sends those entries, and the tail is deleted unused.
+ *   - The leader offers a newer snapshot, which pauses Raft. The store applies the tail and fetches more entries until
+ *     its rows reach the newer snapshot's index. store/snapshot.c then only has to replace the log. This case may
+ *     repeat, with fewer entries to catch up.
  *
  * Only a replica whose rows may be ahead of its log (store_consensus_is_ahead) applies entries outside Raft. */
 #include "mesh/num.h"
@@ -20,7 +20,8 @@ static bool is_paused(const store_core *core)
     return core->cons != NULL && store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT;
 }
 
-/* Lists the connected replicas whose release can send the log entries that follow a snapshot (store/replica/tail.h). */
+/* Lists the connected replicas whose parley version supports sending the log entries that follow a snapshot
+ * (store/replica/tail.h). */
 static size_t sources(const store_core *core, mesh_peer peers[MESH_REPLICAS_MAX])
 {
     return store_group_peers_at_level(core->group, STORE_GROUP_LEVEL_OPERATIONS, peers);

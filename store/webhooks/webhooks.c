@@ -207,9 +207,9 @@ static void recover(hook_queue *q)
     q->paused_until = 0;
 }
 
-/* Makes the webhook's waiting chats ready and ends its pause, but keeps its failure count. A paused webhook
- * therefore sends a single job to probe the backend. If that job fails, the backoff keeps growing from its previous
- * value. */
+/* Makes the webhook's waiting chats ready at once, without waiting for the backoff. The failure count is kept, so a
+ * webhook that was paused by repeated failures sends only one job, to probe the backend. If that job fails, the backoff
+ * keeps growing from its previous value. */
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
@@ -305,7 +305,8 @@ bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p)
 {
     if (h->cleanup_msg.size > 0) {
         *packed_p = mesh_buf_slice(&h->cleanup_msg);
-        /* Mark the message as taken. Its bytes stay valid for the caller until the next scan step. */
+        /* Clear the size so that the message is returned only once. Its bytes stay valid for the caller until the next
+         * scan step. */
         h->cleanup_msg.size = 0;
         return true;
     }

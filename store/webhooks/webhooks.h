@@ -34,8 +34,8 @@
 #define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per webhook in one event loop iteration */
 /* jobs built per webhook in one event loop iteration; kept low so that messages are not delayed */
 #define STORE_WEBHOOKS_TURN 4
-/* The `undelivered` event fires after a configured delay. The leader scans for undelivered messages this many times per
- * delay. */
+/* The `undelivered` event fires when a message stays undelivered for a configured delay. The interval between the
+ * leader's scans for such messages is that delay divided by this number, and at least 1 s. */
 #define STORE_WEBHOOKS_UNDELIVERED_SCANS 20
 #define STORE_WEBHOOKS_TIMEOUT_MS 60000 /* job timeout; the push node's own request times out after 20 s */
 #define STORE_WEBHOOKS_FAILURES 3
@@ -60,9 +60,10 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
 void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done);
 /* reassigns the jobs of a disconnected push node */
 void store_webhooks_down(store_webhooks *h, mesh_peer node);
-/* Returns true if the configured webhooks differ from those recorded in the Raft log, and stores the configured ones in
- * `log`, allocated from arena. `tenants` is true if all voters support per-tenant webhooks. If it is false, such
- * webhooks are omitted, because an older voter would send them the events of all tenants. */
+/* Returns true if the webhooks in the config differ from those recorded in the Raft log. Fills `log` with the webhooks
+ * in the config, allocated from arena. Set `tenants` to true if all voters support per-tenant webhooks. Otherwise
+ * per-tenant webhooks are omitted, because a voter that runs an older version would send such a webhook the events of
+ * all tenants. */
 bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log);
 /* Stores in *packed_p the next serialized Msg that the caller must append to the Raft log. Returns false if there is
  * none. The bytes are valid until the next call to this module. */

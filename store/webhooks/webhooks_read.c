@@ -20,8 +20,8 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     log->hooks = mesh_arena_alloc(arena, MESH_HOOKS_MAX * sizeof *log->hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
-        /* Skip moderation webhooks, which edges call (edge/handler/moderation.h). Also skip per-tenant webhooks
-         * until all voters support them. */
+        /* Skip moderation webhooks, because the edges call them, not the store (edge/handler/moderation.h). Also skip
+         * per-tenant webhooks until all voters support them. */
         if (hook->before_default != MESH_MODERATION_NONE || (hook->tenant[0] != '\0' && !tenants)) {
             continue;
         }

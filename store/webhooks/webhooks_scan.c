@@ -64,8 +64,8 @@ void store_webhooks_save_position(mesh_buf *after, mesh_slice key)
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now)
 {
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2) {
-        /* Pause the scan while the queue is at least half full. It continues when a chat leaves the queue, so no
-         * timer is needed. */
+        /* Pause the scan while the queue is at least half full. The scan resumes once enough chats have left the queue,
+         * so no timer is needed. */
         return MESH_NEVER;
     }
     if (!q->scanning && q->rescan) {
@@ -86,7 +86,8 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
         store_webhooks_save_position(&q->after, store_kv_iter_key(it));
     }
     q->scanning = !store_webhooks_close_rows(h, &it);
-    return q->scanning || q->rescan ? now.mono + 1 : MESH_NEVER; /* let the event loop handle messages first */
+    /* Continue after 1 ms, so that the event loop can handle messages in between. */
+    return q->scanning || q->rescan ? now.mono + 1 : MESH_NEVER;
 }
 
 /* Prepares the Raft log message that deletes a removed webhook's pending events for this chat. */
@@ -102,7 +103,8 @@ static void log_gone(store_webhooks *h, const char *chat, const char *hook)
     mesh_wire_pack(&msg, &h->cleanup_msg);
 }
 
-/* Logs a warning that the pending events of a removed webhook are being deleted. Warns once per webhook and cleanup. */
+/* Logs a warning that the pending events of a removed webhook are being deleted. Each webhook gets only one warning
+ * until the cleanup scans have finished. */
 static void warn_dropped(store_webhooks *h, const char *hook)
 {
     size_t i = 0;

@@ -32,14 +32,16 @@ typedef struct hook_queue {                     /* the state of one webhook */
     mesh_table *chats;                          /* owns the chats, keyed by ID */
     struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
     size_t n_out;
-    /* Consecutive failures that count toward a pause: the backend did not respond, or it rejected different chats. */
+    /* Consecutive failures that count toward pausing the webhook: the backend did not respond, or it rejected different
+     * chats. counts() in webhooks.c has the exact rule. */
     unsigned failures;
     mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
     mesh_ms ok_at, error_at; /* last success and last failure (wall clock); 0 if none under this leader */
     mesh_ms answer_ms;       /* moving average of the backend's response time */
     char error[STORE_WEBHOOKS_ERROR_MAX + 1];
-    /* the scan for pending events (webhooks_scan.c) */
+    /* State of the scan for pending events (webhooks_scan.c). scanning: a scan is running. rescan: a new scan is
+     * due. */
     bool scanning, rescan;
     mesh_buf after; /* the last key scanned */
 } hook_queue;

@@ -1,6 +1,7 @@
-/* Finds chats with messages that are old enough for the `undelivered` webhook event (docs/guides/webhooks.md). It scans
- * the rows periodically, so there is no timer that a restart could lose. Which users are missing a message is decided
- * when the log entry is applied (store/apply/chat/webhook_undelivered.c). */
+/* Finds chats with messages that are old enough for the `undelivered` webhook event (docs/guides/webhooks.md). The
+ * leader scans the rows periodically instead of setting timers, which a restart would lose. For each chat found, it
+ * appends a Raft log entry. Applying that entry determines which users have not received a message
+ * (store/apply/chat/webhook_undelivered.c). */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -54,7 +55,7 @@ mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
         store_kv_iter_next(it);
     }
     if (!store_webhooks_close_rows(h, &it)) {
-        return now.mono + 1; /* let the event loop handle messages first */
+        return now.mono + 1; /* Continue after 1 ms, so that the event loop can handle messages in between. */
     }
     mesh_buf_clear(&h->missed_after);
     h->missed_at = now.mono + mesh_later(1000 * (mesh_ms)hook->undelivered_s / STORE_WEBHOOKS_UNDELIVERED_SCANS, 1000);

@@ -11,7 +11,7 @@
 #include "mesh/num.h"
 
 #define BATCH 1000          /* the most users that one request can add */
-#define BACKLOG_MAX 10000   /* adding pauses while the outbox has more items */
+#define BACKLOG_MAX 10000   /* audience_grow pauses while the outbox has more items than this */
 #define TIMEOUT_US 60000000 /* for any one step */
 #define QUIET_CORES 0.05    /* a store that uses less CPU has no background work */
 #define SETTLE_STEP_S 0.2
@@ -181,7 +181,8 @@ void audience_open(audience *a, const cluster *c, const char *prefix, bool chann
     *a = (audience){ .c = c, .d = cluster_driver(c, prefix, 1 + viewers), .prefix = prefix, .channel = channel };
     a->seq = mesh_alloc((1 + viewers) * sizeof *a->seq);
     driver_want_channels(a->d);
-    driver_want_reconnect(a->d); /* for the heartbeats; a lost connection still ends the run */
+    /* This option also enables heartbeats, which are all that is needed here. A lost connection still ends the run. */
+    driver_want_reconnect(a->d);
     driver_connect(a->d, 0, 1);
     Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
     create.client_msg_id = "room";

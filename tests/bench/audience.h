@@ -1,5 +1,5 @@
 /* A group or channel with one poster and many viewers. User 0 owns the chat and posts. The other users are members or
- * subscribers, and the first of them can connect as viewers. The run aborts if a viewer misses a post. */
+ * subscribers. Users 1 to `viewers` can connect and receive the posts. The run aborts if a viewer misses a post. */
 #ifndef TESTS_BENCH_AUDIENCE_H
 #define TESTS_BENCH_AUDIENCE_H
 
@@ -11,14 +11,15 @@
 typedef struct audience {
     const cluster *c;
     driver *d;
-    const char *prefix; /* of the user IDs; borrowed */
+    const char *prefix; /* prefix of the user IDs; borrowed */
     char chat[80];
     bool channel;
-    unsigned size;              /* users in the chat, without the owner */
-    unsigned viewers, watching; /* viewers that are connected, and that have received their first `posts` event */
-    uint64_t *seq;              /* by client: the last post that it has received */
-    uint64_t since_us;          /* when the viewers connected; older posts are not counted */
-    unsigned unanswered;        /* the owner's requests in flight */
+    unsigned size; /* users in the chat, without the owner */
+    /* viewers: the number of connected viewers. watching: how many of them have received their first `posts` event. */
+    unsigned viewers, watching;
+    uint64_t *seq;       /* seq of the last post received, indexed by client */
+    uint64_t since_us;   /* when the viewers connected; older posts are not counted */
+    unsigned unanswered; /* the owner's requests in flight */
     uint64_t posts, deliveries, missing;
     load_histogram latency; /* from sending a post until a viewer has decoded it */
     atomic_bool stop;       /* ends audience_listen */
@@ -32,7 +33,8 @@ void audience_watch(audience *a, unsigned viewers); /* connects the viewers; cal
 /* Waits until no notification pass is due, the outbox is empty and the store has finished its background work. */
 void audience_settle(audience *a);
 
-/* Sends n posts, `per_s` per second, and returns when every viewer has all of them and n / per_s seconds are over. */
+/* Sends n posts at `per_s` per second. Returns once every viewer has all the posts, but not before n / per_s
+ * seconds. */
 void audience_post(audience *a, unsigned n, double per_s);
 /* Posts as fast as the viewers receive, with `window` posts in flight. Returns the deliveries per second. */
 double audience_flood(audience *a, unsigned window, double seconds);

@@ -1,5 +1,6 @@
-/* Starts and drives the baseline processes (bare.h), either at saturation with a window of in-flight messages per pair,
- * or at a fixed rate. Prints the results as one line of JSON. */
+/* Starts the baseline processes (bare.h) and sends them messages, either at a fixed rate or as fast as possible. In the
+ * second mode, each sender-receiver pair keeps a fixed number of messages in flight. Prints the results as one line of
+ * JSON. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
-/* A baseline for 1:1 throughput: minimal processes with the same sockets as parley (CURVE, DEALER to ROUTER), two
- * commits, the same rows and bytes, and one delivered frame. There is no protocol logic. A message is a record of the
- * right size, padded with filler.
+/* A baseline for the throughput of 1:1 chats: minimal processes that do parley's I/O without its protocol logic. They
+ * use the same sockets (ZeroMQ with CURVE, DEALER to ROUTER). For each message, they make two commits, write the same
+ * rows and bytes as parley, and deliver one frame. A message is a record of the right size, padded with filler.
  *
  *   driver ══ TCP ══ edge 0, edge 1 ──DEALER→ROUTER── router ──DEALER→ROUTER── store
  *
@@ -62,7 +62,8 @@ typedef struct bare_conf {
     int listener[BARE_EDGES];
     uint16_t port[BARE_EDGES];
     bare_shared *shared;
-    /* commits per message: 2, or 1 to write the inbox rows in the first commit and skip APPEND and APPENDED */
+    /* Commits per message, 1 or 2. With 1, the store writes the inbox rows in the first commit, and APPEND and APPENDED
+     * are not sent. */
     unsigned commits;
 } bare_conf;
 
@@ -88,7 +89,8 @@ void bare_store(const bare_conf *conf);
 /* ---- sockets ---- */
 void *bare_listen(void *context, const char *endpoint, const bare_keys *keys);
 void *bare_dial(void *context, const char *endpoint, const bare_keys *to, const bare_keys *own, const char *name);
-void bare_send(void *socket, const char *to, mesh_buf *frame); /* `to` is NULL for a dialer; empties `frame` */
+/* Sends `frame` and empties it. `to` names the recipient, and is NULL for a socket from bare_dial. */
+void bare_send(void *socket, const char *to, mesh_buf *frame);
 /* Receives a frame without blocking, or returns false. `from` (8 bytes, may be NULL) gets the sender's name. */
 int bare_receive(void *socket, char *from, mesh_buf *frame);
 

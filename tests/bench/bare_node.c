@@ -179,7 +179,9 @@ void bare_router(const bare_conf *conf)
     r.listener = bare_listen(context, conf->router, &conf->router_key);
     r.store = bare_dial(context, conf->store, &conf->store_key, &conf->client_key, "r0");
     char from[8];
-    for (unsigned known = 0; known != 3;) { /* a ROUTER socket cannot send to a peer before receiving from it */
+    /* Wait for a frame from both edges, because a ROUTER socket cannot send to a peer before receiving from it. `known`
+     * has one bit per edge. */
+    for (unsigned known = 0; known != 3;) {
         zmq_pollitem_t item = { .socket = r.listener, .events = ZMQ_POLLIN };
         bare_check(zmq_poll(&item, 1, -1) >= 0 || errno == EINTR, "poll");
         if (bare_receive(r.listener, from, &r.frame)) {

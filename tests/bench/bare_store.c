@@ -244,7 +244,7 @@ static void apply(store *s, const mesh_buf *records)
     }
     if (pending > 0) {
         char value[64 * 1024];
-        /* approximates the size of a chat ID and a seq per pending outbox item */
+        /* Each pending outbox item takes about 50 bytes, for a chat ID and a seq. */
         size_t n = pending * 50 < sizeof value ? pending * 50 : sizeof value;
         memset(value, 'o', n);
         put(s, g, key(&k, 'o', "", NULL, s->applied), value, n);

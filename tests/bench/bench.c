@@ -56,9 +56,9 @@ static const struct {
 };
 #define FIGURES (sizeof figures / sizeof *figures)
 
-/* Returns true if the comma-separated list selects this benchmark. An item matches if it starts with the
- * benchmark's name, so the name of a result also selects its benchmark. A NULL list selects all benchmarks except those
- * that leave a full store on the disk. */
+/* Returns true if the comma-separated list selects this benchmark. An item matches if it starts with the benchmark's
+ * name, so the name of a result also selects its benchmark. A NULL list selects all benchmarks except fill_store and
+ * full_store, which leave a large database on the disk. */
 static bool is_wanted(const char *list, const char *figure)
 {
     size_t size = strlen(figure);

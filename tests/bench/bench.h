@@ -13,15 +13,15 @@
 typedef struct bench_options {
     const char *build;   /* directory with the binaries */
     const char *dir;     /* parent directory for cluster data */
-    double seconds;      /* duration of the sustained run */
-    double main_seconds; /* duration of each run of the main figures */
+    double seconds;      /* duration of the sustained 1:1 throughput run */
+    double main_seconds; /* duration of each run of the main_* and full_store benchmarks */
     bool quick;
     bool json_clients;      /* WebSocket clients use JSON instead of protobuf */
     unsigned pairs, window; /* for the 1:1 saturation load */
-    unsigned subscribers;   /* of the large channel; 0 for the default */
+    unsigned subscribers;   /* subscribers of the large channel; 0 for the default */
     const char *parts;      /* comma-separated parts of the channel benchmark; NULL for all */
-    uint64_t stored;        /* number of messages in the full store */
-    const char *stored_dir; /* directory of the cluster with the full store; it is kept */
+    uint64_t stored;        /* number of messages that the fill_store benchmark stores */
+    const char *stored_dir; /* directory of the cluster that fill_store fills; kept after the run */
     const char *command;    /* the command line, recorded with the results */
 } bench_options;
 
@@ -62,7 +62,8 @@ driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients);
 void cluster_kill(cluster *c, unsigned node); /* kill -9; waits for the process to exit */
 void cluster_wipe(cluster *c, unsigned node); /* removes the directory of a stopped store */
 void cluster_run(cluster *c, unsigned node);  /* starts a stopped node */
-/* Read and write a number that is saved in the directory of a kept cluster. A missing number reads as 0. */
+/* Read and write a number in the file `name` in `kept_dir`, the directory of a cluster that is kept between runs. A
+ * missing file reads as 0. */
 uint64_t cluster_note_read(const char *kept_dir, const char *name);
 void cluster_note_write(const char *kept_dir, const char *name, uint64_t value);
 
@@ -79,7 +80,8 @@ typedef struct cluster_progress { /* initialize with {0} */
 } cluster_progress;
 
 /* Returns true if the cluster matches its config (command/operator/view.h) and every store is up to date. A store is up
- * to date if it has the newest ring and has applied everything that its leader had committed at the previous call. */
+ * to date if it has the newest ring and has applied the log up to the commit index that the previous call saved in
+ * `progress`. */
 bool cluster_is_healthy(const cluster *c, cluster_progress *progress);
 
 typedef struct cluster_store_counts {
@@ -115,7 +117,8 @@ double cluster_cpu_exact(const cluster *c, const char *role); /* like cluster_cp
 
 /* ---- result.c ---- */
 
-void result_load(const char *path); /* loads earlier results, so that a partial run keeps the others */
+/* Loads the results of earlier runs, so that running only some benchmarks keeps the results of the others. */
+void result_load(const char *path);
 void result_put(const char *name, double value, const char *unit);
 void result_save(const char *path);
 double result_median(const double *values, size_t n); /* n is at most 16 */
@@ -165,9 +168,10 @@ void figure_before(const bench_options *options);  /* run_moderation.c */
 void figure_channel(const bench_options *options); /* run_channel.c */
 void channel_cost(const bench_options *options);   /* run_channel_cost.c */
 
-/* Stores at least this many new 1:1 messages. Only the stores of the cluster may be running (run_store.c). */
+/* Stores at least `messages` new 1:1 messages (run_store.c). All nodes other than the stores must be stopped. */
 void store_alone_fill(const cluster *c, uint64_t messages);
-/* The same for one slot of shard 0, in a cluster of two shards whose router is stopped. */
+/* Like store_alone_fill, but stores the messages in one slot of shard 0. The cluster must have two shards, and its
+ * router must be stopped. */
 void store_alone_fill_slot(const cluster *c, mesh_slot slot, uint64_t messages);
 
 /* Returns the deliveries per second in a group of 100, on a new cluster (run_many.c). */

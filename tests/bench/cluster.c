@@ -136,7 +136,8 @@ static void wait_until_whole(const cluster *c)
     }
 }
 
-/* Adds a webhook to the config. `job` is the config setting that makes it an event webhook or a moderation webhook. */
+/* Adds a webhook to the config. `job` is the config line that selects the kind of webhook: "events = message" for an
+ * event webhook, or "before_default = allow" for a moderation webhook. */
 static void add_hook(const cluster *c, uint16_t port, const char *job)
 {
     char command[512];
@@ -181,7 +182,8 @@ void cluster_note_write(const char *kept_dir, const char *name, uint64_t value)
     }
 }
 
-/* Sets c->dir to the parent of the data directory. Returns true if a kept cluster already exists there. */
+/* Sets c->dir to the parent of the data directory. Returns true if a cluster from an earlier run already exists
+ * there. */
 static bool choose_dir(cluster *c)
 {
     const char *kept = c->plan.kept_dir;

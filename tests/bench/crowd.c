@@ -159,7 +159,8 @@ static void write_out(crowd *c, crowd_node *n, uint64_t at)
         const char *reason;
         mesh_slice pending = edge_core_pending(n->edge, id, &code, &reason);
         assert(code == 0);
-        if (pending.size > 0 && pending.size < 400) { /* larger output cannot be just an ack */
+        /* Treat short output as the ack of a sent message. Output of 400 bytes or more cannot be just an ack. */
+        if (pending.size > 0 && pending.size < 400) {
             crowd_note_ack(c, id, at);
         }
         edge_core_wrote(n->edge, id, pending.size, crowd_time(c->now), n->out);

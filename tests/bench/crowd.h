@@ -1,8 +1,9 @@
-/* A single-threaded cluster for more users than one machine has sockets for. It uses the real edge and router cores,
- * and a stub store that accepts every request after CROWD_STORE_US.
+/* A simulated cluster that runs in one thread, so that it can have more users than one machine has sockets for. It uses
+ * the real edge and router cores, and a stub store that accepts every request after CROWD_STORE_US.
  *
- * Time is simulated, but the work is real. Each node is modelled as one CPU core and is busy for the CPU time that its
- * code actually used; inputs wait meanwhile. Frames between nodes use the real wire format and take CROWD_LINK_US. */
+ * Time is simulated, but the work is real. Each node is modelled as one CPU core. The node is busy for the CPU time
+ * that its code actually used, and its inputs wait during that time. Frames between nodes use the real wire format and
+ * take CROWD_LINK_US to arrive. */
 #ifndef TESTS_BENCH_CROWD_H
 #define TESTS_BENCH_CROWD_H
 
@@ -59,7 +60,7 @@ typedef struct crowd {
     size_t n_nodes;
     crowd_user *users; /* the first CROWD_PROBES users send messages and watch no other users */
     bool looks;        /* whether clients send a presence watch list when they connect */
-    unsigned people;   /* number of users from which contacts are drawn; initially plan.users */
+    unsigned people;   /* contacts are drawn from the user numbers below this one; initially plan.users */
     uint64_t now;      /* simulated time in microseconds */
     uint64_t seed, generation;
     uint64_t messages[CROWD_KINDS], bytes[CROWD_KINDS]; /* traffic between nodes, by message kind */
@@ -79,10 +80,11 @@ void crowd_kill_edge(crowd *c, unsigned edge);        /* crashes the edge; its c
 void crowd_report_edge_down(crowd *c, unsigned edge); /* reports the crashed edge as down to the routers */
 bool crowd_is_settled(const crowd *c);                /* no attach or presence request is pending */
 size_t crowd_watched(const crowd *c);                 /* watched users, summed over all edges */
-double crowd_user_bytes(const crowd *c);              /* router memory per user, including watchers */
-uint64_t crowd_updates(const crowd *c);               /* presence updates sent from routers to edges */
-double crowd_cpu(const crowd *c, mesh_role role);     /* CPU seconds that the role's nodes have used */
-double crowd_p99(crowd *c);                           /* p99 ack latency since the last call, ms */
+/* Returns the routers' presence memory per user in bytes, including the records of who watches the user. */
+double crowd_user_bytes(const crowd *c);
+uint64_t crowd_updates(const crowd *c);           /* presence updates sent from routers to edges */
+double crowd_cpu(const crowd *c, mesh_role role); /* CPU seconds that the role's nodes have used */
+double crowd_p99(crowd *c);                       /* p99 ack latency since the last call, ms */
 uint64_t crowd_random(crowd *c, uint64_t below);
 
 /* ---- shared by crowd.c and crowd_people.c ---- */

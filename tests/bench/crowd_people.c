@@ -17,7 +17,7 @@ static void send_request(crowd *c, crowd_node *n, edge_session_id id, const Clie
     mesh_buf_fini(&bytes);
 }
 
-/* Watches a fixed subset of the user's contacts. */
+/* Sends a presence watch list of CROWD_WATCHES contacts. A given user always watches the same contacts. */
 static void send_watch(crowd *c, crowd_node *n, edge_session_id id, unsigned user)
 {
     char names[CROWD_WATCHES][16];

@@ -1,5 +1,5 @@
-/* A mock push service on loopback: nghttpd, which accepts every notification. The benchmark's nodes are configured with
- * no other push address. */
+/* A mock push service on loopback: nghttpd, which accepts every notification. The APNs and FCM URLs of the benchmark's
+ * nodes all point to this mock. */
 #ifndef TESTS_BENCH_GATEWAY_H
 #define TESTS_BENCH_GATEWAY_H
 

@@ -48,7 +48,7 @@ static void send_one(load *l, unsigned i, uint64_t now)
     int n = snprintf(body, sizeof body, "%016" PRIx64 " %016" PRIx64 " ", now, ++l->pairs[i].sent);
     l->pairs[i].sent_us[l->pairs[i].sent % LOAD_TIMES] = now;
     memset(body + n, 'x', (size_t)((int)l->body - n));
-    /* random text, so that it does not compress */
+    /* A body longer than the default gets random text, so that it does not compress. */
     for (unsigned k = (unsigned)n; k < l->body && l->body > LOAD_BODY; k++) {
         body[k] = (char)('#' + (int)mesh_rand_below(&l->rand, 90));
     }

@@ -1,6 +1,6 @@
-/* 1:1 load: client 2i sends to client 2i + 1, either as fast as a window of in-flight messages allows or at a fixed
- * rate. Each body holds a sequence number and the send time. The run aborts unless every message arrives once and in
- * order. */
+/* Load in 1:1 chats: client 2i sends to client 2i + 1. The sender either keeps a fixed number of messages in flight
+ * (the window) or sends at a fixed rate. Each body holds a sequence number and the send time. The run aborts unless
+ * every message arrives once and in order. */
 #ifndef TESTS_BENCH_LOAD_H
 #define TESTS_BENCH_LOAD_H
 
@@ -33,7 +33,8 @@ typedef struct load {
     unsigned *marked, n_marked;
     unsigned refused; /* number of pairs waiting to retry */
     bool reads;       /* clients send read receipts */
-    bool by_answer;   /* a message leaves the window when it is acked, not when it is delivered */
+    /* if true, a message stops counting as in flight when it is acked; otherwise when it is delivered */
+    bool by_answer;
     uint64_t arrived, last_us, longest_us;
     mesh_rand rand;
     /* state for sending at a fixed rate */

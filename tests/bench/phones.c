@@ -12,8 +12,8 @@
 #define AT_ONCE 5000
 #define WINDOW 500 /* maximum registrations in flight */
 
-/* Returns the user ID of phone i. Phones are registered in batches, and each batch has its own name prefix because its
- * driver numbers clients from 0. */
+/* Returns the user ID of phone i. Phones are registered in batches, each with its own driver. Every driver numbers its
+ * clients from 0, so the ID also includes the batch number. */
 phone_name phones_name(unsigned i)
 {
     phone_name name;

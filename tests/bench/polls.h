@@ -1,5 +1,5 @@
-/* Clients that receive messages by long polling (docs/reference/long-polling.md). They follow the protocol: each inbox
- * entry must be cursor + 1, each response is processed once, and the next poll is sent immediately with the cursor. */
+/* Clients that receive messages by long polling (docs/reference/long-polling.md). A client verifies that no inbox entry
+ * or poll response is missing or duplicated. After each response, it immediately polls again with its cursor. */
 #ifndef TESTS_BENCH_POLLS_H
 #define TESTS_BENCH_POLLS_H
 

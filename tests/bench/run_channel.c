@@ -15,7 +15,7 @@
 #define DIRECT_PAIRS 100
 #define DIRECT_SAMPLES 1000000
 #define PASS_TIMEOUT_S 900
-#define FLOOD_WINDOW 64 /* as in the group of 100 */
+#define FLOOD_WINDOW 64 /* posts in flight; the same as in the benchmark of a group of 100 */
 #define CPU_POSTS_PER_S 10
 #define GROWTH 10 /* the memory part multiplies the subscribers by this factor */
 #define MIB (1024.0 * 1024)
@@ -29,7 +29,7 @@ static bool wants(const bench_options *options, const char *part)
 
 typedef struct pass {
     audience *a;
-    uint64_t notices; /* the value of the store's counter at which the pass is complete */
+    uint64_t notices; /* the pass is complete when the store's count of sent notices reaches this value */
     atomic_bool over;
 } pass;
 
@@ -60,7 +60,7 @@ typedef struct phase {
     double seconds, store_cpu;
 } phase;
 
-/* Runs the 1:1 load, with `beside` in a second thread. */
+/* Runs the 1:1 load while the function `beside` runs in a second thread. */
 static phase run_phase(load *l, pass *p, void *(*beside)(void *arg), double seconds)
 {
     pthread_t thread;
@@ -80,7 +80,8 @@ static phase run_phase(load *l, pass *p, void *(*beside)(void *arg), double seco
     return result;
 }
 
-/* Must come before any other post, because a subscriber who has not read gets only one notice. */
+/* Measures a notification pass. Call it before anything else posts to the channel. A subscriber gets no second notice
+ * until they read the channel, so only the first post notifies all subscribers. */
 static void measure_pass(audience *a, double baseline_s)
 {
     pass p = { .a = a, .notices = cluster_counted(a->c, "parley_store_channel_notices_total") + a->size };
@@ -143,7 +144,8 @@ static double cpu_of_second(audience *a, bool posts)
     return cluster_cpu_exact(a->c, "store") - before;
 }
 
-/* The two channels take turns, so that a change in the machine's speed affects both. */
+/* Compares the store's CPU time per post in a large and a small channel. The measurements alternate between the
+ * channels, so that a change in the machine's speed affects both. */
 static void measure_cpu(audience *large, unsigned rounds)
 {
     audience small;
@@ -168,7 +170,8 @@ static void measure_cpu(audience *large, unsigned rounds)
 
 /* ---- store memory ---- */
 
-/* LevelDB maps its files. The kernel can drop those pages at any time, so they are reported separately. */
+/* Measures the store's memory as the channel grows. LevelDB's memory-mapped files are reported separately, because the
+ * kernel can drop their pages at any time. */
 static void measure_memory(audience *a)
 {
     unsigned step = a->size;

@@ -12,8 +12,9 @@
 #define WINDOW 4
 #define ROUNDS 2
 #define PACED_PER_S 1000
-#define FILL_STEP 1000000 /* an interrupted fill resumes at a multiple of this */
-#define IDLE_CORES 0.1    /* a store that uses less CPU has finished its compactions */
+/* Progress is saved after each step of this many messages, so that an interrupted fill can resume. */
+#define FILL_STEP 1000000
+#define IDLE_CORES 0.1 /* a store that uses less CPU has finished its compactions */
 #define IDLE_WAIT_S 600
 
 static cluster_plan plan_at(const char *kept_dir)
@@ -33,7 +34,8 @@ static void wait_for_compactions(const cluster *c)
     printf("    the store is still busy after %d s\n", IDLE_WAIT_S);
 }
 
-/* Adds the messages that the kept cluster lacks. Returns the number of messages that all fills have stored. */
+/* Adds messages to the cluster in options->stored_dir until it has options->stored. Returns the number of messages
+ * stored by this and all earlier fills. */
 static uint64_t fill(const bench_options *options)
 {
     const cluster_plan plan = plan_at(options->stored_dir);
@@ -67,7 +69,7 @@ static uint64_t fill(const bench_options *options)
 static void start(const bench_options *options, const char *kept_dir, unsigned window, cluster *c, load *l)
 {
     const cluster_plan plan = plan_at(kept_dir);
-    /* The load verifies the messages from the first one on, so it needs users that no earlier run has used. */
+    /* The load expects each pair's messages to be numbered from 1, so it needs users that no earlier run has used. */
     char prefix[16];
     (void)snprintf(prefix, sizeof prefix, "%06x-", (unsigned)(mesh_rand_seed() & 0xffffff));
     cluster_start_as(c, options, &plan);
@@ -101,7 +103,7 @@ static double measure_paced(const bench_options *options, const char *kept_dir)
     cluster c;
     load l;
     start(options, kept_dir, 0, &c, &l);
-    wait_for_compactions(&c); /* those that an earlier run left behind */
+    wait_for_compactions(&c); /* an earlier run may have left compactions unfinished */
     l.per_s = PACED_PER_S;
     double cpu = cluster_cpu_exact(&c, "store");
     load_run(&l, options->main_seconds);

@@ -10,10 +10,12 @@
 
 #define ROUNDS 3
 #define PAIRS 100
-#define PER_S 300        /* messages per second while latency is measured */
-#define PER_S_QUICK 100  /* PER_S for quick runs; low enough for a busy machine */
-#define AT_ONCE 16       /* concurrent logins */
-#define PEOPLE_PER_S 2.0 /* accounts to create per second of run time, so that no account exceeds EDGE_LOGIN_TRIES */
+#define PER_S 300       /* messages per second while latency is measured */
+#define PER_S_QUICK 100 /* PER_S for quick runs; low enough for a busy machine */
+#define AT_ONCE 16      /* concurrent logins */
+/* Accounts to create per second of run time. The logins are spread over them, so that no account reaches the login rate
+ * limit (EDGE_LOGIN_TRIES). */
+#define PEOPLE_PER_S 2.0
 
 typedef struct logins {
     web *w;
@@ -49,7 +51,8 @@ static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
     }
 }
 
-/* The load's `done` callback, used to serve the HTTP connections. Never ends the run. */
+/* Serves the logins' HTTP connections during the load. It is installed as the load's `done` callback, but never ends
+ * the run. */
 static bool serve_logins(void *arg)
 {
     logins *d = arg;

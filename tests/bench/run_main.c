@@ -1,5 +1,6 @@
-/* The main figures, which `make bench-compare` compares between commits (scripts/bench/compare.mjs). The loads are
- * fixed, and only --seconds changes them. They must also run against the binaries of older commits. */
+/* The main benchmarks, whose results `make bench-compare` compares between commits (scripts/bench/compare.mjs). Their
+ * loads are fixed and ignore --pairs and --window; --seconds sets the duration. These benchmarks must also work with
+ * the binaries of older commits. */
 #include <stdio.h>
 
 #include "mesh/clock.h"
@@ -67,7 +68,8 @@ void figure_main_paced(const bench_options *options)
     cluster_start(&c, options, 2);
     driver *d = load_driver(&c, "p", PAIRS);
     load_init(&l, d, PAIRS, 0);
-    /* Warm up at the same rate. A faster build would otherwise start with more rows to flush. */
+    /* Warm up at the fixed rate too. In a warm-up at full speed, a faster build would store more messages, and would
+     * start the measurement with more rows to flush. */
     l.per_s = PACED_PER_S;
     load_run(&l, WARM_S);
     load_settle(&l);

@@ -1,6 +1,7 @@
-/* Cost of the moderation webhook: the ack latency with a backend that allows every message immediately, and without the
- * webhook. Also checks that unmoderated messages, which the backend sends with an API key, are not delayed. Two
- * clusters alternate, so that both see the same machine conditions. */
+/* Cost of the moderation webhook. Compares the ack latency of two clusters: one has no webhook, and the other has a
+ * backend that allows every message immediately. The measurements alternate, so that both clusters see the same machine
+ * conditions. The backend also sends its own messages with an API key. These are not moderated, and the benchmark
+ * checks that they are not delayed. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,7 @@
 #define PAIRS 100
 #define PER_S 300 /* rate of user messages */
 #define PER_S_QUICK 100
-#define KEY_US 20000     /* delay between an ack and the backend's next message */
+#define KEY_US 20000     /* the backend sends its next message this long after an ack */
 #define KEY_TIMES 100000 /* latency samples kept for the backend's messages */
 
 typedef struct stage {

@@ -1,6 +1,6 @@
-/* Overload at three times the peak throughput: how many acks arrive in time, whether leadership changes, and how soon
- * latency recovers. It uses three replicas, because a busy leader must still send heartbeats. The load is open-loop:
- * clients send on schedule regardless of earlier results and never retry. */
+/* Offers three times the peak throughput, and measures how many acks arrive in time, whether the leader changes, and
+ * how soon latency recovers. The shard has three replicas, to test that a busy leader still sends its heartbeats. The
+ * load is open-loop: clients send on schedule regardless of earlier results and never retry. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,7 +27,7 @@
 typedef struct flood {
     driver *d;
     uint64_t begin_us, sent, in_time, late, busy, unavailable, other;
-    uint64_t odd_us;  /* time of the last abnormal response */
+    uint64_t odd_us;  /* time of the last abnormal response: an error, or an ack slower than SLOW_US */
     uint64_t calm_us; /* start of the first CALM_US without an abnormal response; 0 if none yet */
     double per_s;
 } flood;
@@ -86,10 +86,11 @@ static flood offer(driver *d, double per_s, double seconds)
     return f;
 }
 
-/* Returns the peak throughput: the highest rate of timely acks at any offered load. The search raises the load in short
- * steps, then measures the best load again for the full duration, because the maximum of several short samples would be
- * too high. It uses the same clients and sending pattern as the overload phase, so the clients use the same amount of
- * CPU in both. */
+/* Returns the peak throughput: the highest rate of timely acks at any offered load.
+ *
+ * The search raises the load in short steps. The best of several short samples tends to be too high, so the best load
+ * is measured again for the full duration. The search uses the same clients and sending pattern as the overload phase,
+ * so that the clients use the same amount of CPU in both. */
 static double find_peak(driver *d, double seconds)
 {
     double peak = 0, best_per_s = 0;

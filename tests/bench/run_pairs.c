@@ -117,7 +117,8 @@ static bare_result run_bare(const bench_options *options, unsigned commits, doub
     return r;
 }
 
-/* Alternates between the baseline (one and two commits) and parley, so that background noise affects both. */
+/* Compares parley's throughput with that of the baseline (bare.h), which runs with one and with two commits per
+ * message. The runs alternate, so that background noise affects all of them. */
 void figure_ratio(const bench_options *options)
 {
     cluster c;

@@ -23,7 +23,7 @@ typedef struct stage {
     driver *d;
     polls *p;
     int way;      /* transport of the current recipients */
-    double per_s; /* send rate; with 0, each delivery triggers the next message */
+    double per_s; /* messages per second; if 0, each delivery triggers the next message */
     bool over;
     unsigned next;     /* the next recipient */
     unsigned refused;  /* messages rejected as busy */
@@ -123,7 +123,8 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* With per_s 0, runs at saturation with IN_FLIGHT messages outstanding. */
+/* Measures delivery over the transport `way`. If per_s is 0, sends as fast as possible with IN_FLIGHT messages in
+ * flight. */
 static measured measure(stage *s, const cluster *c, int way, double per_s, double seconds)
 {
     s->way = way;

@@ -9,9 +9,11 @@
 #include "tests/bench/bench.h"
 #include "tests/bench/crowd.h"
 
-#define USERS 1000000    /* total population, from which watched users are drawn */
-#define SESSIONS 50000   /* sessions per edge */
-#define OF_ROUTER 125000 /* users per router; presence/permit.h caches permissions for 30 watches each */
+#define USERS 1000000  /* total population, from which watched users are drawn */
+#define SESSIONS 50000 /* sessions per edge */
+/* Users per router. The router's permission cache (presence/permit.h) has room for this many users with 30 watches
+ * each. */
+#define OF_ROUTER 125000
 #define COME_PER_MS 20
 #define SETTLE_MS 120000
 #define HEARTBEAT_S 30
@@ -71,15 +73,17 @@ static size_t heap_of_crowd(crowd_plan plan)
 
 static void measure_memory(void)
 {
-    /* Makes heap() leave out only the presence permission cache, which exceeds this threshold and whose pages are
-     * mostly untouched. */
+    /* Exclude the presence permission cache from heap(), because most of its pages are never touched. The cache is the
+     * only allocation above this threshold. */
     (void)mallopt(M_MMAP_THRESHOLD, 16 * 1024 * 1024);
     crowd_plan plan = { .users = SESSIONS, .edges = 1, .routers = 1 };
     size_t without = heap_of_crowd(plan);
     plan.presence = true;
     result_put("presence_user_bytes", (double)(heap_of_crowd(plan) - without) / SESSIONS, "bytes/online user");
 
-    crowd c; /* adds watches with the router disconnected, to measure only the edge's memory */
+    /* Measure the memory per watch. The router is disconnected before the watches are added, so only the edge's memory
+     * grows. */
+    crowd c;
     crowd_init(&c, &plan);
     fill(&c);
     (void)settle(&c);

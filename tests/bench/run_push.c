@@ -35,7 +35,8 @@ typedef struct caller { /* an extra client that sends to each offline user in tu
     unsigned per_s;
 } caller;
 
-/* The load's `done` callback, used to send to the offline users. Never ends the run. */
+/* Sends messages to the offline users during the load. It is installed as the load's `done` callback, but never ends
+ * the run. */
 static bool send_to_offline(void *arg)
 {
     caller *w = arg;
@@ -55,8 +56,8 @@ static double measure(load *l, double seconds)
     return load_latency(l, 99);
 }
 
-/* Waits until the push node sends a notification again. It backs off after timeouts, so it does not resume as soon as
- * the push service does. */
+/* Waits until the push node sends a notification again. The node backs off after timeouts, so it stays idle for a while
+ * after the push service has recovered. */
 static void wait_for_notification(const cluster *c, driver *d)
 {
     uint64_t before = cluster_counted(c, "parley_store_push_sent_total");
@@ -87,7 +88,8 @@ void figure_push_p99(const bench_options *options)
     /* alternates a healthy and a stalled push service, so that background noise affects both */
     for (int i = 0; i < ROUNDS; i++) {
         load_run(&l, 3);
-        load_settle(&l); /* deliveries during the following wait would not be counted */
+        /* Finish all deliveries first, because the load does not count those that arrive during the wait below. */
+        load_settle(&l);
         wait_for_notification(&c, d);
         /* skips the messages that were due during the wait */
         w.said = (mesh_clock_us() - w.begin_us) * w.per_s / 1000000;

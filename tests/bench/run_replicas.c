@@ -1,5 +1,5 @@
-/* Cost of replication (one replica and three, alternating), and of delivery when a chat and an inbox are on different
- * shards. */
+/* Measures two costs: that of replication, by alternating between one replica and three, and that of delivery when a
+ * chat and an inbox are on different shards. */
 #include <stdio.h>
 
 #include "tests/bench/bench.h"

@@ -1,5 +1,5 @@
-/* Searches that find nothing in a long chat, and their effect on the message latency of other users of the same shard.
- */
+/* Measures searches that find nothing in a long chat, and their effect on the message latency of other users of the
+ * same shard. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -8,7 +8,7 @@
 
 #define PAIRS 100
 #define SEARCHERS 20
-#define MESSAGES 5200    /* in the searched chat; more than one request scans */
+#define MESSAGES 5200    /* messages in the searched chat; too many for one search request to scan */
 #define SEARCHES_PER_S 5 /* by all searchers together */
 #define PER_S 300        /* messages per second while latency is measured */
 #define WINDOW 50        /* messages in flight while the chat is filled */
@@ -35,7 +35,8 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     s->acked++;
 }
 
-/* Returns false when the chat is full. The first ack is that of chat.create. */
+/* Sends messages until the chat has MESSAGES. Returns false once all are acked. s->acked also counts the ack of
+ * chat.create. */
 static bool fill_on(void *arg, uint64_t now)
 {
     (void)now;
@@ -71,7 +72,7 @@ static void fill_chat(searchers *s)
     driver_run(s->d, &nothing, NULL, mesh_clock_us() + 1000000, 0);
 }
 
-/* The load's `done` callback, used to send searches. Never ends the run. */
+/* Sends searches during the load. It is installed as the load's `done` callback, but never ends the run. */
 static bool search_on(void *arg)
 {
     searchers *s = arg;

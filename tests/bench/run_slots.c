@@ -14,7 +14,7 @@
 #define PAIRS 100
 #define PAUSE_MS 330 /* about 300 messages/s */
 #define LIMIT_US (1200u * 1000000)
-#define PROBE_PAUSE_MS 5 /* between the messages of the chat whose slot moves */
+#define PROBE_PAUSE_MS 5 /* pause between messages in the chat whose slot moves */
 
 /* Starts to move slots to shard 1. `option` is --count or --slots. */
 static pid_t move(const cluster *c, const char *option, const char *value)
@@ -87,7 +87,8 @@ void figure_slots_move(const bench_options *options)
     cluster_stop(&c);
 }
 
-/* Chooses a prefix for the driver's users, so that the chat of the first two is on shard 0. Returns its slot. */
+/* Chooses a prefix for the driver's user IDs, so that the direct chat of users 0 and 1 is on shard 0. Returns the slot
+ * of that chat. */
 static mesh_slot choose_chat(const cluster *c, char *prefix, size_t size)
 {
     char path[128];
@@ -132,8 +133,8 @@ static double seconds_since(uint64_t us)
     return (double)(mesh_clock_us() - us) / 1e6;
 }
 
-/* Moves a slot with this many messages while one of its chats is in use. The pause is that chat's longest delay from
- * sending to delivery, until a second after the move. */
+/* Fills a slot with `messages` messages, and moves it while one of its chats is in use. Reports the chat's longest
+ * delay from sending to delivery, measured from the start of the move until a second after its end. */
 static void measure_pause(const bench_options *options, const char *name, uint64_t messages)
 {
     const cluster_plan plan = { .edges = 1, .routers = 1, .shards = 2, .replicas = 1 };

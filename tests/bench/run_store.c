@@ -18,7 +18,7 @@
 #define LIMIT_MS 30000
 #define WARM_MS 2000
 #define FILL_PAUSE_MS 50 /* after a rejected message */
-#define SLOT_PAIRS 100   /* chats among which a fill of one slot divides its messages */
+#define SLOT_PAIRS 100   /* number of chats that store_alone_fill_slot writes to */
 #define FILL_RUN 16      /* consecutive messages per chat */
 
 typedef struct alone {
@@ -33,7 +33,7 @@ typedef struct alone {
     mesh_ms next_lease, begun, counting, end; /* times in ms; each is 0 until its phase of the run starts */
     mesh_ms counted_ms;
     uint64_t fill;        /* number of messages to store; 0 for a timed run */
-    mesh_ms paused_until; /* a fill waits for an overloaded store */
+    mesh_ms paused_until; /* after the store rejects a message, a fill sends nothing until this time */
     mesh_ms limit;        /* the run fails at this time */
     mesh_rand rand;
 } alone;
@@ -50,7 +50,8 @@ static void put_lease(alone *a, mesh_time now)
     Mesh__Lease lease = MESH__LEASE__INIT;
     lease.router = name;
     lease.boot = a->boot;
-    lease.level = STORE_GROUP_LEVEL; /* otherwise the store would write rows in the format of earlier releases */
+    /* Report this release's feature level. Otherwise the store would write rows in the format of earlier releases. */
+    lease.level = STORE_GROUP_LEVEL;
     MESH_MSG(msg, LEASE, lease, &lease);
     msg.corr = LEASE_CORR;
     msg.epoch = a->epoch;
@@ -65,7 +66,9 @@ static void put_send(alone *a)
     unsigned i = (unsigned)(a->sent / (a->fill > 0 ? FILL_RUN : 1) % a->pairs);
     char id[32];
     (void)snprintf(id, sizeof id, "m%llu", (unsigned long long)a->sent++);
-    if (a->fill > 0) { /* unique IDs across fills, and texts that do not compress to nothing */
+    /* A fill uses random message IDs, so that they differ from those of earlier fills, and random texts, which compress
+     * poorly. */
+    if (a->fill > 0) {
         (void)snprintf(id, sizeof id, "%016llx", (unsigned long long)mesh_rand_next(&a->rand));
         for (size_t k = 0; k < sizeof body - 1; k++) {
             body[k] = (uint8_t)('a' + mesh_rand_below(&a->rand, 26));
@@ -124,7 +127,8 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         on_deliver(a, from, msg->deliver);
         break;
     case MESH__MSG__BODY_FAULT:
-        if (msg->corr >= SEND_CORR && a->fill > 0) { /* a new message takes its place */
+        /* A fill does not retry a rejected message. It pauses, and then sends a new one instead. */
+        if (msg->corr >= SEND_CORR && a->fill > 0) {
             a->waiting--;
             a->paused_until = now.mono + FILL_PAUSE_MS;
         } else if (msg->corr >= SEND_CORR) {
@@ -219,7 +223,8 @@ static void name_all(alone *a)
     }
 }
 
-/* Names pairs whose chats are in the slot, and whose inboxes are on the first of two shards. */
+/* Chooses the user IDs of each pair so that the pair's chat is in `slot`, and both inboxes are on the first of two
+ * shards. */
 static void name_in_slot(alone *a, const mesh_hash_key *key, mesh_slot slot)
 {
     for (unsigned i = 0, n = 0; i < a->pairs; n++) {
@@ -233,8 +238,8 @@ static void name_in_slot(alone *a, const mesh_hash_key *key, mesh_slot slot)
     }
 }
 
-/* Runs for seconds_ms, or until `fill` messages are stored if that is not 0. The chats are in `slot`, unless that is
- * MESH_SLOTS. The result is valid until the next run. */
+/* If `fill` is 0, runs for seconds_ms. Otherwise runs until `fill` messages are stored. All chats are in `slot`; pass
+ * MESH_SLOTS to allow any slot. The result is valid until the next run. */
 static const alone *run(const cluster *c, unsigned pairs, mesh_ms seconds_ms, uint64_t fill, mesh_slot slot)
 {
     static const mesh_link_handler handler = { .message = on_message, .up = on_up, .down = on_down };

@@ -9,7 +9,9 @@
 #define ROUNDS 3
 #define CLIENTS 5000
 #define CLIENTS_QUICK 1000
-#define WARM 200 /* clients that send messages; connected before the first sample, to exclude one-time allocations */
+/* Number of clients that send messages. They connect before the first memory sample, to exclude one-time
+ * allocations. */
+#define WARM 200
 #define HEARTBEAT_MS 30000
 
 enum { PLAIN, TLS, WAYS };

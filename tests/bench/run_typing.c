@@ -67,7 +67,7 @@ static void make_chats(typists *t)
     driver_run(t->d, &nothing, NULL, mesh_clock_us() + 3u * 1000000, 0);
 }
 
-/* The load's `done` callback, used to send typing indicators. Never ends the run. */
+/* Sends typing indicators during the load. It is installed as the load's `done` callback, but never ends the run. */
 static bool type_on(void *arg)
 {
     typists *t = arg;

@@ -28,7 +28,7 @@ struct trickle {
     sender *senders;
     bool closing; /* no new messages are sent */
     uint64_t mark_us, first_acked_us, all_us;
-    unsigned whole; /* senders with both acked_new and arrived_new */
+    unsigned whole; /* number of senders for which acked_new and arrived_new are both true */
     uint64_t retries;
     bool taking;
     uint32_t *latency_us;

@@ -146,7 +146,8 @@ static void on_readable(web *w, unsigned i)
     }
     if (read_answer(&c->in, &status, &body)) {
         c->asking = false;
-        w->answered(w->arg, i, status, body); /* the callback may send the next request; that leaves c->in intact */
+        /* The callback may send the next request. Sending does not modify c->in, so `body` stays valid. */
+        w->answered(w->arg, i, status, body);
         mesh_buf_clear(&c->in);
     }
 }

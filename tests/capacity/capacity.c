@@ -15,9 +15,11 @@
 #include "mesh/msg/ring.h"
 #include "tests/simulator/sim.h"
 
-#define ZONES 3              /* also the number of replicas */
-#define IDS_PER_CLIENT 5000u /* the balance check only hashes IDs, so it can place more users than are connected */
-#define RATE 500             /* direct messages per second */
+#define ZONES 3 /* also the number of replicas */
+/* User IDs that the balance check places per connected client. The check only hashes the IDs, so these users need no
+ * connection. */
+#define IDS_PER_CLIENT 5000u
+#define RATE 500 /* direct messages per second */
 #define HOT_POSTS 50
 #define ADD_BATCH 50
 #define SETTLE_MS 60000
@@ -47,7 +49,7 @@ static void expect(world *w, bool holds, const char *what)
     }
 }
 
-/* Returns the largest count as a multiple of the mean of the first `n` counts. */
+/* Returns the largest of the first `n` counts, divided by their mean. */
 static double imbalance(const double *counts, size_t n)
 {
     double sum = 0, max = 0;
@@ -213,8 +215,8 @@ static void check_traffic(world *w, const char *title)
            title, reconnected, MESSAGES, delayed, (long long)slowest);
 }
 
-/* Kills every third node of each role: the nodes in the zone of shard 0's leader. That leader also maintains the
- * ring. */
+/* Kills all nodes in one zone, which is every third node of each role. It chooses the zone of shard 0's leader, because
+ * that leader also maintains the ring. */
 static void kill_zone(world *w, char *title, size_t size)
 {
     const unsigned zone = ((unsigned)strtoul(sim_leader(w->s, 0) + strlen("store"), NULL, 10) - 1) % ZONES;

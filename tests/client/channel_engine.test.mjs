@@ -67,7 +67,8 @@ test('an outdated summary does not undo the state update for a deleted post', as
   server.post('second');
   await world.during(device.engine.heads([CHANNEL]));
   assert.equal(chat().unread, 2);
-  // The fake server's log has no deletion, so its summaries are like those from before the deletion.
+  // Simulate a deleted post with a state update alone. The fake server's log has no deletion, so the chat summaries
+  // that it returns are outdated: they still count the post as unread.
   const state = { type: 'state', era: server.era, state_seq: 1, chats: [{ chat: CHANNEL, read_count: 1 }] };
   for (const wire of server.wires) server.say(wire, state);
   await world.run(1000);

@@ -141,7 +141,7 @@ test('reactions are counted once, and a deletion clears the content', () => {
   assert.deepEqual(
     [message.deleted, message.body, message.reactions, message.inboxSeq],
     [true, undefined, undefined, 7],
-  ); // inboxSeq keeps the chat's position in the list
+  ); // inboxSeq is kept, so that the chat keeps its position in the chat list
 });
 
 test('the outbox sends one item per chat at a time and merges last-write-wins values', () => {

@@ -46,7 +46,8 @@ class StateServer extends Server {
   hello(wire, frame) {
     super.hello(wire, frame);
     wire.stateSeq = frame.cursor?.state_seq ?? 0;
-    if (wire.stateSeq < this.head) this.tell(wire, this.own, this.head); // only the latest state is sent
+    // A device that is behind receives only the latest state, not each change that it missed.
+    if (wire.stateSeq < this.head) this.tell(wire, this.own, this.head);
   }
 }
 

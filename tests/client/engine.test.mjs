@@ -555,7 +555,7 @@ test('history includes a message that the chat list has reported ahead of the in
   const summaries = server.summaries.bind(server);
   server.summaries = (user) =>
     summaries(user).map((summary) => ({ ...summary, last: server.chats.get(summary.chat).entries.at(-1) }));
-  // A change of `left` makes the client request the chat list.
+  // Toggle the chat's `left` flag, which makes the client request the chat list.
   for (const left of [true, false])
     for (const wire of server.wires)
       server.say(wire, {
