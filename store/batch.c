@@ -77,8 +77,8 @@ static store_batch_entry *entry_new(store_batch *batch)
 void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
 {
     store_batch_entry *entry = zlistx_tail(batch->open);
-    /* Close an entry early only while the pipeline has room for another one. The last entry that fits keeps collecting
-     * messages instead, so that a slow disk writes a few large entries. */
+    /* Use the small limit, STORE_ENTRY_EARLY, only while the pipeline has room for another entry. Otherwise the newest
+     * entry keeps collecting messages, so that a slow disk writes a few large entries. */
     bool early = zlistx_size(batch->open) + zlistx_size(batch->submitted) < batch->pipeline;
     if (entry == NULL || entry->n + entry->more + waiter.more >= (early ? STORE_ENTRY_EARLY : STORE_ENTRY_OPS) ||
         (entry->n > 0 && entry->payload.size + packed.size > STORE_ENTRY_SOFT_MAX)) {

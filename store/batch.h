@@ -10,9 +10,9 @@
 #define STORE_ENTRY_SOFT_MAX (256u * 1024)  /* target size of a log entry; a larger message gets its own entry */
 #define STORE_BATCH_MAX (16u * 1024 * 1024) /* limit on unsubmitted bytes; further writes get FAULT_BUSY */
 
-/* A Raft log entry takes no more than this many messages while another entry can be submitted right after it. Small
- * entries let routers and edges work in parallel with the leader, which sends the results of each entry before it
- * applies the next one. */
+/* Maximum number of messages in a Raft log entry, as long as another entry can be submitted right after it. The leader
+ * sends the results of each entry before it applies the next one, so small entries let routers and edges work in
+ * parallel with the leader. */
 #define STORE_ENTRY_EARLY 64
 
 typedef struct store_batch store_batch;

@@ -1,9 +1,9 @@
 /* Paces the notification passes of channels. A pass sends notices of new posts to a channel's subscribers
  * (store/apply/channel/notices.h). Runs on the shard leader.
  *
- * The leader visits the channels whose pass is due in rounds. It logs one small step at a time, so that a pass does
- * not delay other messages. All progress is stored in the rows. A new leader, or the new shard of a slot, therefore
- * continues a pass. */
+ * The leader works in rounds, and each round visits every channel whose pass is due. It writes one small step at a time
+ * to the Raft log, so that a pass does not delay other messages. All progress is stored in the rows, so a pass
+ * continues after a leader change, or after the channel's slot has moved to another shard. */
 #ifndef STORE_CHANNEL_PASSES_H
 #define STORE_CHANNEL_PASSES_H
 
@@ -11,14 +11,14 @@
 
 #define STORE_PASS_STEP_USERS 32   /* subscribers per step, in all channels together */
 #define STORE_PASS_STEP_MS 10      /* minimum time between two steps */
-#define STORE_PASS_STEP_ROWS 200   /* due channels examined per step */
+#define STORE_PASS_STEP_ROWS 200   /* channels examined per step, whether due or not */
 #define STORE_PASS_OUTBOX_MAX 4096 /* passes pause while the outbox has this many items */
 
 /* The scheduler's in-memory state. A new leader starts with all fields zero. */
 typedef struct store_channel_passes {
     /* The key at which the current round over the due channels continues. Empty at the start of a round. */
     store_key next;
-    uint64_t counted; /* due channels found in this round */
+    uint64_t counted; /* channels with a scheduled pass found in this round */
     mesh_ms earliest; /* earliest time at which the next round has a channel to process */
     mesh_ms due;      /* time of the next step */
     mesh_ms last;     /* time of the last step */

@@ -108,11 +108,11 @@ static void trim_log(store_core *core)
         core->sample_ticket = core->fsm->ticket;
     }
     /* If the log is longer than the size kept for lagging replicas, flush the rows now instead of up to a second
-     * later, so that the log can be compacted at once. (Only entries whose rows are durable can be compacted.)
+     * later. Only entries whose rows are durable can be compacted, so the flush allows an immediate compaction.
      *
-     * During that second, other replicas would compact further than this store. If one of them then became the
-     * leader, a snapshot fetched from this store would end before the leader's log starts, and the receiver would
-     * need a second snapshot. */
+     * Without the flush, other replicas would compact further than this store during that second. If one of them then
+     * became the leader, a snapshot fetched from this store would end before the leader's log starts, and the receiver
+     * would need a second snapshot. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_request_flush(core->kv, core->sample_ticket);
     }
@@ -252,8 +252,9 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
 
 /* ---- lifecycle ---- */
 
-/* Starts Raft immediately if this store has data or is the only store of its shard. Otherwise the function begin()
- * starts it in a later turn, once the status of the other stores shows whether to create a group or join one. */
+/* Starts Raft immediately if this store has data or is the only store of its shard. Otherwise this store first needs
+ * the status of the other stores, to decide whether to create a group or join one. begin() then starts Raft in a later
+ * turn. */
 static mesh_err begin_or_wait(store_core *core, char *why, size_t why_size)
 {
     if (store_group_stores(core->group) > 1 && store_consensus_stored_id(core->kv) == 0) {

@@ -60,9 +60,9 @@ typedef enum store_verdict {
     STORE_QUARANTINE
 } store_verdict;
 
-/* Starts a core on an open kv, which must outlive it. Loads the state and applies the log entries that follow it. On
- * error, why contains the reason. Errors: MESH_CORRUPT; MESH_CONFLICT for another cluster's data; MESH_UNSUPPORTED for
- * data written by a later version; the error that failed the kv. */
+/* Starts a core on an open kv, which must outlive the core. Loads the stored state and applies the log entries that the
+ * state does not include yet. On error, `why` contains the reason. Errors: MESH_CORRUPT; MESH_CONFLICT for another
+ * cluster's data; MESH_UNSUPPORTED for data written by a later version; kv's own error if kv has failed. */
 MESH_MUST mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now, store_core **core_p,
                                   char *why, size_t why_size);
 void store_core_destroy(store_core **core_p);

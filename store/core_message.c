@@ -122,9 +122,9 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__InboxAck ack;
     Mesh__Begin begin;
     uint32_t level = store_group_level(core->group, core->cons);
-    /* Enable delivery and read receipts (`marks`) if all voters support them. The reported feature level, `level`, is 0
-     * while any voter is unreachable. Also check the feature level recorded in the Raft log, so that receipts keep
-     * working during such an outage. */
+    /* Enable delivery and read receipts (`marks`) if all voters support them. `level`, the feature level that the
+     * voters report, is 0 while any voter is unreachable. The level recorded in the Raft log therefore counts too, so
+     * that receipts keep working during such an outage. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
@@ -212,9 +212,9 @@ static bool has_implausible_epoch(const store_core *core, const Mesh__Msg *msg)
            (msg->body_case == MESH__MSG__BODY_SLOT_ROWS && mesh_ring_is_epoch_jump(ring, msg->slot_rows->fence));
 }
 
-/* Drops a request that a router addressed to an earlier Raft term, and tells that router again that this replica is
- * the leader, in case the first announcement was lost. The router then resends its pending requests. The
- * announcement is rate limited, because there may be thousands of late requests. */
+/* Drops a request that a router addressed to an earlier Raft term. The router may have missed this replica's leader
+ * announcement, so the announcement is repeated, which makes the router resend its pending requests. Announcements are
+ * rate limited, because there may be thousands of late requests. */
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);
@@ -273,8 +273,7 @@ static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
         hook ? store_core_webhooks_response(core, from, msg) : store_core_push_results(core, from, msg);
-        /* A replica that is not a ready leader ignores the push node's result. The next leader assigns the job again.
-         */
+        /* Only a leader that is ready to serve handles the result. Otherwise the next leader assigns the job again. */
     }
 }
 

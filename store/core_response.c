@@ -112,8 +112,8 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
     Mesh__Permit permit = MESH__PERMIT__INIT;
     char *user = news->user;
     permit.user = user;
-    /* If the change only lets more users see this user's presence, send a non-empty watcher list. The router takes a
-     * non-empty list to mean that no watcher lost access. */
+    /* The watcher list serves as a flag here: a non-empty list means that the change only lets more users see this
+     * user's presence. The router then knows that no watcher has lost access. */
     permit.watchers = &user;
     permit.n_watchers = news->only_widened ? 1 : 0;
     MESH_MSG(msg, PERMIT, permit, &permit);

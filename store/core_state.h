@@ -47,15 +47,15 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_tail_request tail;
-    /* The log tail (store/replica/tail.h) consists of the committed entries that were fetched after a snapshot. These
-     * fields give the range of it that is stored in `kv`. tail_first is a lower bound for the index in the first row's
-     * key, or 0 if no tail is stored. tail_end is the index of the last entry. */
+    /* The range of the log tail that is stored in `kv`. The tail (store/replica/tail.h) consists of the committed
+     * entries that were fetched after a snapshot. tail_first is at most the index in the key of the tail's first row,
+     * and is 0 if no tail is stored. tail_end is the index of the tail's last entry. */
     uint64_t tail_first, tail_end;
     store_log_retention *retain;
     /* True if a lagging replica asked this store to keep its log, and the request was dropped because the log
      * exceeded the size limit. */
     bool retain_dropped;
-    /* The counters of sent snapshots at the time when they were last added to `stats`. */
+    /* The counters of sent snapshots as of the last update of `stats`. The next update adds only the increase. */
     store_transfer_counts transfer_counts;
     store_fetch_counts fetch_counts;
     store_verdict verdict;
@@ -73,8 +73,8 @@ struct store_core {
      * sample_applied. */
     uint64_t sample_applied, sample_ticket;
     uint64_t trimmed; /* the index passed to the last store_consensus_trim */
-    /* After the end of the Raft log was lost, the leader starts a new history ID (era); see store/lost_tail.h.
-     * new_era_due: the entry for that is yet to be appended. new_era_applied: that entry was just applied. */
+    /* If the end of the Raft log was lost, the leader starts a new inbox history (era) with a log entry; see
+     * store/lost_tail.h. new_era_due: that entry has not been appended yet. new_era_applied: it was just applied. */
     bool new_era_due, new_era_applied;
     mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
@@ -87,10 +87,11 @@ struct store_core {
     bool opening_sent;
     bool ready;        /* The first entry of this leadership is applied, so the leader can serve requests. */
     bool ring_pending; /* a ring change (RingSet) is in the log but not applied yet */
-    /* The time since which a delivered outbox row has been waiting for deletion; MESH_NEVER if none. */
+    /* The time since which fully delivered outbox rows have been waiting for deletion; MESH_NEVER if there are none.
+     * They wait so that the deletion can share a log entry with other writes. */
     mesh_ms done_since;
-    /* Some background work advances only when a Raft log entry is applied. This is the time at which the leader appends
-     * the next no-op entry for that purpose; 0 if no such work is pending. */
+    /* The background conversion of inbox rows (store/apply/user/inbox_sweep.h) advances only when a Raft log entry is
+     * applied. This is when the leader appends the next no-op entry to advance it; 0 if no conversion is pending. */
     mesh_ms sweep_due;
     store_batch *batch;
     store_outbox *outbox;
@@ -124,9 +125,9 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* One user's action can change who may see another user's presence (store/apply/user/presence.h). Reports such changes
- * to the router `from`, which sent the request, and to the affected user's router if that is a different one. Call it
- * before responding to `from`. */
+/* Reports changes in who may see a user's presence (store/apply/user/presence.h), which another user's request can
+ * cause. Each change goes to `from`, the router that sent the request, and also to the affected user's router if that
+ * is a different one. Call it before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
 /* Call after applying a Raft log entry that this leader submitted. Sends the routers the state feed updates that the
  * entry caused. */
@@ -158,7 +159,7 @@ void store_leader_refuse(store_core *core); /* rejects all waiting requests with
 void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
 /* Adds the store's internal messages to the batch and submits it. Returns the next deadline. */
 mesh_ms store_leader_turn(store_core *core);
-/* On shards other than 0: writes a ring that a router has sent to the Raft log. */
+/* On shards other than 0: takes a ring that was received from a router and writes it to the Raft log. */
 void store_leader_ring(store_core *core, const Mesh__Ring *ring);
 void store_leader_cancel_peer(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
 
@@ -167,8 +168,8 @@ mesh_ms store_purge_turn(store_core *core); /* requires core->cons != NULL; retu
 
 /* ---- snapshot.c ---- */
 mesh_ms store_snapshot_turn(store_core *core);
-/* Handles a message from another store of the shard that belongs to a snapshot transfer or asks this store to keep
- * its log. Errors: MESH_MALFORMED if the message has another type or invalid fields. */
+/* Handles a message from another store of the shard. The message is either part of a snapshot transfer or a request
+ * that this store keep its log. Errors: MESH_MALFORMED if the message has another type or invalid fields. */
 MESH_MUST mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Returns the index above which the log must be retained for lagging replicas, or STORE_LOG_RETENTION_NONE. core->cons
  * must not be NULL. */
@@ -180,8 +181,8 @@ void store_snapshot_count(store_core *core);
 /* ---- snapshot_tail.c ---- */
 /* Finds the log tail (store/replica/tail.h) that is stored in the database, if any. Call it once. */
 void store_snapshot_tail_open(store_core *core);
-/* For a replica that is being rebuilt from a snapshot: returns the Raft log index after which it needs to fetch more
- * entries. Returns 0 if the replica cannot use any. */
+/* For a replica that is being rebuilt from a snapshot: returns the Raft log index after which the replica must fetch
+ * further entries (the log tail). Returns 0 if the replica has no use for a log tail. */
 uint64_t store_snapshot_tail_position(const store_core *core);
 /* Returns true if this replica can still catch up from the log tail, without fetching a new snapshot. core->cons must
  * not be NULL. */

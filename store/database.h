@@ -45,11 +45,11 @@ const char *store_database_path(const store_database *database);
 /* Returns true if the disk is full or has less than `store.free_min_mib` free. */
 bool store_database_lacks_space(const store_database *database);
 
-/* These three forward link events to the core. A core that is opened later is notified of the links that are already
- * up.
+/* The next three functions forward messages and link up and down events to the core. A core that is opened later is
+ * notified of the links that are already up.
  *
- * While the database is closed, all requests are rejected, including reads. The only store of a shard responds with
- * FAULT_DISK_FULL. One of several replicas responds with FAULT_NOT_LEADER, so that routers try the others. */
+ * While the database is closed, all requests are rejected, including reads. If this is the shard's only store, it
+ * responds with FAULT_DISK_FULL. Otherwise it responds with FAULT_NOT_LEADER, so that routers try the other stores. */
 void store_database_message(store_database *database, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed,
                             mesh_time now);
 void store_database_up(store_database *database, mesh_peer peer, uint64_t boot, mesh_time now);

@@ -181,9 +181,9 @@ static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
     return err;
 }
 
-/* Schedules the next attempt to open the database, STORE_REOPEN_MS from now. It reads the clock again, because the
- * failed attempt may itself have taken that long. Attempts would otherwise run back to back, and the store answers no
- * requests during an attempt. */
+/* Schedules the next attempt to open the database, STORE_REOPEN_MS from now. Reads the clock again, because the failed
+ * attempt may itself have taken STORE_REOPEN_MS. With the time from before the attempt, attempts could run back to
+ * back, and the store answers no requests during an attempt. */
 static void schedule_reopen(store_database *d)
 {
     d->retry_at = mesh_clock_now().mono + STORE_REOPEN_MS;
@@ -270,8 +270,8 @@ static void quarantine_and_reopen(store_database *d, mesh_time now, const char *
     }
 }
 
-/* Stops the process because the log has an entry of a type that this version does not support. All earlier entries
- * are applied and no part of this one is, so a later version can still use the data. */
+/* Stops the process because the log has an entry of a type that this version does not support. All earlier entries have
+ * been applied, and the unsupported entry has changed nothing, so a later version can still use the data. */
 static void stop_at_entry(store_database *d)
 {
     mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path,

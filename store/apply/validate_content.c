@@ -13,8 +13,8 @@ static bool is_moderated(const Mesh__Send *m)
     return m->request_hash != 0 || m->refused;
 }
 
-/* A plain `send` must not use fields that were added later, because replicas running an older release would ignore
- * them. Those fields require send_more, and past_ms requires send_past. */
+/* A plain `send` message must not use fields that were added later, because replicas running an older release would
+ * ignore them. A request with such fields needs a newer message type, such as send_more, or send_past for past_ms. */
 static bool is_plain(const Mesh__Send *m)
 {
     return m->reply_to == 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && m->past_ms == 0 &&
@@ -102,8 +102,8 @@ mesh_fault store_validate_content_send_more(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
 {
-    /* Accept a forwarded message only if moderation has refused it. Moderation cannot rewrite a forward, because its
-     * text comes from the original message, so an accepted forward is never sent as send_judged. */
+    /* send_judged carries a request that moderation has rewritten or refused. A forwarded message cannot be rewritten,
+     * because its text comes from the original message. A forward is therefore valid here only if it was refused. */
     return msg->send->past_ms == 0 && (msg->send->refused || msg->send->forwarded == NULL) ? send_content(msg->send)
                                                                                            : FAULT_INVALID;
 }

@@ -40,8 +40,8 @@ static inline bool users_of(char *const *users, size_t n, const char *like)
     return n <= MESH_GROUP_MAX + 1;
 }
 
-/* Like users_of, but also requires ascending order without duplicates. The edge sends member lists that way, and the
- * handlers rely on it. */
+/* Like users_of, but also requires ascending order without duplicates. The edge sorts member lists before it sends
+ * them, and the handlers rely on that order. */
 static inline bool members_of(char *const *users, size_t n, const char *like)
 {
     for (size_t i = 1; i < n; i++) {

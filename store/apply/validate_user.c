@@ -99,7 +99,8 @@ static bool check_card(const Mesh__Card *m)
            short_string(m->zone, NAME_MAX_BYTES);
 }
 
-/* Besides the sizes, checks that a password change, an account deletion or a ban covers all of the user's tokens. */
+/* Validates IDs and sizes. Also checks that a password change, an account deletion or a ban applies to all of the
+ * user's tokens, not just to one device or one token. */
 bool store_validate_revoke(const Mesh__Msg *msg)
 {
     const Mesh__Revoke *m = msg->revoke;

@@ -1,9 +1,9 @@
 /* Drives the Raft core (libraft's raft_step): submits new entries, reports completed disk writes, compacts the log
  * and exposes the replica's status. store/core.c calls this module in every turn.
  *
- * libraft receives no more events after a database error, so an entry that is not durable never commits here. It
- * also receives none while this replica waits for a snapshot, because it would neither vote nor append until the
- * snapshot is installed. */
+ * This module stops passing events to libraft in two cases. After a database error, stopping ensures that an entry
+ * that is not durable never commits here. While this replica waits for a snapshot, events are of no use, because
+ * libraft would neither vote nor append until the snapshot is installed. */
 #include "store/consensus/consensus.h"
 
 #include <assert.h>
@@ -14,7 +14,8 @@
 #include "mesh/num.h"
 #include "store/consensus/consensus_priv.h"
 
-/* The log is compacted once more than this many entries can be removed, or more bytes than the configured `trail`. */
+/* The log is compacted once the removable part exceeds this many entries, or `trail` bytes (see
+ * store_consensus_conf). */
 #define TRIM_ENTRIES 4096
 #define TRIM_AT_ONCE 16384 /* maximum entries deleted per write, because other writes must wait */
 
@@ -211,8 +212,8 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
     if (first <= cons->log.first) {
         return true;
     }
-    /* Keep the snapshot index below the last entry, so that one more compaction is possible without a new entry.
-     * That compaction may be needed because the entries after `first` can also contain deleted text.
+    /* Keep the snapshot index below the last entry. libraft needs a higher index for each compaction, and another one
+     * may be needed before the log grows, because the entries after `first` can also contain deleted text.
      *
      * If the last entry is a membership change, the snapshot must include it, so `applied` is used unchanged. The
      * next compaction then has to wait for a new entry, which is written within an hour. */

@@ -30,9 +30,9 @@
 /* Maximum number of uncommitted entries. At this limit, the leader collects further writes in its next batch. */
 #define STORE_PIPELINE 4
 #define STORE_ELECTION_MS 300 /* election timeout, randomized between one and two times this value */
-/* Limit on the bytes of committed entries that are passed to the state machine per event loop turn. Applying entries
- * blocks the event loop, and the other replicas treat a replica that stays silent for too long as dead. Responses
- * are also sent only at the end of a turn, and the other nodes would be idle while they wait for them. */
+/* Limit on the bytes of committed entries that are applied per event loop turn. Applying blocks the event loop, so a
+ * long turn has two costs. The other replicas may treat this replica as dead because it stays silent. Other nodes also
+ * sit idle, because their responses are sent only at the end of the turn. */
 #define STORE_DELIVER_MAX (8u * 1024)
 #define STORE_HEARTBEAT_MS 50 /* heartbeat interval of the leader */
 #define STORE_MEMBERS_MAX 16  /* maximum members of a group, including non-voters */
@@ -53,7 +53,7 @@ typedef struct store_replica {
     const char *address; /* unique in the group, see store_group_address */
 } store_replica;
 
-/* The values match libraft's and are stored on disk. */
+/* These values match libraft's role constants and are stored on disk. */
 typedef enum store_member_role {
     STORE_STANDBY = 0, /* receives the log but does not vote */
     STORE_VOTER = 1,
@@ -76,7 +76,7 @@ typedef void store_send(void *arg, uint64_t to, const char *to_address, const Me
 typedef void store_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
 
 typedef struct store_consensus_conf {
-    uint64_t raft_id;    /* Raft ID for a new database; an existing one stores its own */
+    uint64_t raft_id;    /* used only for a new database; an existing database keeps its stored Raft ID */
     const char *cluster; /* cluster name; a database of another cluster is rejected */
     const char *address; /* this replica's address in the configuration */
     uint64_t seed;       /* seeds the election jitter; must differ between replicas */
@@ -93,10 +93,10 @@ typedef struct store_consensus_conf {
     store_send *send;
 } store_consensus_conf;
 
-/* Loads the log from kv, or creates one if kv is empty, and starts Raft. applied is the owner's applied index, or 0.
- * Committed entries above it are delivered through `committed`, possibly before this function returns. Errors:
- * MESH_CORRUPT if the log has a gap or the rows are inconsistent; MESH_CONFLICT if the data belongs to another cluster;
- * MESH_UNSUPPORTED if the data has another format; the error that failed the kv. */
+/* Loads the log from kv, or creates one if kv is empty, and starts Raft. `applied` is the last index that the state
+ * machine has applied, or 0. Committed entries above that index are passed to `committed`, possibly before this
+ * function returns. Errors: MESH_CORRUPT if the log has a gap or the rows are inconsistent; MESH_CONFLICT if the data
+ * belongs to another cluster; MESH_UNSUPPORTED if the data has another format; kv's own error if kv has failed. */
 MESH_MUST mesh_err store_consensus_open(const store_consensus_conf *conf, store_kv *kv, uint64_t applied, mesh_time now,
                                         store_committed *committed, void *arg, store_consensus **cons_p, char *why,
                                         size_t why_size);
@@ -112,8 +112,9 @@ uint64_t store_consensus_stored_id(store_kv *kv);
  * leadership; MESH_TOO_BIG if payload exceeds STORE_LOG_ENTRY_MAX. */
 MESH_MUST mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payload, mesh_time now, uint64_t *index_p);
 /* Processes a message from another replica. The caller must have verified that msg->from_address is the sender. May
- * call committed. Errors: MESH_MALFORMED if no correct replica would send the message; MESH_STALE if it is outdated,
- * addressed to another replica, or this replica currently accepts no messages; the error that failed the kv. */
+ * call the `committed` callback. Errors: MESH_MALFORMED if no correct replica would send the message; MESH_STALE if the
+ * message is outdated or addressed to another replica, or if this replica currently accepts no messages; kv's own error
+ * if kv has failed. */
 MESH_MUST mesh_err store_consensus_receive(store_consensus *cons, const Mesh__Raft *msg, mesh_time now);
 /* Processes completed disk writes and timeouts, and passes newly committed entries to the `committed` callback. Call
  * it when the database has completed a write, and at the time that store_consensus_deadline returns. */
@@ -142,12 +143,12 @@ bool store_consensus_leader(const store_consensus *cons); /* true if the role is
 /* Returns true if this replica is the leader and has passed all entries of earlier leaders to the state machine, so
  * that the rows are up to date. For tests. */
 bool store_consensus_ready(const store_consensus *cons);
-/* Returns a counter that increases whenever this replica gains or loses leadership. If it has changed since an entry
- * was submitted and the entry has not been delivered, the outcome is unknown: the entry may be lost or may commit
+/* Returns a counter that increases whenever this replica gains or loses leadership. If the counter changes before a
+ * submitted entry reaches the `committed` callback, the outcome is unknown: the entry may be lost or may commit
  * later. */
 uint64_t store_consensus_leadership(const store_consensus *cons);
-/* Returns the leader's address, which may be this replica's own, or "" if unknown. Valid until the next non-const
- * call. */
+/* Returns the leader's address, which may be this replica's own, or "" if unknown. The string is valid until the next
+ * call that takes a non-const `cons`. */
 const char *store_consensus_leader_address(const store_consensus *cons);
 uint64_t store_consensus_id(const store_consensus *cons); /* this replica's Raft ID */
 unsigned store_consensus_voters(const store_consensus *cons);
@@ -184,12 +185,14 @@ uint64_t store_consensus_match(const store_consensus *cons, uint64_t raft_id);
 
 /* ---- confirmed indexes: detecting a rolled-back disk ---- */
 
-/* A confirmed index: all entries up to index are committed and were once on the disk of replica raft_id.
+/* A confirmed index: all entries up to `index` are committed and were once on the disk of replica raft_id.
  *
- * If an operator restores an old disk image, that replica loses entries that it has acknowledged, and its vote could
- * elect a leader without them. Committed entries are never truncated, so a replica whose log ends before its confirmed
- * index has lost data. To detect this, the leader tracks the confirmed index of each replica and sends the list to all
- * replicas. Each replica persists the list; a crash may lose the updates of the last STORE_CONFIRMED_SAVE_MS. */
+ * If an operator restores an old disk image, that replica loses entries that it has acknowledged. Its vote could then
+ * elect a leader that lacks those entries. Raft never truncates committed entries, so a replica whose log ends before
+ * its confirmed index must have lost data.
+ *
+ * To detect such a loss, the leader tracks the confirmed index of each replica and sends the list to all replicas.
+ * Each replica persists the list. A crash may lose the updates of the last STORE_CONFIRMED_SAVE_MS. */
 typedef struct store_confirmed {
     uint64_t raft_id, index;
 } store_confirmed;
@@ -225,7 +228,7 @@ MESH_MUST mesh_err store_consensus_change(store_consensus *cons, const store_rep
 /* Returns true if the current configuration is not known to be committed. */
 bool store_consensus_changing(const store_consensus *cons);
 /* Copies up to cap members of the current configuration to list and returns the total number of members. The addresses
- * are valid until the next non-const call. */
+ * are valid until the next call that takes a non-const `cons`. */
 size_t store_consensus_configuration(const store_consensus *cons, store_replica_role *list, size_t cap);
 
 typedef enum store_catch_up {
@@ -253,14 +256,14 @@ typedef struct store_manifest {
     mesh_slice conf; /* valid until store_consensus_close */
 } store_manifest;
 
-/* Returns true if this replica needs a snapshot because the leader has compacted entries that it is missing. From then
- * on it rejects messages and runs no timers. The owner then does one of the following:
- *   - If its applied index is at least manifest->index, only the log is missing. It writes the rows of
- *     store_consensus_install_put to its own database, closes consensus and reopens it.
- *   - Otherwise it fetches the shard's rows (store/replica/transfer.h) from a replica whose applied index is at
- *     least manifest->index, adds the rows of store_consensus_install_put to the last batch, closes consensus
- *     and opens it on the new database.
- *   - If the fetch fails, it closes consensus and reopens it on the old database, which clears this state. */
+/* Returns true if this replica needs a snapshot because the leader has compacted entries that it is missing. In this
+ * state, the replica rejects messages and runs no timers. The caller must do one of the following:
+ *   - If the applied index is at least manifest->index, only the log is missing. Write the rows of
+ *     store_consensus_install_put to the current database, then close and reopen the store_consensus.
+ *   - Otherwise, fetch the shard's rows (store/replica/transfer.h) from a replica whose applied index is at least
+ *     manifest->index. Add the rows of store_consensus_install_put to the last batch. Then close the store_consensus
+ *     and open it on the new database.
+ *   - If the fetch fails, close the store_consensus and reopen it on the old database, which clears this state. */
 bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest *manifest, const char **leader_address);
 /* Adds to batch the rows that turn a snapshot into this replica's database: its Raft ID, term and vote, the snapshot
  * metadata, and an empty log. For a fetched snapshot, pass NULL as `own`. If the replica keeps its own rows, pass
@@ -268,9 +271,9 @@ bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest 
  * the batch with sync. */
 void store_consensus_install_put(const store_consensus *cons, store_kv *own, store_kv_batch *batch);
 
-/* Returns true from the installation of a snapshot until the log has caught up with the applied rows. If
- * store_consensus_needs_snapshot is true at the same time, the caller may apply committed entries that it has fetched
- * outside Raft (store/replica/tail.h). */
+/* Returns true while the rows may be ahead of the log: from the installation of a snapshot until the log reaches the
+ * applied index. If store_consensus_needs_snapshot is also true, the caller may apply committed entries that it has
+ * fetched outside Raft (store/replica/tail.h). */
 bool store_consensus_is_ahead(const store_consensus *cons);
 
 typedef struct store_command {
@@ -278,8 +281,9 @@ typedef struct store_command {
     mesh_slice payload;
 } store_command;
 /* Reads the first state machine entry after index `after`, among the entries that were already passed to the
- * `committed` callback. The payload may point into row, and is valid until the next non-const call. Errors: MESH_AGAIN
- * if there is no such entry yet; MESH_NOT_FOUND if the log does not reach back to `after`; MESH_CORRUPT. */
+ * `committed` callback. The payload may point into `row`, and is valid until the next call that takes a non-const
+ * `cons`. Errors: MESH_AGAIN if there is no such entry yet; MESH_NOT_FOUND if the log does not reach back to `after`;
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_consensus_next_command(store_consensus *cons, uint64_t after, mesh_buf *row,
                                                 store_command *command);
 
@@ -289,8 +293,8 @@ MESH_MUST mesh_err store_consensus_next_command(store_consensus *cons, uint64_t 
  * conf->raft_id, conf->address and conf->cluster. index and term identify the last applied entry and must both be above
  * 0. The group starts in a later term. */
 void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index, uint64_t term, store_kv_batch *batch);
-/* The Raft state found in the database of a stopped replica. The commit index is not stored on disk, so only a majority
- * could determine it exactly. */
+/* The Raft state found in the database of a stopped replica. The commit index is not stored on disk, so one replica's
+ * database gives only a lower bound for it. The exact value would require a majority of the replicas. */
 typedef struct store_raft_summary {
     uint64_t raft_id, term; /* term is the highest term that the replica has seen */
     uint64_t last;          /* the higher of its last log index and its applied index */

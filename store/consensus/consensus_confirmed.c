@@ -1,11 +1,11 @@
-/* Tracks and persists the confirmed index of each replica. Replicas exchange these indexes to detect a disk that was
- * rolled back (store/replica/group.h).
+/* Tracks and persists the confirmed index of each replica (see store_confirmed). Replicas exchange these indexes to
+ * detect a disk that was rolled back (store/replica/group.h).
  *
  *   \0C   Store__ConfirmedRow   Raft ID and confirmed index of each member
  *
- * The row is written at most once per STORE_CONFIRMED_SAVE_MS and may lag. This is safe, because confirming an index
- * implies confirming all lower ones. The row is local to this replica and is not part of a snapshot. A replica that
- * installs a snapshot adds its own list to it. */
+ * The row is written at most once per STORE_CONFIRMED_SAVE_MS and may lag. An outdated index is still correct, because
+ * confirming an index also confirms all lower ones. The row is local to this replica and is not part of a snapshot. A
+ * replica that installs a snapshot writes its own list to the new database. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>

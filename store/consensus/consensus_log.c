@@ -372,8 +372,8 @@ void consensus_log_clear(store_kv *kv, store_kv_batch *batch)
 {
     store_kv_iter *it = store_kv_iter_new(kv, KEY(log_prefix));
     log_key lowest = key_of(1), highest = key_of(UINT64_MAX);
-    /* Also delete the lowest and the highest possible log key. The kv then starts a new log file, even if the log has
-     * no entries. */
+    /* Also delete the lowest and the highest possible log key. The kv treats a deletion of that whole range as clearing
+     * the log, and starts a new log file even if the log had no entries. */
     store_kv_batch_delete(batch, KEY(lowest.bytes));
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
         store_kv_batch_delete(batch, store_kv_iter_key(it));

@@ -16,8 +16,8 @@
 #include "store/kv/kv.h"
 
 #define STORE_LOG_TRAIL (64u * 1024 * 1024) /* bytes of log retained for lagging replicas */
-/* The log's total size is recorded at this many positions (marks) within each STORE_LOG_TRAIL bytes of entries.
- * Compaction can cut the log only at a mark. */
+/* The log records its total size at regular positions, called marks. This is the number of marks per STORE_LOG_TRAIL
+ * bytes of entries. Compaction uses the marks to choose where to cut the log. */
 #define STORE_LOG_MARKS 64
 
 typedef struct consensus_hard {
@@ -78,9 +78,10 @@ MESH_MUST mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p); /* Errors: 
 
 bool consensus_log_is_empty(store_kv *kv);                     /* true if there are no entries and no snapshot */
 void consensus_log_clear(store_kv *kv, store_kv_batch *batch); /* deletes all entries */
-/* Scans all entries and reads the snapshot metadata. Errors: MESH_CORRUPT if the log has a gap, a decreasing term or an
- * unreadable row; MESH_IO. Raft needs all entries after the snapshot and passes 0 as `applied`. A repair needs only
- * those after the applied index. */
+/* Scans all entries and reads the snapshot metadata. Entries up to `applied` or the snapshot index, whichever is
+ * higher, may be missing from the start of the log. Raft needs every entry after the snapshot, so it passes 0. A repair
+ * passes the applied index. Errors: MESH_CORRUPT if the log has a gap, a decreasing term or an unreadable row;
+ * MESH_IO. */
 MESH_MUST mesh_err consensus_log_load(store_kv *kv, uint64_t applied, consensus_log *log, consensus_snapshot *snapshot,
                                       char *why, size_t why_size);
 /* Reads one entry. entry points into row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */

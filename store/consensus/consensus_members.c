@@ -182,8 +182,8 @@ static bool is_configuration(const store_replica_role *list, size_t n)
     return n <= STORE_MEMBERS_MAX && voters > 0;
 }
 
-/* Returns the number of members in `list` that differ from the current configuration, 0 or 1. Returns SIZE_MAX if more
- * differ or the change is not allowed. */
+/* Returns how many members differ between `list` and the current configuration: 0 or 1. Returns SIZE_MAX if more than
+ * one differs or the change is not allowed. */
 static size_t steps(const store_consensus *cons, const store_replica_role *list, size_t n)
 {
     size_t differ = 0, voters = 0;
@@ -228,8 +228,8 @@ static mesh_err submit_own(store_consensus *cons, enum raft_entry_type type, str
 }
 
 /* A leader must commit an entry of its own term before it changes the membership. Otherwise two leaders could start
- * from different configurations and form majorities that do not overlap. Returns MESH_AGAIN while that entry is
- * uncommitted. */
+ * from different configurations and form majorities that do not overlap. Submits a barrier entry if the term has no
+ * entry yet, and returns MESH_AGAIN until an entry of the term is committed. */
 static mesh_err commit_own_first(store_consensus *cons, mesh_time now)
 {
     uint64_t term = raft_current_term(&cons->raft);

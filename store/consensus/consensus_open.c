@@ -15,8 +15,8 @@ static mesh_err write_hard(store_consensus *cons, const consensus_hard *hard)
     return store_kv_wait(cons->kv, store_kv_write(cons->kv, cons->batch, true));
 }
 
-/* Initializes the log files and writes the hard state (term, vote and Raft ID). Both happen in one atomic step, because
- * the hard state also records the storage format version. */
+/* Initializes the log files and writes the hard state (term, vote and Raft ID). The hard state also records the storage
+ * format version, which must match the files, so both writes form one atomic step. */
 static mesh_err begin_log(store_consensus *cons, const consensus_hard *hard)
 {
     consensus_hard_put(cons->batch, hard, cons->cluster);
@@ -145,9 +145,9 @@ static bool is_sole_voter(const store_consensus *cons, uint64_t raft_id)
     return alone && voters == 1;
 }
 
-/* Starts a new term at startup if this replica is the only voter. libraft would let it lead again in its old term,
- * which is unsafe after a crash. Non-voters may have received entries of that term that never reached this disk, and
- * new entries would reuse the same index and term. */
+/* Starts a new term at startup if this replica is the only voter. libraft would let the replica lead again in its old
+ * term, which is unsafe after a crash. Non-voters may hold entries of that term that never reached this disk. The
+ * leader would then create different entries with the same index and term. */
 static mesh_err next_term(store_consensus *cons, consensus_hard *hard)
 {
     if (!is_sole_voter(cons, hard->raft_id)) {
@@ -220,10 +220,10 @@ static void init_core(store_consensus *cons, const store_consensus_conf *conf, u
     raft_seed(&cons->raft, (unsigned)conf->seed);
     raft_set_election_timeout(&cons->raft, (unsigned)election_ms);
     raft_set_heartbeat_timeout(&cons->raft, (unsigned)cons->heartbeat_ms);
-    /* Set a short timeout for snapshot offers. After the leader offers a snapshot to a replica, it ignores that
-     * replica until the replica reports the snapshot as installed or the timeout expires. A replica that restarts
-     * with an older snapshot therefore has to wait for the timeout. Repeating an offer is cheap, because it contains
-     * only the snapshot's metadata. */
+    /* Set a short timeout for snapshot offers. After offering a snapshot to a replica, the leader ignores that replica
+     * until it reports the installation or the timeout expires. A replica that restarts without the offered snapshot
+     * therefore has to wait for the timeout. Repeating an offer is cheap, because an offer contains only the snapshot's
+     * metadata. */
     raft_set_install_snapshot_timeout(&cons->raft, (unsigned)(INSTALL_TIMES * election_ms));
     raft_set_max_inflight_entries(&cons->raft, STORE_APPEND_ENTRIES);
     raft_set_pre_vote(&cons->raft, true);

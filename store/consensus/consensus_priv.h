@@ -69,7 +69,8 @@ struct store_consensus {
     mesh_ms now, last_timeout, heartbeat_ms;
     mesh_ms leader_sent_at; /* when the last message from the current term's leader arrived */
     uint64_t leadership;    /* increases when this replica gains or loses leadership */
-    /* Leader only: once the entry at this index is applied, so are all entries of earlier leaders. */
+    /* Leader only: when the entry at this index has been applied, all entries of earlier leaders have been applied
+     * too. */
     uint64_t ready_at;
     bool led; /* this replica was the leader after the last event */
     /* Raft ID of a member that already had the whole log when its catch-up was requested; 0 if there is none. */

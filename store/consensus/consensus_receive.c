@@ -4,12 +4,12 @@
  * therefore validated here first, and some cases are adjusted:
  *
  *   - Entries known to be committed are not passed again. An AppendEntries that starts below the commit index is
- *     changed to start there.
- *   - A rejection is dropped if its sender has since acknowledged that index.
+ *     changed to start at the commit index.
+ *   - A follower's rejection of an index is dropped if the follower has since acknowledged that index.
  *   - The core supports only one uncommitted configuration, so the previous one is committed and delivered before
  *     the core receives the next.
  *   - This replica votes even if its own log says that it is not a voter, because its log may be outdated.
- *   - A leader of an earlier term gets its response from this file, because the core leaves a field of it unset.
+ *   - This file responds to a leader of an earlier term itself, because the core's response has an unset field.
  *   - An InstallSnapshot is rejected while a log compaction is being written. */
 #include <string.h>
 
@@ -81,9 +81,9 @@ static bool well_formed(const Mesh__Raft *msg)
 
 /* ---- validation against this replica's state ---- */
 
-/* Validates the sender of a Raft message. A member must send from its configured address. An unknown sender may have
- * been added by entries that this replica has not received yet, so it may send requests as a leader or candidate. It
- * may not send responses, because this replica never sent it a request. */
+/* Validates the sender of a Raft message. A member must send from its configured address. An unknown sender may be a
+ * new member, added by entries that this replica has not received yet. Its requests as a leader or candidate are
+ * therefore accepted. Its responses are rejected, because this replica never sent it a request. */
 static mesh_err check_sender(const store_consensus *cons, const Mesh__Raft *msg)
 {
     const struct raft_server *member = consensus_member(cons, msg->from);
@@ -232,9 +232,10 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
     return err;
 }
 
-/* Commits and delivers this replica's pending configuration entry before the next configuration is appended. This is
- * safe, because a leader proposes a configuration only after the previous one is committed. Waiting for the leader's
- * commit index would not work: a newly started leader may report an index below the previous configuration. */
+/* Commits and delivers this replica's uncommitted configuration entry before the next configuration is appended.
+ * Committing it is safe, because a leader proposes a configuration only after the previous one is committed. This
+ * replica cannot rely on the commit index that the leader reports: on a newly started leader, that index may still be
+ * below the previous configuration's index. */
 static mesh_err commit_pending_configuration(store_consensus *cons, const Mesh__Raft *msg, uint64_t from, mesh_time now)
 {
     struct raft_message m = append_from(cons, msg, from);
@@ -316,8 +317,8 @@ static mesh_err on_vote(store_consensus *cons, const Mesh__Raft *msg, mesh_time 
         self->role = RAFT_VOTER;
     }
     if (role != RAFT_VOTER && now.mono - cons->leader_sent_at >= cons->raft.election_timeout) {
-        /* The leader has been silent for an election timeout. libraft still follows that leader on a non-voter and
-         * would refuse to vote. Setting disrupt_leader makes it consider the request anyway. */
+        /* The leader has been silent for an election timeout. On a non-voter, libraft keeps following a silent leader
+         * and would refuse to vote. Setting disrupt_leader makes libraft consider the request anyway. */
         v->disrupt_leader = true;
     }
     mesh_err err = feed(cons, msg, &m, now);

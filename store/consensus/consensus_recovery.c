@@ -45,8 +45,9 @@ static void read_members(const consensus_log *log, const consensus_snapshot *sna
     raft_configuration_close(&c);
 }
 
-/* Returns the highest index that the log alone proves to be committed. A leader appends a configuration only after the
- * previous one is committed, and entry 1 is committed by definition. */
+/* Returns the highest index that the log alone proves to be committed. That is the index of the second-to-last
+ * configuration, because a leader appends a configuration only after the previous one is committed. Without such a
+ * configuration it is 1, if the log still has entry 1, which is committed by definition. */
 static uint64_t proven_by_log(const consensus_log *log)
 {
     const consensus_notes *changes = &log->changes;

@@ -1,9 +1,11 @@
 /* Converts the Raft core's outgoing messages to Mesh__Raft messages and passes them to the send callback.
  *
- * The core produces one AppendEntries for all pending entries. It is split here into several self-contained messages of
- * up to STORE_APPEND_SOFT_MAX bytes. A configuration always starts a new message, because the receiving core computes
- * the wrong index for a configuration in any other position. Entries beyond STORE_APPEND_BURST are not sent. The
- * receiver then rejects the next AppendEntries, and the core resends them. */
+ * The core produces one AppendEntries for all pending entries. This file splits it into self-contained messages of up
+ * to STORE_APPEND_SOFT_MAX bytes. A configuration always starts a new message, because the receiving core computes
+ * the wrong index for a configuration in any other position.
+ *
+ * Entries beyond STORE_APPEND_BURST bytes are not sent. The resulting gap makes the receiver reject the next
+ * AppendEntries, and the core then resends the missing entries. */
 #include <string.h>
 
 #include "store/consensus/consensus_priv.h"
@@ -105,8 +107,8 @@ static void send_vote(store_consensus *cons, const struct raft_message *m, Mesh_
 }
 
 /* Returns the term to put in a RequestVote response. For a pre-vote, libraft echoes the term that the candidate
- * requested. If this replica refuses the vote and knows a later term, it reports that later term instead. Otherwise
- * the candidate might never learn the term, although it may be the only replica that can be elected. */
+ * requested. If this replica refuses the pre-vote and is in a later term, it reports its own term instead. Otherwise a
+ * candidate might keep requesting an outdated term, even if it is the only replica that can be elected. */
 static uint64_t voted_term(const store_consensus *cons, const struct raft_request_vote_result *v)
 {
     uint64_t term = raft_current_term(&cons->raft);

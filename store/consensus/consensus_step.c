@@ -3,14 +3,16 @@
  *
  * An update is executed in this order:
  *   1. The term and vote are written and synced (blocking).
- *   2. Log entries are queued with sync; `flights` records their ticket and last index.
+ *   2. Log entries are queued for a synced write. `flights` records the write's ticket and last index.
  *   3. Messages are sent.
  *   4. A snapshot to install is recorded.
  *
- * consensus_deliver then delivers committed entries, using two cursors. `passed` is Raft's position: every committed
- * configuration must be fed back to the core, or the membership could never change again. `applied` is the position of
- * the owner's rows, which is ahead after a restart or a snapshot install. Locally submitted payloads wait in `own`
- * until they are delivered. All others are read from the cache or the log. */
+ * consensus_deliver then delivers committed entries, using two cursors:
+ *   - `applied` is the last entry applied to the rows. It is ahead of `passed` after a restart or a snapshot install.
+ *   - `passed` is the last committed entry processed. It also moves over entries that are already applied, because the
+ *     core must be notified of every committed configuration, or the membership could never change again.
+ *
+ * Locally submitted payloads wait in `own` until they are delivered. All others are read from the cache or the log. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,8 +49,8 @@ static void save_entries(store_consensus *cons)
             consensus_cache_put(&cons->cache, index + i, e->term, (uint8_t)e->type, payload);
         }
     }
-    /* Earlier disk writes that are still in progress may contain entries that were just replaced. Lower their last
-     * index, so that their completion does not report the replacing entries as durable. */
+    /* Earlier disk writes that are still in progress may contain entries that were just replaced. Lower the last index
+     * recorded for each such write, so that its completion does not mark the new entries as durable. */
     for (consensus_flight *f = cons->flights; f != NULL; f = f->next) {
         f->last = mesh_min(f->last, index - 1);
     }

@@ -24,7 +24,8 @@ typedef struct store_key {
 mesh_slice store_key_slice(const store_key *key);      /* borrowed from key */
 void store_key_from(store_key *key, mesh_slice bytes); /* copies a key of at most STORE_KEY_MAX bytes */
 
-#define STORE_KEY_TAIL 'Q' /* second byte of the keys in store/replica/tail.h; the first is 0 */
+/* the keys of the log tail (store/replica/tail.h) start with a 0 byte, followed by this byte */
+#define STORE_KEY_TAIL 'Q'
 
 void store_key_applied(store_key *key);
 void store_key_shard(store_key *key);
@@ -72,7 +73,8 @@ void store_key_sweep(store_key *key);
 void store_key_ban(store_key *key, mesh_slot slot, const char *chat, const char *user);
 void store_key_bans(store_key *key, mesh_slot slot, const char *chat);
 void store_key_cooldown(store_key *key, mesh_slot slot, const char *chat, const char *user);
-/* Builds the key of a node in a chat's index of deleted messages. `user` is empty for deletions for everyone. */
+/* Builds the key of one tree node in a chat's index of deleted messages. `user` selects the tree of messages deleted
+ * only for that user. An empty `user` selects the tree of messages deleted for everyone. */
 void store_key_deleted(store_key *key, mesh_slot slot, const char *chat, const char *user, uint64_t node);
 void store_key_invites(store_key *key, mesh_slot slot, const char *chat);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
@@ -80,7 +82,7 @@ void store_key_reports(store_key *key);
 void store_key_user_ban(store_key *key, mesh_slot slot, const char *user);
 /* Keys for group presence (store/apply/chat/group_presence.h). Peers are members who see each other's presence. */
 void store_key_group_peers(store_key *key, mesh_slot slot, const char *chat); /* the group's list of peers */
-/* The user's copy of the group's list. */
+/* Builds the key of the user's copy of the group's list of peers. */
 void store_key_user_peers(store_key *key, mesh_slot slot, const char *user, const char *chat);
 /* Records that `peer` is a peer of `user` in `chat`. An empty `chat` gives the prefix of these rows for all chats. */
 void store_key_user_peer(store_key *key, mesh_slot slot, const char *user, const char *peer, const char *chat);

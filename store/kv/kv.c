@@ -1,9 +1,11 @@
 /* Opens and closes the LevelDB-backed database and serves point reads. Writes are in store/kv/kv_queue.c.
  *
- * Acknowledgements wait only for Raft log entries. The writer thread (store/kv/kv_writer.c) appends these to separate
- * files (store/kv/kv_log.h), with one fdatasync for all queued entries. All other rows are derived from the log and can
- * be rebuilt after a crash, so no request waits for them. They are buffered in memory, where most are overwritten or
- * deleted again, and the flush thread (store/kv/kv_flush.c) writes them to LevelDB a second later. */
+ * Acknowledgements wait only for Raft log entries. The writer thread (store/kv/kv_writer.c) appends the entries to
+ * separate files (store/kv/kv_log.h), with one fdatasync for all queued entries.
+ *
+ * All other rows are derived from the log and can be rebuilt after a crash, so no request waits for them. They are
+ * buffered in memory, where most are soon overwritten or deleted. The flush thread (store/kv/kv_flush.c) writes the
+ * result to LevelDB a second later. */
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>

@@ -29,7 +29,7 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-/* store_kv_full tells callers to stop writing when more than this many bytes are queued. */
+/* When more than this many bytes are queued, store_kv_full returns true and callers must stop writing. */
 #define STORE_KV_QUEUE_MAX (64u * 1024 * 1024)
 #define STORE_KV_HOLD_BYTES (24u * 1024 * 1024) /* buffered bytes that trigger a flush of unsynced rows */
 /* maximum time that rows written without sync stay in memory only */
@@ -122,10 +122,10 @@ uint64_t store_kv_durable(store_kv *kv);
  * durable yet. After a crash they must be rebuilt from the log. */
 uint64_t store_kv_logged(store_kv *kv);
 
-/* store_kv_log_begin initializes the Raft log files, once per database, so that entries can be written.
- * store_kv_log_begun returns whether this has been done. Entries that an older version stored as LevelDB rows become
- * the first entries of the log. batch may contain only puts; it is written in the same atomic step and is empty on
- * return. The call blocks. Errors: as store_kv_error. */
+/* store_kv_log_begun returns true if the Raft log files have been initialized. store_kv_log_begin initializes them,
+ * once per database, so that entries can be written. It blocks. Entries that an older version stored as LevelDB rows
+ * become the first entries of the log. `batch` may contain only puts; it is written atomically with the initialization
+ * and is empty on return. Errors: as store_kv_error. */
 bool store_kv_log_begun(const store_kv *kv);
 MESH_MUST mesh_err store_kv_log_begin(store_kv *kv, store_kv_batch *batch);
 /* Makes the next log entry start a new file. Compacting the log up to that entry then deletes all earlier files. */
@@ -143,24 +143,23 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes);
  * store_kv_batch_needs_purge. The record of what to purge is stored on disk and survives a crash. */
 bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may still be in a file */
 /* Starts or continues a background compaction of the SSTables that contain deleted text. Call it about once per
- * second until it returns true. At that point, no file contains a value that was replaced by a batch marked with
- * store_kv_batch_needs_purge before the first call.
+ * second until it returns true. The result covers every batch that was marked with store_kv_batch_needs_purge before
+ * the first call: no file still contains a value that such a batch replaced.
  *
  * The compaction starts once the rows are durable and no view (store_kv_view) exists, because a view keeps old data
- * alive. It finishes within within_ms if the disk and
- * store_kv_options.purge_rate_max allow it. */
+ * alive. It finishes within within_ms if the disk and store_kv_options.purge_rate_max allow it. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 
 bool store_kv_full(const store_kv *kv);
-/* Returns MESH_OK, or the error that failed this handle: MESH_IO (exit), MESH_NO_SPACE (close, wait and reopen) or
- * MESH_CORRUPT. */
+/* Returns MESH_OK, or the error that failed this handle. After MESH_IO, the caller should exit. After MESH_NO_SPACE, it
+ * should close the handle, wait and reopen it. The third possible error is MESH_CORRUPT. */
 mesh_err store_kv_error(const store_kv *kv);
 /* Returns a descriptor that becomes readable when store_kv_durable or store_kv_error may have changed. Returns -1 in
  * the simulator, which has no descriptor. */
 int store_kv_fd(store_kv *kv);
 void store_kv_fd_clear(store_kv *kv);
 uint64_t store_kv_free_bytes(store_kv *kv); /* free space on the database's disk */
-uint64_t store_kv_used_bytes(store_kv *kv); /* space that all files use on that disk */
+uint64_t store_kv_used_bytes(store_kv *kv); /* used space on the database's disk, including other programs' files */
 
 typedef struct store_kv_counts {
     uint64_t rows, row_bytes, syncs, batches, queued_bytes;
@@ -202,8 +201,9 @@ void store_kv_incoming_close(store_kv_incoming **in_p); /* keeps the rows on dis
  * MESH_MALFORMED if the rows are invalid (nothing is written); MESH_IO, MESH_NO_SPACE or MESH_CORRUPT, after which the
  * caller must close and discard the database. */
 MESH_MUST mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slice note);
-/* Writes and syncs one row that is local to the replica: its key starts with 0x00. It does not affect the order that
- * store_kv_incoming_put requires of table rows. Errors: MESH_IO, MESH_NO_SPACE, MESH_CORRUPT. */
+/* Writes and syncs one row that is local to the replica, which means that its key starts with 0x00. Such a row is
+ * exempt from the ascending key order that store_kv_incoming_put requires. Errors: MESH_IO, MESH_NO_SPACE,
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh_slice value);
 mesh_slice store_kv_incoming_note(const store_kv_incoming *in);     /* empty if none; valid until the next put */
 mesh_slice store_kv_incoming_last_key(const store_kv_incoming *in); /* empty if none; valid until the next put */
@@ -219,17 +219,18 @@ MESH_MUST mesh_err store_kv_incoming_discard(const char *path);
 bool store_kv_is_half_restored(const char *path);
 
 /* Replaces the database in path with the finished <path>/incoming. Neither may be open. The files are moved one by one
- * and the directory path stays in place, because it may be a mount point or a symbolic link.
+ * and the directory `path` stays in place, because it may be a mount point or a symbolic link. LevelDB's file CURRENT
+ * shows which directory holds a database. The steps are:
  *   1. Verify the incoming write-ahead logs, as an open does. Delete any old <path>/outgoing.
  *   2. Move all files from path to <path>/outgoing, CURRENT first.
  *   3. Move all files from <path>/incoming to path, CURRENT last.
  *   4. Delete <path>/outgoing and <path>/incoming.
  * After a crash, the next store_kv_open recovers from one of these states:
- *   - path has CURRENT and <path>/incoming is finished: step 2 has not started. It deletes <path>/incoming,
- *     because the live database may have received new rows since.
+ *   - path has CURRENT and <path>/incoming is finished: step 2 has not started. The open deletes <path>/incoming,
+ *     because the live database may have received new rows in the meantime.
  *   - path has no CURRENT: the marker file <path>/moving-out.log or moving-in.log identifies the step to resume.
- *     If there is no finished <path>/incoming, it moves the files back from <path>/outgoing.
- *   - path has CURRENT and <path>/outgoing exists: it resumes at step 4.
+ *     If there is no finished <path>/incoming, the open moves the files back from <path>/outgoing.
+ *   - path has CURRENT and <path>/outgoing exists: the open resumes at step 4.
  * An unfinished <path>/incoming is kept so that store_kv_incoming_open can resume it. The directories <path>.old and
  * <path>.incoming, which older versions used, are first moved into path.
  *

@@ -11,8 +11,8 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks);
 /* Sends delivery receipts for the inbox entries after `from` up to `upto`, which a device has received. */
 void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto);
 
-/* Call when an entry is appended to the user's inbox. Unarchives the chat and updates its unread count and
- * mentions, as needed. Updates `position`, which the caller saves. */
+/* Call when an entry is appended to the user's inbox. Unarchives the chat and updates its unread count and mentions, as
+ * needed. Updates `position` (the user's row for the chat), which the caller saves. */
 void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
                                   Store__UserChatRow *position);
 
@@ -25,8 +25,8 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
  * log entry notifies up to STORE_SCAN_CHATS chats, and later log entries notify the rest. */
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
 
-/* Call for a channel notice about new posts. Unarchives the chat unless it is muted, and counts the unread mention
- * mention_seq unless that is 0. The caller saves `position`. */
+/* Call when a channel notifies the user of new posts. Unarchives the chat unless it is muted. If mention_seq is not 0,
+ * records the post with that seq as an unread mention. The caller saves `position`. */
 void store_receipts_user_on_notice(store_fsm *fsm, store_user *user, const char *chat, uint64_t mention_seq,
                                    Store__UserChatRow *position);
 

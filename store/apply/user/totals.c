@@ -211,7 +211,8 @@ void store_totals_before_write(void *arg, const store_key *key)
 
 /* ---- loading on request ---- */
 
-/* Returns false if the row is unreadable. The request then reads the same row and reports the error. */
+/* Returns false if the row with the sums is unreadable. The `unread` request later reads the same row and reports the
+ * error. */
 bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *user)
 {
     Store__TotalsRow sums;

@@ -22,9 +22,9 @@ typedef struct store_totals_counts {
     bool unsure; /* the counts are estimates, because only the chat's shard knows the exact values */
 } store_totals_counts;
 
-/* Computes a chat's counts from the user's row for it and the state feed. The user is in `slot`. Danger: the stored
- * sums consist of these counts. A release that computes other counts from the same rows must rebuild the sums. Errors:
- * MESH_CORRUPT. */
+/* Computes a chat's unread counts from the user's row for the chat and from the state feed. The user is in `slot`.
+ * Danger: the stored sums are built from these counts. A release that changes the result for the same rows must rebuild
+ * the sums. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_totals_count(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
                                       const char *chat, store_totals_counts *counts);
 void store_totals_add(Store__TotalsRow *sums, store_totals_counts counts);

@@ -9,9 +9,9 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 
-/* The read position is the highest of the values in the row and in the state feed, because a read normally updates
- * only the feed. If unread messages were deleted, the feed's read_count includes them and is not a position, so only
- * the row is used. */
+/* Takes the highest of the positions in the row and in the state feed, because marking a chat as read normally updates
+ * only the feed. The exception is a chat with deleted unread messages. There, the feed's read_count is the position
+ * plus the number of those messages, so only the row is used. */
 uint64_t store_unread_position(const Store__UserChatRow *row, const Mesh__ChatState *state)
 {
     uint64_t in_feed = state != NULL && row->deleted_unread == 0 ? state->read_count : 0;
@@ -190,7 +190,7 @@ static void apply_deletion(store_fsm *fsm, const store_user *user, const Mesh__E
         store_unread_delete(fsm->arena, row, state, entry->ref_count);
         return;
     }
-    /* true if a count of deleted messages that the chat sent earlier already includes this deletion */
+    /* true if the last recount from the chat's shard already includes this deletion */
     bool counted = entry->seq <= row->deleted_seq;
     bool may_be_counted = entry->ref_hidden && is_incomplete(row);
     row->deleted_seq = mesh_max(row->deleted_seq, entry->seq);

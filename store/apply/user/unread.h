@@ -46,9 +46,9 @@ bool store_unread_read(store_fsm *fsm, const store_user *user, const char *chat,
  * outdated recount is ignored, and a new one is requested if needed. The caller saves the row. */
 void store_unread_on_recount(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
                              const Mesh__ChatState *state, Store__UserChatRow *row);
-/* Call before applying a notice or entry that may create a subscriber's row for the chat. The chat's count of deleted
- * unread messages (a recount) can arrive before that row exists, and is then discarded. If that has happened, this
- * function asks for the recount again. The caller saves the row. */
+/* Call before applying a notice or entry that may create a subscriber's row for the chat. A recount (the number of
+ * deleted unread messages, from the chat's shard) is discarded if it arrives before that row exists. If a recount was
+ * discarded, this function requests a new one. The caller saves the row. */
 void store_unread_on_arrival(store_fsm *fsm, store_user *user, const char *chat, Store__UserChatRow *row);
 /* Records the deletion of the message at position `count`. Does nothing if the message was read or its deletion is
  * already recorded. The row borrows from arena. */

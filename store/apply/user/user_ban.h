@@ -19,7 +19,8 @@ bool store_user_ban_admits(store_fsm *fsm, mesh_arena *arena, const store_user *
                            Mesh__Msg *answer);
 /* Sets or lifts the user's ban. */
 void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__UserBan *request);
-/* Removes the reason of an erased user's ban. A current ban stays in effect, so that erasure is no way to evade it. */
+/* Removes the stored reason from an erased user's ban. A current ban stays in effect, so that a user cannot evade it
+ * through erasure. */
 void store_user_ban_erase(store_fsm *fsm, const store_user *user);
 
 #endif
