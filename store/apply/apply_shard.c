@@ -1,9 +1,10 @@
-/* Handlers for genesis, ring_set, ring and outbox_done, which the leader itself writes to the log (store/leader.c).
+/* Handlers for the messages genesis, ring_set, ring and outbox_done, which the leader itself writes to the log
+ * (store/leader.c).
  *
- * Danger: all replicas must write the same ring row. The row's routers must therefore come from the log or from the
- * previous row, never from fsm->ring. fsm->ring omits routers that are missing from this replica's config, and configs
- * differ between replicas during a rollout. Only the epoch and the map, which do not depend on the config, are taken
- * from fsm->ring. */
+ * Danger: all replicas must write the same ring row. The row's list of routers must therefore come from the log or from
+ * the previous row, never from fsm->ring. fsm->ring omits routers that are missing from this replica's config, and
+ * configs differ between replicas during a rollout. The epoch and the slot map do not depend on the config, so they may
+ * come from fsm->ring. */
 #include "store/apply/apply_shard.h"
 
 #include <string.h>
@@ -25,8 +26,8 @@ void store_apply_genesis(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     fsm->era = row.era;
     for (mesh_slot slot = 0; msg->genesis->renew && slot < MESH_SLOTS; slot++) {
-        /* The slot moved here and still has the inbox history ID (era) of its old shard. Use this shard's new era
-         * instead. */
+        /* A slot that moved here keeps the inbox history ID (era) of its old shard in fsm->eras. Clear that value, so
+         * that the slot uses this shard's new era. */
         if (fsm->eras[slot] != 0) {
             fsm->eras[slot] = 0;
             store_slot_save(fsm, slot);

@@ -95,8 +95,9 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
     answer->slot_taken = t;
 }
 
-/* Call for each chat row that arrives with a slot. A deleted chat can arrive before all of its entries are deleted. In
- * that case, schedules the background job that hides those entries from this shard's inboxes. */
+/* Call for each chat row that arrives with a slot. A deleted chat can arrive before all of its entries are deleted. For
+ * a deleted chat, this function schedules the background job that hides the remaining entries from this shard's
+ * inboxes. */
 static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -111,9 +112,10 @@ static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice v
     }
 }
 
-/* Stores one row of a slot that is moving to this shard. An inbox row arrives with the whole chat entry, and is
- * stored as a reference to that entry. When a chat's own entry row arrives, it replaces any copy of that entry on
- * this shard, unless the row may be outdated. */
+/* Stores one row of a slot that is moving to this shard. An inbox row ('i') arrives with the whole chat entry, but is
+ * stored as a reference to that entry. This shard may already hold a copy of the entry for its own inboxes. The
+ * original entry row ('m') replaces that copy when it arrives, unless the arriving rows may be outdated
+ * (s->stale_copies). */
 static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *entry;
@@ -282,8 +284,8 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     respond_taken(fsm, part, part->last, answer);
 }
 
-/* Adds the pending deliveries that moved here with a slot (one 'w' row) to the outbox items of the current log
- * entry. */
+/* Takes over pending deliveries that moved here with a slot. `value` is one 'w' row, which lists them. They become
+ * outbox items of the current log entry. */
 static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;

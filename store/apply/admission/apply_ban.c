@@ -23,9 +23,9 @@ static bool outranks(const store_chat *chat, const Mesh__BanSet *set)
     return role == MESH__ROLE__ROLE_NONE || store_chat_member(chat, set->user)->role < role;
 }
 
-/* Returns true if the requester may impose or lift this ban. A request with admin access may ban any other user,
- * even the owner, and lift any ban. Other requesters must outrank the target, so a muted admin can lift a member's
- * mute but not their own. The owner may lift any ban. */
+/* Returns true if the requester may impose or lift this ban. A request with admin access (store/apply/model/admin.h)
+ * may ban any other user, even the owner, and lift any ban. The owner may also lift any ban. Otherwise the requester
+ * must outrank the target. For example, a muted admin can lift a member's mute but not their own. */
 static bool may_set(const store_fsm *fsm, const store_chat *chat, const Mesh__BanSet *set)
 {
     if (store_admin_allows(fsm, chat->id, set->user)) {
@@ -40,8 +40,8 @@ static bool expel(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Mes
     const store_member *target = store_subscriber_lookup(fsm, fsm->arena, chat, set->ban->user);
     if (target == NULL || !store_member_present(target)) {
         if (chat->channel) {
-            /* The user is not in the channel, but may be viewing it if anyone may read it. Log a removal, so that the
-             * edges drop the user from the channel's viewers. */
+            /* The user is not in the channel, but a public channel can have viewers who have not joined it. Log a
+             * removal, so that the edges drop the user from the channel's viewers. */
             store_roster_log_removal(fsm, chat, set->ban->user);
             store_chat_save(chat, fsm->rows);
         }

@@ -20,7 +20,8 @@ static bool is_usable(const store_chat *chat, const Mesh__Invite *invite, uint64
            (invite->admin || may_invite(chat, store_chat_member(chat, invite->creator)));
 }
 
-/* Returns the links that are usable at now_ms, with room for one more. Sets fsm->error if the row is unreadable. */
+/* Returns the chat's links that are usable at now_ms. The returned array has room for one more link. Sets fsm->error if
+ * the row is unreadable. */
 static Mesh__InviteList *load(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t now_ms)
 {
     store_key key;
@@ -112,7 +113,8 @@ static void create_link(store_fsm *fsm, const store_chat *chat, const Mesh__Invi
 {
     static char full[] = FAULT_DETAIL_INVITES;
     Mesh__InviteList *list = load(fsm, fsm->arena, chat, fsm->stamp);
-    /* The link already exists if a router has retried the request. For a new link, `at` is the number of links. */
+    /* If a router has retried the request, the link already exists and `at` is its index. Otherwise `at` is the number
+     * of existing links, so the limit applies only to a new link. */
     size_t at = index_of(list, set->invite->hash);
     if (at >= STORE_INVITES_MAX) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);

@@ -73,8 +73,8 @@ static void respond_summary(store_fsm *fsm, mesh_arena *arena, const store_chat 
     }
 }
 
-/* Returns true if the request admits a user who is not in the chat. Otherwise sets `answer` to the error. `open` means
- * that no invite link is needed. */
+/* Returns true if a user who is not in the chat may join it with this request. Otherwise sets `answer` to the error.
+ * `open` means that no invite link is needed. */
 static bool admits(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChatJoin *join, bool open,
                    uint64_t now_ms, Mesh__Msg *answer)
 {

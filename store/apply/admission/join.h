@@ -1,5 +1,5 @@
-/* Joining a group or channel without being added: with an invite link, or because the chat's rule `join` is `anyone`.
- */
+/* Lets users join a group or channel on their own. A user needs an invite link, unless the chat's `join` rule is set to
+ * `anyone`. */
 #ifndef STORE_JOIN_H
 #define STORE_JOIN_H
 

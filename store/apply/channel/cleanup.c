@@ -113,7 +113,7 @@ static void visit(step *s, unsigned table, store_kv_iter *it, const store_key *p
 }
 
 /* Cleans up the chat's rows in one table, starting at the key `from`. Returns true if it reached the end of the table.
- * Otherwise stores the key at which the next step continues in chat->cleanup_at. */
+ * Otherwise sets chat->cleanup_at to the key at which the next step continues. */
 static bool visit_table(step *s, unsigned table, const store_key *prefix, mesh_slice from)
 {
     store_kv_iter *it = store_kv_iter_new(s->fsm->kv, store_key_slice(prefix));
@@ -138,8 +138,8 @@ void store_cleanup_step(store_fsm *fsm, store_chat *chat)
         if (chat->cleanup_ms == 0 || chat->cleanup_ms > store_retention_clock_now(fsm)) {
             return;
         }
-        /* The pass starts now. Clear its start time, so that rows that become obsolete later can schedule another
-         * pass. */
+        /* The pass starts now. Clear its scheduled time, so that another pass can be scheduled for rows that become
+         * obsolete later. */
         chat->cleanup_ms = 0;
     }
     bool complete = true;

@@ -1,10 +1,12 @@
 /* Deletes the rows of a channel that no request reads anymore, and that are too many to delete at once:
  * - the reaction rows of deleted and expired posts;
- * - the dedupe rows of requests that created no entry, once the seq in their ack has expired;
- * - the slow mode rows of former subscribers, once the delay has ended.
+ * - the dedupe rows of requests that created no entry (such a row holds the seq that the request's ack reported, and
+ *   is deleted once the entry with that seq has expired);
+ * - the slow mode rows of former subscribers, once the slow mode delay has ended.
  *
- * A pass visits these three tables of one channel. The retention scan (store/retention_scan.h) logs one Expire for
- * each step. The position is part of the chat's row, so a pass continues after a failover or a slot move. */
+ * A cleanup pass visits these three tables of one channel in steps. The retention scan (store/retention_scan.h) logs
+ * one Expire message for each step. The position of the pass is stored in the chat's row, so the pass continues after
+ * a failover or a slot move. */
 #ifndef STORE_CLEANUP_H
 #define STORE_CLEANUP_H
 

@@ -1,8 +1,8 @@
-/* A channel's queue of subscribers who wait for a notice (table 'W'), and the row that marks its notification pass as
- * due (table 'N').
+/* A channel's queue of subscribers who wait for a notice about the next post (table 'W'). A notification pass sends
+ * these notices. A row in table 'N' marks the channel as needing a pass.
  *
- * The elements are numbered, so a pass reads them by key and never iterates over deleted rows. A subscriber's row holds
- * the number of its element. If a row is unreadable, these functions set fsm->error. */
+ * The queue's elements are numbered, so a pass reads them by key and never iterates over deleted rows. A subscriber's
+ * row holds the number of that subscriber's element. If a row is unreadable, these functions set fsm->error. */
 #ifndef STORE_NOTICE_QUEUE_H
 #define STORE_NOTICE_QUEUE_H
 

@@ -1,8 +1,8 @@
-/* Decides when a subscriber gets a notice about new posts, and runs the steps of a channel's notification pass,
- * which sends those notices.
+/* Decides when a subscriber gets a notice about new posts, and runs the steps of a channel's notification pass, which
+ * sends those notices.
  *
- * Invariant: each subscriber has been sent a notice since their last read, or waits in the channel's notice queue,
- * or wants notices only for mentions. */
+ * Invariant: at least one of three things is true of each subscriber. They have been sent a notice since their last
+ * read, they wait in the channel's notice queue, or they want notices only for mentions. */
 #include "store/apply/channel/notices.h"
 
 #include <string.h>
@@ -17,13 +17,13 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/blocks.h"
 
-/* Once a log entry has queued this many bytes of notices, further ones omit the channel's name. With the longest IDs
- * and name, the notices of one request would otherwise exceed MESH_MSG_MAX. Danger: this value affects how log entries
- * are applied. To change it, follow rule 6 in proto/README.md. */
+/* Once a log entry has queued this many bytes of notices, further notices omit the channel's name. Otherwise, with IDs
+ * and a name of the maximum length, the notices of one request would exceed MESH_MSG_MAX. Danger: this value affects
+ * how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NAMED_BYTES (384u * 1024)
 /* A recount corrects a subscriber's unread count after posts were deleted or expired. While a pass is sending notices,
- * it checks only one subscriber for a recount per this many notices. Danger: this value affects how log entries are
- * applied. To change it, follow rule 6 in proto/README.md. */
+ * recounts run more slowly: a step that may send 400 notices checks only 400 / NOTICES_PER_RECOUNT subscribers for a
+ * recount. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NOTICES_PER_RECOUNT 4
 
 typedef struct channel {
@@ -140,9 +140,9 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
         notice.assigned = fsm->api_key != NULL;
         notice.adder_chat = store_blocks_direct_chat(user, by, &adder_chat);
     }
-    /* If the user was a member before, raise last_seq to the entry that ended the membership. That entry may not be
-     * appended yet, so it can be above the chat's head. The user's inbox would reject a notice that is older than
-     * that entry. */
+    /* If the user was a member before, raise last_seq to the entry that ended the membership, because the user's inbox
+     * would reject a notice that is older than that entry. The entry may not be appended yet, so its seq can be above
+     * the chat's head. */
     const store_member *former = store_chat_member(chat, user);
     if (former != NULL) {
         notice.last_seq = mesh_max(notice.last_seq, former->spans[former->n_spans - 1].to);
@@ -335,9 +335,9 @@ void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks)
         store_subscriber_save(fsm, chat, marks->user, row);
     }
     if (row != NULL && marks->read_seq > 0) {
-        /* The user has marked all chats as read. marks->read_seq may be behind, because the user's shard knows the
-         * channel only up to its last notice. Mark the channel as read up to its head, unless the head was posted
-         * after the user's request. */
+        /* The user has marked all chats as read. The user's shard knows this channel only up to the last notice that it
+         * received, so marks->read_seq may be too low. Mark the channel as read up to its head instead, unless the head
+         * was posted after the user's request. */
         bool to_head = chat->head_ts <= marks->read_ms;
         advance(fsm, chat, row, to_head ? chat->head_seq : mesh_min(marks->read_seq, chat->head_seq));
         send_read_position(fsm, chat, marks->user, row, false);
@@ -395,8 +395,8 @@ static void scan_step(const channel *c, size_t limit)
         if (row != NULL && queue->scan_roster) {
             Mesh__ChannelNotice notice = describe(c, MESH__NOTICE_REASON__NOTICE_ROSTER);
             send_notice(c, users[i], row, &notice);
-            /* This scan follows a restore from a backup, which may have undone an earlier correction of the unread
-             * count. */
+            /* This scan follows a restore from a backup. The restore may have undone an earlier correction of the
+             * unread count, so send the correction again. */
             send_recount(c, users[i], row);
         }
         if (row != NULL) {
@@ -439,8 +439,8 @@ static void recount_step(const channel *c, size_t limit)
 }
 
 /* Returns true if a new notification pass may start. Normally the leader enforces the minimum interval between passes.
- * While unread counts are being corrected (recounts), the leader submits steps without a pause, so the interval is
- * checked here. */
+ * But while unread counts are being corrected (recounts), the leader submits steps without a pause. In that case, this
+ * function enforces the interval. */
 static bool may_start_pass(const channel *c)
 {
     const Store__NoticeQueueRow *queue = c->queue;
@@ -489,8 +489,8 @@ void store_notices_apply_pass(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     } else if (err != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (!store_notice_budget_spent(fsm)) {
-        /* Run the step only if this log entry may still send notices. If it may not, the pass stays due and the leader
-         * logs another step. */
+        /* Run the step only if this log entry has not reached its limit on notices. Otherwise the pass stays due, and
+         * the leader logs another step. */
         channel c = open_channel(fsm, chat);
         (c.queue->scan ? scan_step : pass_step)(&c, msg->channel_pass->limit);
         store_notice_queue_schedule(fsm, chat, c.queue);

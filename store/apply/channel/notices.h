@@ -1,12 +1,12 @@
-/* Tells a channel's subscribers about new posts, removed posts and membership changes. Runs on the channel's shard.
+/* Notifies a channel's subscribers of new posts, removed posts and membership changes. Runs on the channel's shard.
  *
  * By default a subscriber gets one notice for new posts, and no other until the subscriber's next `read`. The cost of
  * notices therefore depends on the number of reads, not on posts times subscribers. docs/internals/channel-notices.md
  * describes the design.
  *
- * Before a request calls these functions, it must fail with FAULT_BUSY if store_notice_budget_spent is true. The
- * functions read and rewrite subscriber rows, so the caller must not save an older copy of such a row afterwards. They
- * set fsm->error if a row is unreadable. */
+ * A request handler must check store_notice_budget_spent before it calls these functions, and fail with FAULT_BUSY if
+ * the result is true. The functions read and rewrite subscriber rows, so the caller must not save an older copy of such
+ * a row afterwards. They set fsm->error if a row is unreadable. */
 #ifndef STORE_NOTICES_H
 #define STORE_NOTICES_H
 
@@ -29,7 +29,8 @@ void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *u
 /* Call after appending a message. Notifies the subscribers that it mentions or replies to, and schedules a pass that
  * notifies the waiting subscribers. Does nothing if the chat is not a channel. */
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post);
-/* Call before `change`, an edit or a deletion, is applied to the post. Withdraws the mentions that it removes. */
+/* Call before `change`, an edit or a deletion, is applied to the post. If the change removes a mention, this function
+ * withdraws the mention from the mentioned subscriber. */
 void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post, const Mesh__Entry *change);
 /* Call when a post is deleted for everyone or expires. `count` is the post's position among the chat's messages.
  * Schedules a pass that corrects the unread counts of the subscribers. Does nothing if the chat is not a channel. */

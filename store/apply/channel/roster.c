@@ -24,8 +24,8 @@ static void delete_row(store_fsm *fsm, store_chat *chat, const char *user)
     chat->subscribers--;
 }
 
-/* Keeps the time of the subscriber's last post if slow mode still delays the next one. Otherwise a user could skip the
- * delay by leaving and rejoining. */
+/* Call when a subscriber leaves. If slow mode still delays the subscriber's next post, keeps the time of their last
+ * post in a separate row. Otherwise a user could skip the delay by leaving and rejoining. */
 static void save_cooldown(store_fsm *fsm, store_chat *chat, const char *user)
 {
     const Store__SubscriberRow *row = chat->slow_s > 0 ? store_subscriber_get(fsm, fsm->arena, chat, user) : NULL;

@@ -1,7 +1,8 @@
 /* Adds and removes the subscribers of a channel, and keeps the removal log (table 'R').
  *
- * These changes are not chat entries. The removal log lists the users
- * who most recently lost access, so that an edge can drop them from its viewers before it delivers later entries.
+ * Adding or removing a subscriber creates no chat entry, so an edge cannot learn of a removal from the entries. The
+ * removal log lists the users who most recently lost access. An edge uses it to drop those users from its viewers
+ * before it delivers later entries.
  *
  * The caller checks permissions and saves the chat afterwards (store_chat_save). */
 #ifndef STORE_ROSTER_H
@@ -13,7 +14,7 @@
 #define STORE_STAFF_MAX 100     /* maximum current members of a channel: its owner, admins and bots */
 #define STORE_REMOVALS_MAX 1000 /* rows kept in a channel's removal log */
 
-/* Subscribes a user who is neither a subscriber nor a current member. Earlier posts are not unread. `name` is the
+/* Subscribes a user who is neither a subscriber nor a current member. The existing posts count as read. `name` is the
  * user's display name, and may be empty. `by` is the user who made the request. */
 void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const char *name, const char *by);
 

@@ -13,11 +13,12 @@
 Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *user, const Store__SubscriberRow *row);
 
-/* Looks a user up in any kind of chat: as a current member, else as a subscriber, else as a former member. Returns NULL
- * if the user is none of these.
+/* Looks a user up in any kind of chat: first as a current member, then as a subscriber, then as a former member.
+ * Returns NULL if the user is none of these.
  *
- * For a subscriber, the result is a temporary record in arena that has `subscriber` set. It describes a member who has
- * been in the chat since its first entry. It must not be saved with store_chat_save_member. */
+ * A subscriber has no member record, so the result is a temporary record in arena that has `subscriber` set. The record
+ * describes a member who has been in the chat since its first entry. It must not be saved with
+ * store_chat_save_member. */
 store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 
 /* Returns the temporary record that the user would have as a new subscriber. */
@@ -43,9 +44,9 @@ size_t store_subscriber_list(store_fsm *fsm, mesh_arena *arena, const store_chat
  * channel as read. */
 void store_subscriber_on_post(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
-/* Returns the user's member record if the user may read the chat's last entry, and otherwise NULL. Use it for a
- * deleted chat, in which the other lookups find no user. The members that the deletion removed may still read the
- * entry that announces it. */
+/* Returns the user's member record if the user may read the chat's last entry, and otherwise NULL. Use it for a deleted
+ * chat, in which the other lookups find no user. Deleting a chat removes its members, but they may still read the last
+ * entry, which announces the deletion. */
 store_member *store_subscriber_lookup_last(const store_chat *chat, const char *user);
 
 #endif

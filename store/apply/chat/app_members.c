@@ -1,4 +1,4 @@
-/* Lists the users of API keys in membership entries. */
+/* Records which of the users in a membership entry belong to API keys. */
 #include "store/apply/chat/app_members.h"
 
 #include "mesh/version.h"

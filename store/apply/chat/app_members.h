@@ -1,4 +1,5 @@
-/* Marks the users of API keys in membership entries, so that clients can keep a member count that ignores them. */
+/* Records which of the users in a membership entry (such as ENTRY_ADDED) belong to API keys. Clients use this to leave
+ * those users out of the member count. */
 #ifndef STORE_APP_MEMBERS_H
 #define STORE_APP_MEMBERS_H
 

@@ -1,5 +1,5 @@
-/* Handles change: edits, deletes or pins a message, or adds a reaction. Each change becomes a chat entry, which the
- * outbox delivers to the members. */
+/* Handles the `change` request, which edits, deletes or pins a message, or adds a reaction. Each change becomes a chat
+ * entry, which the outbox delivers to the members. */
 #include "store/apply/chat/apply_change.h"
 
 #include <string.h>
@@ -114,8 +114,9 @@ static mesh_fault edit(store_fsm *fsm, change *c)
     c->entry->body = request->body;
     c->entry->metadata = mesh_content_metadata_after(c->message->metadata, request->metadata);
     c->entry->mention_all = request->mention_all;
-    /* Other shards order the edits of their copies by edited_ms (store/apply/common/copy_merge.h). An edit must
-     * therefore not get an earlier time than the previous edit, even if the clock was set back. */
+    /* Other shards keep copies of this message, and apply its edits in the order of edited_ms
+     * (store/apply/common/copy_merge.h). An edit must therefore not get an earlier time than the previous edit, even if
+     * the clock was set back. */
     bool ordered =
         fsm->level >= STORE_GROUP_LEVEL_OPERATIONS || mesh_ring_level(fsm->ring) >= STORE_GROUP_LEVEL_OPERATIONS;
     c->entry->edited_ms = mesh_max(fsm->stamp, ordered ? c->message->edited_ms : 0);
@@ -234,7 +235,8 @@ static mesh_fault find(store_fsm *fsm, change *c)
         fsm->error = MESH_CORRUPT;
         return FAULT_UNAVAILABLE;
     }
-    /* Deleting a message for oneself requires the user's own membership, so that lookup ignores admin access. */
+    /* CHANGE_HIDE deletes a message only for the requester, who must therefore have been in the chat. Admin access is
+     * not enough, so the lookup for CHANGE_HIDE ignores it. */
     if (err == MESH_OK) {
         c->by = c->request->op == MESH__CHANGE_OP__CHANGE_HIDE
                     ? store_subscriber_lookup(fsm, fsm->arena, c->chat, c->request->user)
@@ -243,7 +245,8 @@ static mesh_fault find(store_fsm *fsm, change *c)
     if (c->by == NULL) {
         return FAULT_NOT_FOUND;
     }
-    /* A user who has left, or who blocks the peer, may still delete messages for themselves. */
+    /* A user who has left, or who has blocked the other member of a direct chat, may still delete messages for
+     * themselves. */
     if (!store_member_present(c->by) && c->request->op != MESH__CHANGE_OP__CHANGE_HIDE) {
         return FAULT_DENIED;
     }

@@ -6,8 +6,8 @@
 
 store_fsm_handler store_apply_change;
 
-/* Deletes the message for everyone, on behalf of `user`: its author if `erased` is set, and otherwise a moderator.
- * Returns the number of inbox rows read. */
+/* Deletes the message for everyone, on behalf of `user`. If `erased` is set, `user` is the author, whose data is being
+ * erased. Otherwise `user` is a moderator. Returns the number of inbox rows read. */
 size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, bool erased, Mesh__Entry *message);
 
 #endif

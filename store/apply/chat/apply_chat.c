@@ -74,8 +74,8 @@ static mesh_fault check_room(const edit *e, uint32_t members, uint32_t members_m
     return e->chat->n_members + fresh > STORE_MEMBER_ROWS_MAX ? FAULT_TOO_MANY_MEMBERS : FAULT_NONE;
 }
 
-/* Checks an addition, and collects the requested users who are not in the chat yet. In a channel, only bots become
- * members, because they need every entry in their inboxes. */
+/* Checks a request to add users, and collects those who are not in the chat yet. In a channel, the users become
+ * subscribers. Only bots become members, because bots need every entry in their inboxes. */
 static mesh_fault check_add(store_fsm *fsm, edit *e)
 {
     char **added = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *added);
@@ -98,8 +98,8 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
         }
     }
     if (e->grows && e->n_users > 0 && fsm->n_pending >= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
-        /* The request needs two chat entries: one converts the group, and one adds the bots. This log entry has no
-         * space left for the extra one. */
+        /* The request needs two chat entries: one converts the group to a channel, and one adds the bots. This log
+         * entry has already reached its limit on such extra chat entries. */
         return FAULT_BUSY;
     }
     mesh_fault fault = channel ? check_room(e, store_convert_staff(e->chat), STORE_STAFF_MAX)
@@ -131,8 +131,8 @@ static mesh_fault check_remove(store_fsm *fsm, edit *e)
     return FAULT_NONE;
 }
 
-/* Checks a request to leave. The last member of a channel may not leave while it has subscribers. Ownership passes
- * only to another member (the staff), so the channel would have no owner. */
+/* Checks a request to leave. A channel's last member (staff) may not leave while the channel has subscribers. Ownership
+ * never passes to a subscriber, so the channel would be left without an owner. */
 static mesh_fault check_leave(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
@@ -332,7 +332,7 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     entry->users = e->users;
     entry->n_users = e->n_users;
     /* Record the chat's current name in the entry. For a new member, this may be the only visible entry that contains
-     * the name. A removed member keeps seeing this name, because later renames must stay hidden from them. */
+     * the name. A removed member keeps seeing the name recorded here, because they must not learn of later renames. */
     entry->name = renames(request) ? request->name : mesh_arena_strdup(fsm->arena, e->chat->name);
     entry->metadata = request->op == MESH__EDIT_OP__EDIT_ADD      ? store_chat_metadata(e->chat, fsm->arena)
                       : request->op == MESH__EDIT_OP__EDIT_RENAME ? request->metadata
@@ -350,8 +350,9 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     return entry;
 }
 
-/* Converts a full group to a channel, so that more users can be added. Returns false if the conversion used up the
- * notices that this log entry may send. The request then fails with FAULT_BUSY, and its retry adds the users. */
+/* Converts a full group to a channel, so that more users can be added. Returns false if this log entry has reached its
+ * limit on notices after the conversion. In that case the request fails with FAULT_BUSY, but the chat remains a
+ * channel, and the retry adds the users. */
 static bool grow(store_fsm *fsm, const edit *e)
 {
     Mesh__Entry *entry =
@@ -394,8 +395,8 @@ static char *detail_of(const edit *e, mesh_fault fault)
     return fault == FAULT_DENIED && leaves(request) && e->n_users > 0 ? owner : empty;
 }
 
-/* Applies a chat_edit. With `forced`, the requester joins or leaves without a permission check. The store sets it
- * for a join that it has already authorized, and for the departure of an erased user. */
+/* Applies a chat_edit. If `forced` is set, the requester joins or leaves without a permission check. The store sets
+ * `forced` for a join that it has already authorized, and when it removes an erased user from the chat. */
 static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
@@ -421,7 +422,8 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    if (err == MESH_OK) { /* Leaving requires the user's own membership, so that lookup ignores admin access. */
+    /* Only a user who is really in the chat can leave it, so the lookup for leaving ignores admin access. */
+    if (err == MESH_OK) {
         e.by = leaves(request) ? store_subscriber_lookup(fsm, fsm->arena, e.chat, request->user)
                                : store_subscriber_lookup_requester(fsm, fsm->arena, e.chat, request->user);
     }

@@ -5,7 +5,8 @@
 #include "store/apply/model/fsm_state.h"
 
 store_fsm_handler store_apply_chat_edit;
-/* Like store_apply_chat_edit, for the EDIT_DECLINE of an erased user. Even the last owner of a channel leaves. */
+/* Like store_apply_chat_edit, for the EDIT_DECLINE that removes an erased user from a chat. The user is removed even if
+ * that leaves a channel without an owner. */
 store_fsm_handler store_apply_chat_dismiss;
 
 /* Adds join->user to an existing group or channel, without checking permissions or bans. The limits on members and

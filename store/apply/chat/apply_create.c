@@ -165,8 +165,8 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     const Mesh__ChatCreate *create = msg->chat_create;
     Mesh__ChatCreate content = *create;
     content.user_name = empty;
-    /* Leave `grow` out of the dedupe hash. It comes from the edge's settings, and a retry may pass through an edge
-     * with other settings. */
+    /* Leave the `grow` option out of the hash that identifies retries. The option comes from the edge's settings, and a
+     * retry may pass through an edge with different settings. */
     content.grow = false;
     uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
     if (!create->chosen_id &&

@@ -82,8 +82,8 @@ static bool changes_pace(const store_chat *chat, const Mesh__Rules *rules)
            (rules->notify != MESH__NOTIFY__NOTIFY_NONE && rules->notify != chat->notify);
 }
 
-/* Returns true if the requested rules are valid for this chat. `read: anyone` requires a channel. `grow` requires a
- * group whose new members see the whole history. */
+/* Returns true if the requested rules are valid for this chat. `read` can be set to `anyone` only in a channel. `grow`
+ * converts a full group to a channel, and can be enabled only if new members see the whole history. */
 static bool are_valid(const store_chat *chat, const Mesh__Rules *rules)
 {
     return rules->slow_s <= SLOW_S_MAX && (chat->channel || rules->read != MESH__ACCESS__ACCESS_ANYONE) &&

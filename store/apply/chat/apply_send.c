@@ -129,8 +129,9 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
                                                                                               : FAULT_DENIED;
 }
 
-/* Responds with an error. In a direct chat, FAULT_DENIED means that the sender blocks the peer, or may not create the
- * chat. Only former members and admin keys learn that a chat was deleted. */
+/* Responds with an error, and adds a detail in two cases. In a direct chat, FAULT_DENIED means that the sender has
+ * blocked the peer, or may not create the chat. For a deleted chat, the detail reveals the deletion, but only to former
+ * members and admin API keys. */
 static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
     static char blocked[] = FAULT_DETAIL_BLOCKED, create[] = FAULT_DETAIL_CREATE;
@@ -178,8 +179,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                           (!past && !store_post_limits_allow(fsm, chat, send->user, answer)))) {
         return;
     }
-    /* Messages can be imported only until the chat has its first regular message. Imported messages therefore always
-     * have a `count` (running message total) of 0, so they are never unread and trigger no notifications. */
+    /* Messages can be imported only until the chat has its first regular message. `count`, the running total of regular
+     * messages, is therefore 0 in every imported message. As a result, imported messages are never unread and trigger
+     * no notifications. */
     if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
@@ -281,8 +283,8 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Read *read = msg->read;
-    /* read->marks is false if read receipts are disabled, and the authors of the messages are then not notified. The
-     * reader's own shard still needs the read position. */
+    /* read->marks is false if read receipts are disabled. In that case the authors of the messages are not notified,
+     * but the reader's own shard still needs the read position. */
     bool syncs = read->marks || fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, read->chat, &chat);

@@ -1,4 +1,5 @@
-/* Handles chat_convert, and converts full groups that have the rule `grow`. */
+/* Handles chat_convert, which converts a group to a channel or back. Also converts a full group whose `grow` rule is
+ * enabled. */
 #include "store/apply/chat/convert.h"
 
 #include "store/apply/channel/roster.h"
@@ -37,8 +38,8 @@ static void append_rules(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     store_receipts_change receipts;
-    /* List the staff (owner, admins and bots) in the entry. All other members become subscribers. If such a user's
-     * client does not support channels, the edge presents the entry to it as a removal from the chat. */
+    /* List the staff (owner, admins and bots) in the entry. All other members become subscribers. If a new subscriber's
+     * client does not support channels, the edge presents the entry to that client as a removal from the chat. */
     entry->users = mesh_arena_alloc(fsm->arena, (chat->member_count + 1) * sizeof *entry->users);
     for (size_t i = 0; i < chat->n_members; i++) {
         if (is_staff(chat->members[i])) {
@@ -47,9 +48,9 @@ void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *ent
     }
     chat->channel = true;
     append_rules(fsm, chat, entry);
-    /* Log a removal with an empty user, which makes the edges check all viewers again. If the chat was a channel
-     * before, an edge may still have viewers from that time who were removed while it was a group. Removals from a
-     * group are not logged. */
+    /* Log a removal with an empty user, which makes the edges check all viewers again. The group may have been a
+     * channel before, and an edge may still have viewers from that time. Some of those users may have been removed from
+     * the group since, and removals from a group are not logged. */
     store_roster_log_removal(fsm, chat, "");
     store_receipts_chat_begin(fsm, chat, NULL, &receipts);
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -62,8 +63,8 @@ void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *ent
     store_chat_save(chat, fsm->rows);
 }
 
-/* Lists all subscribers of a small channel. Returns false if the current log entry has added one, which the database
- * does not show yet. */
+/* Lists all subscribers of a small channel. Returns false if the current log entry has added a subscriber, because the
+ * list comes from a database iterator, which does not see that subscriber yet. */
 static bool list_subscribers(store_fsm *fsm, const store_chat *chat, char **users)
 {
     size_t n = store_subscriber_list(fsm, fsm->arena, chat, "", users, chat->subscribers);
@@ -93,8 +94,8 @@ static mesh_fault to_group(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     for (size_t i = 0; i < n; i++) {
         store_roster_promote(fsm, chat, users[i], MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1);
     }
-    /* List the former subscribers in the entry. If such a user's client does not support channels, the edge presents
-     * the entry to it as being added to the chat. */
+    /* List the former subscribers in the entry. If a former subscriber's client does not support channels, the edge
+     * presents the entry to that client as an addition to the chat. */
     entry->users = users;
     entry->n_users = n;
     chat->channel = false;

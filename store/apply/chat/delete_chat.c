@@ -84,7 +84,8 @@ static void close_chat(store_fsm *fsm, store_chat *chat)
     fsm->needs_purge = true;
 }
 
-/* Acknowledges a request for a deleted chat, if it comes from the user who deleted the chat or from an admin key. */
+/* Responds to a request to delete a chat that is already deleted. The request succeeds only if it comes from the user
+ * who deleted the chat or from an admin API key. */
 static void respond_deleted(store_fsm *fsm, const store_chat *chat, const Mesh__ChatDelete *request, Mesh__Msg *answer)
 {
     Mesh__Entry *last;
@@ -160,8 +161,8 @@ static void notify_subscriber(const step *s, mesh_slice user)
     store_notice_enqueue(s->fsm, &marks);
 }
 
-/* Deletes the rows of one table from the key `from` on. Returns true at the end of the table, and otherwise queues the
- * next step. */
+/* Deletes the rows of one table, starting at the key `from`. Returns true if it reached the end of the table. Otherwise
+ * queues the next step. */
 static bool delete_rows(step *s, const store_key *prefix, mesh_slice from)
 {
     store_fsm *fsm = s->fsm;

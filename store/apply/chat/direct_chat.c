@@ -1,4 +1,4 @@
-/* Applies blocks, departures and message requests to the member rows of a chat. */
+/* Updates a chat's member rows when a user blocks the peer, leaves a direct chat or answers a message request. */
 #include "store/apply/chat/direct_chat.h"
 
 #include <string.h>
@@ -232,8 +232,8 @@ static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mar
         fsm->error = MESH_CORRUPT;
     } else if (marks->block > row.block) {
         row.block = marks->block;
-        /* The chat does not exist yet, so store the block in a member row of its own. STORE_ROW_ENTRY keeps the row
-         * readable if a later message of this log entry creates the chat. */
+        /* The chat does not exist yet, so store the block in a member row without a chat. STORE_ROW_ENTRY caches the
+         * row, so that it is found if a later message of this log entry creates the chat. */
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     }
 }

@@ -4,8 +4,9 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Call before creating a direct chat. Fills `blocks` with each user's block counter, to be passed to
- * store_direct_chat_add_member. Returns FAULT_DENIED if the first user blocks the second. */
+/* Call before creating a direct chat. Fills `blocks` with each user's block counter, which is odd while that user
+ * blocks the other. Pass the counters to store_direct_chat_add_member. Returns FAULT_DENIED if the first user blocks
+ * the second. */
 mesh_fault store_direct_chat_prepare(store_fsm *fsm, const char *chat, const char *const *users, size_t n,
                                      uint32_t *blocks);
 

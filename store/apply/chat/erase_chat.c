@@ -48,8 +48,8 @@ static bool may_continue(const store_fsm *fsm, const budget *left)
 
 /* ---- one chat ---- */
 
-/* Finds the entry that announces the user's departure in fsm->pending, starting at index `from`. Marks it as part of
- * an erasure, so that clients remove the user's name. */
+/* Searches fsm->pending, starting at index `from`, for the entry that announces that the user has left. Marks that
+ * entry as part of an erasure, so that clients remove the user's name. */
 static void flag_departure(store_fsm *fsm, const store_chat *chat, size_t from)
 {
     for (size_t i = from; i < fsm->n_pending && fsm->level >= STORE_GROUP_LEVEL_REFERENCES; i++) {
@@ -128,12 +128,12 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     }
 }
 
-/* Tells the other shards to remove the user's name from their copies of the chat's entries. The copies can contain
- * the name even if the user has no message to delete. Returns false if the budget is used up.
+/* Tells the other shards to remove the user's name from their copies of the chat's entries. The copies can contain the
+ * name even if the user has no message to delete. Returns false if the erasure budget (`left`) is used up.
  *
- * To reach those shards, this function adds the user to `erased_users` in the last entry of the user's membership,
- * and delivers that entry again. A delivery suits this purpose for two reasons. It finds its recipients even if
- * their slots move, and an inbox accepts it only after all earlier entries. */
+ * To reach those shards, this function adds the user to `erased_users` in the last entry of the user's membership, and
+ * delivers that entry again. It uses a delivery for two reasons. A delivery reaches its recipients even if their slots
+ * move, and an inbox accepts it only after all earlier entries. */
 static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget *left)
 {
     Mesh__Entry *entry;
@@ -197,7 +197,8 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     queue_continuation(fsm, &marks, at);
 }
 
-/* Deletes or erases the entry that a dedupe row refers to, if it is one of the user's. */
+/* Deletes the message that the dedupe row `value` refers to, if the user sent it. If the user is being erased and not
+ * just banned, also removes the user's name from the entry. */
 static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, mesh_slice value, budget *left)
 {
     ProtobufCMessage *row;
@@ -226,8 +227,9 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
     }
 }
 
-/* Runs one step from the position `at`. Returns true if the work is complete, and otherwise queues the next step. Each
- * of the user's requests to the chat has left a dedupe row, so these rows are an index of the user's messages. */
+/* Deletes one batch of the user's messages, starting at the position `at`. Returns true if the work is complete, and
+ * otherwise queues the next step. Each of the user's requests to the chat has left a dedupe row, so these rows serve as
+ * an index of the user's messages. */
 static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, Mesh__Erasing at, budget *left)
 {
     char after[MESH_ID_MAX + 1];

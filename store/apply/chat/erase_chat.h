@@ -4,11 +4,12 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Applies an erasure notice. Work on a chat is deferred until store_erase_chat_settle. */
+/* Applies an erasure notice. If the notice asks for work on a chat, that work is deferred until
+ * store_erase_chat_settle. */
 void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Starts deleting all messages that the user has sent to the chat so far, on behalf of the moderator `by`. The work
- * runs in later log entries and shares the budget of erasure. */
+ * runs in later log entries, and counts toward the same limits per log entry as user erasure. */
 void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, char *user, char *by);
 
 /* Runs the deferred erasure work. Call it after all messages of a log entry, and before appending to the inboxes. */

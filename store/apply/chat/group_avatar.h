@@ -15,8 +15,8 @@ bool store_group_avatar_is_entry(const Mesh__Entry *entry);
 bool store_group_avatar_is_retained(const store_chat *chat, uint64_t seq);
 /* Sets the group's avatar, or removes it if seq is 0. Copies ref. The caller saves the chat. */
 void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref);
-/* Call when message seq is deleted by the entry `by`, which is not stored yet. If the message was the current avatar,
- * removes the avatar and notifies the members. */
+/* Call when the message with this seq is deleted. `by` is the entry that announces the deletion, and is not stored yet.
+ * If the message set the current avatar, removes the avatar and notifies the members. */
 void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, const Mesh__Entry *by);
 
 #endif

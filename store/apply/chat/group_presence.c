@@ -92,8 +92,9 @@ static void publish(store_fsm *fsm, const store_chat *chat, const store_key *key
     }
 }
 
-/* Sends the group's member list to its members if it has changed. With `start`, this applies only to a group that
- * has never sent a list. Without `start`, it applies only to a group that has sent one before. */
+/* Sends the group's member list to its members. If `start` is true, sends the group's first list, and does nothing if
+ * the group has sent one before. If `start` is false, sends an update, and does nothing if the group has never sent a
+ * list or the list is unchanged. */
 static void refresh(store_fsm *fsm, const char *id, bool start)
 {
     store_key key;
@@ -127,8 +128,9 @@ void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t fi
             refresh(fsm, fsm->pending[i].entry->chat, false);
         }
     }
-    /* The leader sets msg->group_presence if the tenant shares presence in groups. The group then sends its member list
-     * for the first time. If this log entry may not send more notices, a later request sends the list. */
+    /* The leader sets msg->group_presence if the tenant's policy lets group members see each other's presence. If the
+     * group has never sent its member list, send it now. If this log entry has reached its limit on notices, a later
+     * request sends the list. */
     if (msg->group_presence && mesh_qid_chat_valid(msg->key) && !store_notice_budget_spent(fsm)) {
         refresh(fsm, msg->key, true);
     }

@@ -1,17 +1,17 @@
 /* Lets the members of a small group see each other's presence (the tenant policy `group_presence`).
  *
  * A user's shard decides who may see that user, but it does not know the members of the user's groups. A group
- * therefore sends its list of members, the peers, to each of them whenever the list changes.
- * store/apply/read/read_presence.c looks them up. The 'K' rows:
+ * therefore sends its list of members (the peers) to each member's shard whenever the list changes.
+ * store/apply/read/read_presence.c looks the peers up. Table 'K' has three kinds of rows:
  *
- *   chat              -> mesh.GroupPeers   the list last sent; only groups with this row send lists
- *   user, chat        -> mesh.GroupPeers   the newest list received; its seq rejects late notices
+ *   chat              -> mesh.GroupPeers   the list last sent; only groups with this row send updates
+ *   user, chat        -> mesh.GroupPeers   the newest list received; its seq is used to reject older lists
  *   user, peer, chat  -> empty             the index for lookups
  *
  * Replicas may have different configs, so the leader puts the policy into the log entry (Msg.group_presence). It does
- * so for requests that create, edit, join or read a chat. A group from before the policy thus starts to send its list
- * when a member next reads it. A group that has started continues even if the policy is turned off, so that no list is
- * outdated when the policy returns. */
+ * so for requests that create, edit, join or read a chat. A group that existed before the policy was turned on thus
+ * sends its first list when a member next reads the chat. After that, the group sends updates even while the policy is
+ * off, so that no list is outdated if the policy is turned on again. */
 #ifndef STORE_GROUP_PRESENCE_H
 #define STORE_GROUP_PRESENCE_H
 

@@ -153,9 +153,10 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     chat->preview_seq = chat->head_seq;
 }
 
-/* Deletes one batch of expired entries, oldest first. Returns false if nothing changed. The iterators do not see
- * entries created by the current log entry, but those are too new to have expired. The iterators start after
- * chat->expired_seq, because LevelDB would otherwise step over every previously deleted row. */
+/* Deletes one batch of expired entries, oldest first. Returns false if nothing changed. The iterators do not see chat
+ * entries that the current log entry has created, which is harmless because such entries are too new to have expired.
+ * The iterators start after chat->expired_seq, because LevelDB would otherwise have to skip every previously deleted
+ * row. */
 static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
 {
     store_key prefix, first;

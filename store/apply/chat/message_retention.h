@@ -12,7 +12,7 @@
  * deleting messages that the other user may need as evidence.
  *
  * A chat's entries are deleted from the oldest onward, along with their dedupe rows, reactions, thread index rows and
- * pins. store_chat.expired_seq is the last deleted seq. Entries up to it are not treated as missing:
+ * pins. store_chat.expired_seq is the last deleted seq. Entries up to that seq count as expired, not as lost data:
  * - History starts after them, and a request for one of them fails with FAULT_NOT_FOUND.
  * - An inbox that lacks them gets the next existing entry (store/outbox/outbox_gap.c).
  * - A request that is retried after its entry has expired counts as a new request.
@@ -21,12 +21,14 @@
  * A chat's last entry defines its head, so its row is kept as a tombstone without text. The entry of a group's avatar
  * is kept with its file (store/apply/chat/group_avatar.h).
  *
- * Inbox rows reference chat entries. They expire according to the shortest retention period among the inbox's chats
+ * Inbox rows reference chat entries. The rows expire according to the shortest retention period among the inbox's chats
  * (store/apply/user/inbox_retention.h). The inbox loses its oldest rows, and a device that had not received those rows
- * resyncs from the chat list. A shard's copy of an entry is deleted with the last inbox row that references it
- * (store/apply/common/copy.h). Legacy copies expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
+ * resyncs from the chat list.
  *
- * A copy that is still referenced loses its text when the chat announces the expiry (store/apply/chat/redelivery.h).
+ * If the chat is on another shard, the inbox row references a local copy of the entry (store/apply/common/copy.h). The
+ * copy is deleted with the last inbox row that references it. A copy that is still referenced loses its text when the
+ * chat announces the expiry (store/apply/chat/redelivery.h). Copies in the older format
+ * (store/apply/user/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H

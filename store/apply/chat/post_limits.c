@@ -8,8 +8,8 @@
 #include "store/apply/model/permissions.h"
 
 #define SECOND_US 1000000u
-/* Maximum time by which chat->posts_due_us may be ahead of the clock. A larger lead means that the clock has jumped
- * back, and is ignored. */
+/* The channel post rate works by advancing chat->posts_due_us with each post. This is the maximum by which that time
+ * may be ahead of the clock. If it is further ahead, the clock has jumped back, and the rate is not enforced. */
 #define DEBT_MAX_US (10 * (uint64_t)SECOND_US)
 
 static bool is_exempt(const store_chat *chat, const char *user)
@@ -24,7 +24,7 @@ static uint64_t posted_ms(store_fsm *fsm, const store_chat *chat, const char *us
     const store_member *member = store_chat_member(chat, user);
     if (chat->channel && subscriber == NULL && (member == NULL || !store_member_present(member))) {
         /* The user is not in the channel and joins it with this post. If the user was a subscriber before, slow mode
-         * counts from their last post at that time. */
+         * counts from their last post before they left. */
         return store_roster_cooldown(fsm, chat, user);
     }
     return subscriber != NULL ? subscriber->posted_ms : member != NULL ? member->posted_ms : 0;

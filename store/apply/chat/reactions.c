@@ -82,8 +82,9 @@ static const char *skip_selectors(const char *text)
     return text;
 }
 
-/* Returns true if a and b are the same reaction. Keyboards send an emoji with or without variation selectors.
- * Danger: this affects how log entries are applied, so it must not depend on Unicode tables. */
+/* Returns true if a and b are the same reaction. Variation selectors are ignored, because some keyboards send an emoji
+ * with them and others without. Danger: the result affects how log entries are applied, so it must not depend on
+ * Unicode tables. */
 static bool same(const store_fsm *fsm, const char *a, const char *b)
 {
     if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
@@ -177,8 +178,8 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const cha
     size_t counted = find_count(fsm, &note, *reaction_p);
     if (as_sent[0] != '\0' && fsm->level >= STORE_GROUP_LEVEL_CHANNELS &&
         (counted == note.n_reactions || find_own(fsm, &own, as_sent) < own.n_reactions)) {
-        /* Look for the reaction as the client sent it. Older edges did not normalize reactions, so it may be stored
-         * in that form. */
+        /* Look for the reaction as the client sent it, before the edge normalized it. Edges of older releases did not
+         * normalize reactions, so the reaction may be stored in that form. */
         counted = find_count(fsm, &note, as_sent);
     }
     char *reaction = *reaction_p = counted < note.n_reactions ? note.reactions[counted]->reaction : *reaction_p;

@@ -1,8 +1,8 @@
 /* Data attached to a message: reactions, the reply count, and which members have deleted it for themselves.
  *
  * Each such message has one small row with the totals (table 'n'), and one row per member who acted on it (table 'r').
- * The message's own row has only a flag (`noted`). A reaction therefore does not rewrite a long message, and reading a
- * message without such data costs nothing extra. */
+ * The message's own row has only a flag (`noted`), which says that these rows exist. A reaction therefore does not
+ * rewrite a long message, and reading a message without such data costs nothing extra. */
 #ifndef STORE_REACTIONS_H
 #define STORE_REACTIONS_H
 
@@ -18,9 +18,9 @@ typedef struct store_message_ref { /* a message and its chat */
     Mesh__Entry *message;
 } store_message_ref;
 
-/* Adds the user's reaction, or removes it if `off` is set. *changed is false if that had no effect. For
- * FAULT_UNAVAILABLE, see fsm->error. If the message already has the same emoji with other variation selectors,
- * *reaction_p is set to that stored form, so that clients can compare reactions byte by byte. */
+/* Adds the user's reaction, or removes it if `off` is set. *changed is false if that had no effect. After
+ * FAULT_UNAVAILABLE, fsm->error holds the cause. If the message already has the same emoji with other variation
+ * selectors, *reaction_p is set to that stored form, so that clients can compare reactions byte by byte. */
 mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, char **reaction_p,
                                  const char *as_sent /* see Change.reaction_as_sent */, bool off, bool *changed);
 /* Deletes the message for this user only. */

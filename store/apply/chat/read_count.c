@@ -1,5 +1,5 @@
-/* Counts the readers of a chat's last message, for the responses to read and members. router/presence/focus.c forwards
- * the count to clients. */
+/* Counts the readers of a chat's last message, for the responses to `read` and `members` requests.
+ * router/presence/focus.c forwards the count to clients. */
 #include "store/apply/chat/read_count.h"
 
 #include "mesh/link/hint_socket.h"

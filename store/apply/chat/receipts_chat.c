@@ -23,9 +23,9 @@ static bool is_silent(const store_member *member)
     return member == NULL || !store_member_present(member) || member->request % 2 == 1;
 }
 
-/* Returns true if the member's position is left out when the chat's lowest positions are computed. Besides members
- * who send no receipts, this applies to the user of an API key in a group. That user receives receipts, but does not
- * delay the receipts of other members. */
+/* Returns true if the member's position is left out when the chat's lowest positions are computed. This applies to
+ * members who send no receipts, and to the user of an API key in a group. Other members' receipts thus never wait for
+ * such a user, who still receives receipts. */
 static bool is_ignored(const store_chat *chat, const store_member *member)
 {
     return is_silent(member) || (chat->lowest_ignores_apps && !store_chat_counts_member(chat, member));
@@ -69,9 +69,9 @@ static void lowest_add(store_lowest *l, uint64_t value)
     }
 }
 
-/* `l` caches the two lowest receipt positions among the members. Updates it after one member has moved from `from`
- * to `to`. Returns false if no member is left at one of the cached positions. The caller must then recompute both
- * from all members. */
+/* `l` caches the two lowest receipt positions among the members. Updates the cache after one member's position has
+ * moved from `from` to `to`. Returns false if either cached position no longer has a member. The caller must then
+ * recompute the cache from all members. */
 static bool lowest_move(store_lowest *l, uint64_t from, uint64_t to)
 {
     if (from == to) {
@@ -127,9 +127,9 @@ static void widen(rise *r, uint64_t before, uint64_t after)
 /* Widens `r` to include the messages whose receipts changed when one member moved from position `from` to `to`.
  * `before` and `after` are the chat's two lowest positions before and after that move.
  *
- * An author's receipt is the lowest position among the other members. Usually that is the chat's lowest position. If
- * only the author is at the lowest position, the receipt is the second lowest. The member who moved is skipped,
- * because their own move does not change their receipts. */
+ * The receipt that an author sees is the lowest position among the other members. For example, if three members are at
+ * 3, 5 and 9, the member at 3 sees 5 and the other two see 3. The member who moved is skipped, because their own move
+ * does not change what they see. */
 static void find_rise(rise *r, const store_lowest *before, const store_lowest *after, uint64_t from, uint64_t to)
 {
     widen(r, before->first, after->first);
@@ -243,8 +243,8 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         marks.others_delivered_seq = delivered != NONE ? delivered : 0;
         marks.others_read_seq = read != NONE ? read : 0;
     }
-    /* The new member may have been a subscriber whose unread count still includes deleted or expired posts, so add the
-     * correction to the notice. */
+    /* The new member may have been a subscriber whose unread count still includes deleted or expired posts. Add a
+     * correction of that count to the notice. */
     store_deleted_index_attach_removed(fsm, chat, &marks);
     if (marks.read_count > 0 || marks.recount_seq > 0 || member->n_spans > 1) {
         store_notice_send(fsm, &marks);

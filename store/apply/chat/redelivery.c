@@ -1,4 +1,4 @@
-/* Announces expired entries to other shards, and delivers again the edits and deletions that former members missed. */
+/* Announces expired entries to other shards, and redelivers the edits and deletions that former members missed. */
 #include "store/apply/chat/redelivery.h"
 
 #include "mesh/num.h"

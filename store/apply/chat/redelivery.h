@@ -1,9 +1,10 @@
-/* Delivers existing entries of a chat again, to remove old text from the copies on other shards
- * (store/apply/common/copy.h). An ordinary outbox delivery suits this purpose: it reaches former members, it follows
- * slot moves, and an inbox accepts it only after all earlier entries. If the inbox already has the entry, the delivery
- * adds no row to it.
+/* Delivers existing entries of a chat again, so that other shards remove old text from their copies of the entries
+ * (store/apply/common/copy.h). This uses an ordinary outbox delivery, for three reasons: a delivery reaches former
+ * members, it follows slot moves, and an inbox accepts it only after all earlier entries. An inbox that already has the
+ * entry gets no new row.
  *
- * Nothing is delivered again until the cluster has a second shard and has reached STORE_GROUP_LEVEL_OPERATIONS. */
+ * Redelivery is enabled only once the cluster has a second shard and has reached the feature level
+ * STORE_GROUP_LEVEL_OPERATIONS. */
 #ifndef STORE_REDELIVERY_H
 #define STORE_REDELIVERY_H
 
@@ -25,10 +26,11 @@ void store_redelivery_announce_expiry(store_fsm *fsm, const store_chat *chat);
  * allows that. The caller saves the chat. */
 void store_redelivery_chat_created(const store_fsm *fsm, store_chat *chat);
 
-/* Runs one step of a one-time pass over a chat that was created at an earlier feature level. Earlier levels did not
- * announce expired entries to other shards. Levels below STORE_GROUP_LEVEL_REFERENCES also did not deliver edits and
- * deletions to former members. The pass makes up for both. Its progress is stored in the chat's row, so the pass
- * continues if the chat moves to another shard. Returns false if the chat needs no step. */
+/* Runs one step of a one-time pass over a chat that was created below the feature level STORE_GROUP_LEVEL_OPERATIONS.
+ * Those levels did not announce expired entries to other shards. Levels below STORE_GROUP_LEVEL_REFERENCES also did not
+ * deliver edits and deletions to former members. The pass sends what was missed in both cases. Its progress is stored
+ * in the chat's row, so the pass continues if the chat moves to another shard. Returns false if the chat needs no
+ * step. */
 bool store_redelivery_step(store_fsm *fsm, store_chat *chat);
 
 #endif

@@ -12,7 +12,7 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
 /* Adds a stored entry to its thread, if it is a reply. */
 void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
-/* Sets entry->mentions to those of the users who are current members. Other IDs are dropped. */
+/* Sets entry->mentions to those of the `users` who are current members or subscribers. Other IDs are dropped. */
 void store_reply_mention(store_fsm *fsm, const store_chat *chat, char *const *users, size_t n, Mesh__Entry *entry);
 /* Reads an entry of any kind, as stored. Returns FAULT_NOT_FOUND if it does not exist or the member may not see it. */
 mesh_fault store_reply_entry(store_fsm *fsm, const store_chat *chat, const store_member *by, uint64_t seq,

@@ -84,7 +84,8 @@ static mesh_err count(store_fsm *fsm, const char *chat, bool *below_limit_p)
     return err;
 }
 
-/* Reduces the entry's quote to a reference. The quoted message was not reported, so its text must remain deletable. */
+/* Removes the quoted text from the entry, and keeps only the reference to the quoted message. That message was not
+ * reported, so the report must not preserve its text after a deletion. */
 static void strip_quote(mesh_arena *arena, Mesh__Entry *entry)
 {
     if (entry->quote != NULL) {
@@ -155,8 +156,8 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     }
     store_key key;
     store_key_report(&key, fsm->slot, done->chat, done->seq);
-    /* Reads do not see a deletion until the write batch is committed. Also cache an empty value, so that later
-     * messages of this log entry treat the row as deleted. */
+    /* Reads do not see store_rows_delete until the write batch is committed. Therefore also cache an empty value, so
+     * that later messages of this log entry treat the row as deleted. */
     store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, &key);
     fsm->needs_purge = true;

@@ -1,10 +1,10 @@
 /* Finds members who have not received a chat's messages within a webhook's `undelivered` delay, so that the application
  * can reach them another way. store/webhooks/webhooks_undelivered.c triggers each check by logging HookMissed.
  *
- * The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first message that has not been checked. A message is overdue
- * once it is older than the delay. When that first message becomes overdue, the check reports every member who has not
- * received all overdue messages. A member is not reported again until one of their devices has caught up. A
- * STORE_WEBHOOK_QUEUE_REPORTED row per member records this, so that a failover or restart does not repeat the event. */
+ * A message is overdue once it is older than the delay. The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first
+ * unchecked message. When that message becomes overdue, the check reports every member who lacks an overdue message. A
+ * member is not reported again until one of their devices has caught up. Each report is recorded in a
+ * STORE_WEBHOOK_QUEUE_REPORTED row, so that a failover or restart does not repeat the event. */
 #include "store/apply/chat/webhook_undelivered.h"
 
 #include <string.h>
@@ -54,8 +54,8 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
 }
 
 /* Returns the seq up to which the member has received the chat's messages. Returns UINT64_MAX for members who never
- * cause an `undelivered` event: former members, members who have not accepted the message request (they get no push
- * notifications either), and application users, who have no device. */
+ * cause an `undelivered` event. These are former members, users of API keys (who have no device), and members who have
+ * not accepted the message request (who get no push notifications either). */
 static uint64_t received_upto(const store_chat *chat, const store_member *member)
 {
     if (!store_member_present(member) || member->request % 2 == 1 || member->app ||

@@ -92,7 +92,7 @@ static void remove_ended(store_fsm *fsm, store_chat *chat)
             store_rows_remove(fsm->rows, &key);
             chat->n_bans--;
         }
-        /* count the row toward this log entry's work limit, which bounds the number of these scans */
+        /* Count the row toward this log entry's work limit, so that one log entry cannot run many of these scans. */
         fsm->notice_work++;
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;

@@ -1,6 +1,7 @@
 /* The bans and mutes of a group or channel. Each is a 'B' row that holds a Mesh__Ban.
  *
- * A ban ends without a log entry, when its time has passed. Its row stays until the chat needs the space. */
+ * A temporary ban ends when its time has passed, which needs no log entry. Its row stays until the chat reaches
+ * STORE_BANS_MAX rows and another ban needs the space. */
 #ifndef STORE_BANS_H
 #define STORE_BANS_H
 

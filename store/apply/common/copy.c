@@ -117,9 +117,9 @@ static void set_entry(copy *c, const Mesh__Entry *entry)
     }
 }
 
-/* Writes the copy, or deletes it if nothing references it. Legacy inbox rows use copies without being included in
- * the reference count. An unreferenced copy is therefore kept until all legacy rows are converted
- * (store/apply/user/inbox_sweep.h). */
+/* Writes the copy, or deletes it if nothing references it. Inbox rows in the older (legacy) format also use copies, but
+ * the reference count does not include them. A copy with a count of 0 is therefore kept until all legacy rows are
+ * converted (store/apply/user/inbox_sweep.h). */
 static void save(copy *c)
 {
     store_key key;
@@ -138,9 +138,9 @@ static void save(copy *c)
 
 /* ---- originals ---- */
 
-/* Returns true if the chat's own entry rows on this shard are up to date. They may be stale while the chat's slot is
- * moving away, because the new shard may have changed the entries. The same holds while the slot is arriving from a
- * shard that still serves it. */
+/* Returns true if the chat's own entry rows on this shard are up to date. The rows may be outdated while the chat's
+ * slot is moving away, because the new shard may have changed the entries. They may also be outdated while the slot is
+ * arriving from a shard that still serves it. */
 static bool originals_are_current(const copy *c)
 {
     const store_slot *s = &c->fsm->slots[c->slot];
@@ -201,8 +201,8 @@ void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__
     bool was_changed = from != NULL && (from->deleted || from->edited_seq > 0);
     if (!c.exists && refs == 0 && !store_fsm_has_legacy_inboxes(fsm)) {
         if (was_changed) {
-            /* This shard has no copy of the edited or deleted message. However, a LevelDB file may still hold a deleted
-             * copy with the old text. save() deletes the key again, so that the next purge from disk covers it. */
+            /* This shard has no copy of the edited or deleted message. But it may have had one, whose old text is still
+             * in a LevelDB file. save() deletes the key again, so that the next purge removes that text from disk. */
             save(&c);
         }
         return;

@@ -19,9 +19,8 @@
 /* Returns true if inbox rows that reference this entry must be included in a reference count. */
 bool store_copy_is_needed(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Adds `refs` references to a copy, and merges `from` into it (store/apply/common/copy_merge.h). `from` may be NULL.
- * If refs is 0, only an existing copy is updated, except that a copy is also created while legacy inbox rows are
- * being converted. */
+/* Adds `refs` references to a copy, and merges `from` into it (store/apply/common/copy_merge.h). `from` may be NULL. If
+ * refs is 0, a missing copy is not created, except while inbox rows in the legacy format are being converted. */
 void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Entry *from, uint64_t refs);
 
 /* Removes `refs` references from a copy, and deletes it if none is left. */

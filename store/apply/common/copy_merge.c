@@ -51,8 +51,9 @@ static size_t completeness(const Mesh__Entry *copy)
            (copy->edited_ms != 0 ? 1 : 0);
 }
 
-/* Returns true if the two edits have different timestamps, which then decide their order. Their seqs are less reliable:
- * if the earlier edit was lost when a damaged database was salvaged, the later edit can have a lower seq. */
+/* Returns true if the two edits have different timestamps. In that case the timestamps decide their order, because seqs
+ * are less reliable. Salvaging a damaged database can lose entries, whose seqs are then reused, so a later edit can get
+ * a lower seq than a lost one. */
 static bool differ_in_time(const Mesh__Entry *a, const Mesh__Entry *b, uint32_t level)
 {
     return level >= STORE_GROUP_LEVEL_OPERATIONS && a->edited_ms != 0 && b->edited_ms != 0 &&
@@ -131,16 +132,17 @@ static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry
     return true;
 }
 
-/* Returns true if `part` was built from a reply, edit or deletion that is older than the message `whole`. It then
- * describes a different message that had the same seq, which was lost when a damaged database was salvaged. */
+/* Returns true if the partial copy `part` was built from a reply, edit or deletion that is older than the message
+ * `whole`. Such a part cannot be about `whole`. It describes an earlier message with the same seq, which was lost when
+ * a damaged database was salvaged. */
 static bool predates(const Mesh__Entry *part, const Mesh__Entry *whole)
 {
     return is_partial(part) && !is_partial(whole) && part->id != 0 && part->id < whole->id;
 }
 
-/* Merges two partial copies. The ID of a partial copy is that of the entry from which its text came. `copy`
- * therefore takes the later ID of `other` only if the text of `other` is at least as good. Otherwise an outdated
- * text would appear to come from a later entry. */
+/* Merges two partial copies. The ID of a partial copy identifies the reply, edit or deletion that supplied its text. If
+ * `other` has a later ID, `copy` adopts that ID, unless `copy` has the better text (see has_better_text). In that case
+ * the ID would name an entry that did not supply the text. */
 static bool merge_parts(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
 {
     bool later = level >= STORE_GROUP_LEVEL_CHANNELS && other->id > copy->id && !has_better_text(copy, other, level);

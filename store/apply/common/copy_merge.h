@@ -1,9 +1,9 @@
-/* Combines what a shard learns about one message from its deliveries. The result does not depend on their order, so a
- * late or repeated delivery cannot bring back old text.
+/* Combines what a shard learns about one message from several deliveries. The result does not depend on the order of
+ * the deliveries, so a late or repeated delivery cannot bring back old text.
  *
- * A copy is a chat entry in its stored form (store_entry_resolve_row). A partial copy has the kind ENTRY_NONE. It holds
- * only what a quote, an edit or a deletion says about the message. From STORE_GROUP_LEVEL_CHANNELS on, its `id` is that
- * of the reply, edit or deletion. Below that level it is 0. */
+ * A copy is a chat entry in its stored form (store_entry_resolve_row). A partial copy holds only what a quote, an edit
+ * or a deletion says about the message, and has the kind ENTRY_NONE. From the feature level STORE_GROUP_LEVEL_CHANNELS
+ * on, a partial copy has the `id` of that reply, edit or deletion. Below that level its `id` is 0. */
 #ifndef STORE_COPY_MERGE_H
 #define STORE_COPY_MERGE_H
 
@@ -22,12 +22,13 @@ Mesh__Entry store_copy_merge_target(const Mesh__Entry *entry);
 
 /* Merges `other` into `copy`, which then borrows from `other` and arena. Returns true if `copy` changed.
  * - A deletion wins over any text, and a later edit (edited_seq) wins over an earlier one.
- * - For the same edit, the more complete text wins. A quote is truncated, and a delivery may withhold the text.
+ * - For the same edit, the more complete text wins, because a quote is truncated and a delivery may withhold the text.
  * - A sender's name that was removed stays removed.
- * - Entries with different IDs are different messages, because a salvaged shard reuses seqs. The later one wins.
- * From STORE_GROUP_LEVEL_CHANNELS on:
+ * - Entries with different IDs are different messages, and the later one wins. They can have the same seq because
+ *   salvaging a damaged database can lose entries, whose seqs are then reused.
+ * From the feature level STORE_GROUP_LEVEL_CHANNELS on:
  * - A mention that an erasure removed stays removed.
- * - A partial copy with a lower ID than the message is about a message that a salvage lost, and is discarded.
+ * - A partial copy with a lower ID than the message describes such a lost entry, and is discarded.
  * From STORE_GROUP_LEVEL_OPERATIONS on, edited_ms orders two edits if both have it, and edited_seq breaks a tie. */
 bool store_copy_merge(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level);
 

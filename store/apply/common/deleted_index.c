@@ -18,7 +18,8 @@ typedef struct tree {
     const char *user;
 } tree;
 
-/* One row of the tree: the row, at a given depth, whose sums include a given message. */
+/* The row at one level of the tree that covers a given message. The row is an array of sums, each of which counts the
+ * deleted messages in one range. */
 typedef struct node {
     store_key key;
     Store__DeletedRow row;

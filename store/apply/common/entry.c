@@ -192,8 +192,8 @@ mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
     return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, *entry_p) : err;
 }
 
-/* Reads this shard's copy of an entry from a chat on another shard. Such a copy exists if the chat moved away from
- * here, or if many inboxes here share one long entry. */
+/* Reads this shard's legacy copy (store/apply/user/inbox_legacy.h) of an entry whose chat is on another shard. Such a
+ * copy exists if the chat moved away from this shard, or if many inboxes on this shard share one long entry. */
 static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                           Mesh__Entry **entry_p)
 {

@@ -45,7 +45,7 @@ uint64_t store_entry_dedupe_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const
 bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                               uint64_t hash, Mesh__Msg *answer);
 
-/* Writes the dedupe row of a request. seq is the entry to report for its retries. */
+/* Writes the dedupe row of a request. A retry of the request is acknowledged with the entry `seq`. */
 void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
                              uint64_t hash, uint64_t seq);
 
@@ -57,8 +57,8 @@ void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user,
 MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                                     Mesh__Entry **entry_p);
 
-/* Like store_entry_read, for a legacy inbox row without a body. If the chat is not on this shard, reads the
- * legacy copy of the entry. */
+/* Like store_entry_read, for the entry that an inbox row of the older format references instead of holding its body
+ * (store/apply/user/inbox_legacy.h). If the chat is not on this shard, reads the legacy copy of the entry. */
 MESH_MUST mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                                Mesh__Entry **entry_p);
 
@@ -79,8 +79,9 @@ Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *s
                              const char *client_msg_id);
 
 /* Appends the entry to the chat: assigns the next seq, ID, count and timestamp, writes its row, and queues it for the
- * outbox. An entry that already has a timestamp is imported history, which keeps its timestamp and is not counted. The
- * caller saves the chat and its members. Pointers such as entry->users must stay valid until the next log entry. */
+ * outbox. An entry that already has a timestamp is imported history. It keeps its timestamp and does not increase the
+ * chat's message count. The caller saves the chat and its members. Pointers such as entry->users must stay valid until
+ * the next log entry. */
 void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
 /* Queues the entry for the outbox. It must stay valid until the next log entry. */
 void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry);
@@ -97,9 +98,11 @@ MESH_MUST mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_
 MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
                                          Store__UserChatRow *row);
 
-/* Returns true if the chat is in the user's list, because the inbox has received an entry or a channel notice of it. */
+/* Returns true if the chat is in the user's chat list. A chat is listed once the inbox has received one of its entries
+ * or channel notices. */
 bool store_entry_user_has_chat(const Store__UserChatRow *row);
-/* Returns true if the inbox has received a channel notice of the chat, and no newer entry. */
+/* Returns true if the user is a subscriber according to this row: the inbox has received a channel notice for the chat,
+ * and no chat entry that is newer than the notice. */
 bool store_entry_user_is_subscriber(const Store__UserChatRow *row);
 
 #endif
