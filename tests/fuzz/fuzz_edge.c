@@ -1,5 +1,6 @@
-/* Fuzzes the edge core with client and router messages. Each chunk is a selector byte and a message. The low two bits
- * select the sender: 0 the router, 1 a JSON client, 2 a protobuf client; 3 opens new client sessions. */
+/* Fuzzes the edge core with client and router messages. The input is split into chunks (see fuzz_chunk), each a
+ * selector byte and a message. The selector's low two bits choose the sender: 0 is the router, 1 a JSON client, 2 a
+ * protobuf client. The value 3 opens new client sessions instead. */
 #include <stdlib.h>
 #include <string.h>
 

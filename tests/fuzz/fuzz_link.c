@@ -1,6 +1,6 @@
-/* Fuzzes a router's link layer over in-process sockets. Each chunk is a selector byte and a frame. Bit 0 selects the
- * sender: an edge that dialed the router (0) or the store that the router dialed (1). Bit 1 sends a valid hello
- * first. */
+/* Fuzzes a router's link layer over in-process sockets. Each input chunk is a selector byte and a frame. Bit 0 of the
+ * selector chooses the sender: 0 is an edge that dialed the router, and 1 is the store that the router dialed. If bit 1
+ * is set, a valid hello is sent before the frame. */
 #include <stdlib.h>
 #include <string.h>
 #include <zmq.h>
@@ -17,8 +17,8 @@
 typedef struct link_under_test {
     mesh_link *link;
     mesh_out *out;
-    void *store;       /* a raw ZeroMQ socket, like the edge's */
-    zmq_msg_t link_id; /* the link's identity at the store */
+    void *store;       /* a raw ZeroMQ socket that plays the store */
+    zmq_msg_t link_id; /* the router's ZeroMQ routing ID, as `store` sees it */
     mesh_time now;
     uint64_t connections;
 } link_under_test;
@@ -47,7 +47,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     }
 }
 
-/* Drains the store's socket and records the link's identity, which changes with each dial. */
+/* Drains the store's socket and records the router's ZeroMQ routing ID, which changes each time the router dials. */
 static void drain_store(link_under_test *t)
 {
     zmq_msg_t part;

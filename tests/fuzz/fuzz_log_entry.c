@@ -1,5 +1,5 @@
-/* Fuzzes the store's state machine on an in-memory database. Each chunk is a log entry: a stamp and a frame. Entries
- * may contain anything, because a faulty leader may have written them. */
+/* Fuzzes the store's state machine on an in-memory database. Each input chunk is a log entry: a timestamp and a frame.
+ * Entries may contain anything, because a faulty leader may have written them. */
 #include <stdlib.h>
 
 #include "mesh/msg/content_check.h"

@@ -1,12 +1,12 @@
 /* Fuzzes one Raft replica of a group of three.
  *
- * The first byte of the input holds flags. Bit 0 starts the replica as a new member with an empty log. Bit 3 restarts
- * it with the first chunk as its stored row of confirmed indexes.
+ * The first byte of the input holds flags. Bit 0 starts the replica as a new member with an empty log. Bit 3 writes the
+ * first chunk to the database as the list of confirmed indexes (see store_confirmed), and restarts the replica.
  *
- * The first byte of each chunk selects an event: time passes, the disk syncs, an entry is submitted, the log is
- * trimmed, leadership is transferred, or a peer reports confirmed indexes. If that byte is 7 or more, the rest of the
- * chunk is a Raft message. Its sender, receiver and term are adjusted so that the replica does not reject it because of
- * these fields. */
+ * The first byte of each chunk selects an event. Values 0 to 6 mean that time passes, the disk syncs, an entry is
+ * submitted, the log is trimmed, leadership is transferred, or a peer reports confirmed indexes. With a higher value,
+ * the rest of the chunk is a Raft message. The target adjusts the message's sender, receiver and term so that the
+ * replica does not reject it because of these fields. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -139,7 +139,8 @@ static void stop(fuzzed *f)
     store_kv_close(&f->kv);
 }
 
-/* Restarts with `row` as the row of confirmed indexes. The only allowed failure is MESH_CORRUPT. */
+/* Stores `row` as the list of confirmed indexes and restarts the replica. The restart may fail only with
+ * MESH_CORRUPT. */
 static bool start_again(fuzzed *f, bool joins, mesh_slice row)
 {
     static const uint8_t key[] = { 0, 'C' };

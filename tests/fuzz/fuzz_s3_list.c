@@ -19,7 +19,8 @@ static void decide(const edge_media_metadata *file)
     if (edge_media_retention_classify(file, 0, WALL) != EDGE_MEDIA_RETENTION_CHECK) {
         return;
     }
-    /* the uses must be valid, because they are sent to stores and become the listing cursor */
+    /* Each use (a message's reference to the file) must be valid, because the edge sends it to a store and resumes the
+     * S3 listing from it. */
     for (size_t i = 0; i < file->n_uses; i++) {
         const edge_media_use *use = &file->uses[i];
         char name[EDGE_MEDIA_OBJECT_SIZE];

@@ -17,7 +17,7 @@ static const mesh_allow NO_PROXIES = { .n = 0 };
 
 enum {
     UPGRADE = 1,  /* send a valid upgrade first, unless one was already sent */
-    PROTOBUF = 2, /* with UPGRADE: use protobuf; without: repeat the data to form an oversized message */
+    PROTOBUF = 2, /* with UPGRADE: use protobuf; without UPGRADE: repeat the data to form an oversized message */
     HELLO = 4,    /* send a valid hello first */
     FRAME = 8,    /* wrap the data in a frame; bits 4 to 6 are the opcode, and bit 7 is FIN */
     REPEAT = PROTOBUF
@@ -40,7 +40,7 @@ typedef struct edge_under_test {
     mesh_arena *arena;
     size_t open; /* number of open sockets */
     bool upgraded;
-    size_t longest; /* size of the next repeated chunk */
+    size_t longest; /* size to which REPEAT expands the next chunk */
 } edge_under_test;
 
 static mesh_err on_open(void *arg, const edge_http_head *head, edge_session_id *session_p)

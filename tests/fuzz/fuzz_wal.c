@@ -1,5 +1,5 @@
-/* Fuzzes the scanner of LevelDB log files and manifests. First byte: bit 0 corrects the checksums first; bit 1 also
- * reads the input as a manifest. */
+/* Fuzzes the scanner of LevelDB log files and manifests. The first input byte holds flags. Bit 0 corrects the checksums
+ * before the scan. Bit 1 also reads the input as a manifest. */
 #include <assert.h>
 #include <fcntl.h>
 #include <stdio.h>

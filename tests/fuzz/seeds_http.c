@@ -34,7 +34,7 @@ static void put_connections(const char *dir)
          "GET http://x/metrics HTTP/1.0\r\n\r\n");
     SEED("\4\2GET /v1/events HTTP/1.1\r\nHost: x\r\nLast-Event-ID: 1\r\n\r\n" PLAIN);
     SEED("\10\2" UPGRADE);
-    SEED("\0\1" POST "Content-Length: 2\r\n\n{}\r\n\r\n"); /* llhttp 8.1 ends this head at the bare LF */
+    SEED("\0\1" POST "Content-Length: 2\r\n\n{}\r\n\r\n"); /* llhttp 8.1 treats the bare LF as the end of the headers */
 }
 
 static void put_webhooks(const char *dir)

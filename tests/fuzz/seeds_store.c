@@ -1,5 +1,5 @@
-/* Seeds for messages between stores and for their rows. In the seeds for fuzz_store.c, the first byte of a chunk is the
- * sender (1 and 2 are the other stores) plus 4 for every 20 ms that elapse. */
+/* Seeds for messages between stores and for their rows. In the seeds for fuzz_store.c, the first byte of a chunk is
+ * sender + 4 * steps. Senders 1 and 2 are the other stores, and each step advances the clock by 20 ms. */
 #include <string.h>
 
 #include "store.pb-c.h"
@@ -80,8 +80,8 @@ void seeds_replicas(mesh_buf *out)
     seeds_put_buf(out);
 }
 
-/* The fuzzed store joins a group. A peer reports first that the store is not a voter, and then that the store's data is
- * unfit for use. */
+/* Writes seeds in which the fuzzed store joins a Raft group. A peer reports first that the store is not a voter, and
+ * then that the store must quarantine its data. */
 void seeds_followers(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;

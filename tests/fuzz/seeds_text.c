@@ -99,7 +99,7 @@ void seeds_texts(const char *dir)
 
 void seeds_wals(const char *dir)
 {
-    /* One mode byte, then records whose checksums the target corrects. */
+    /* Each seed is a byte of flags followed by log records. Flag 1 makes fuzz_wal.c correct the records' checksums. */
     static const char full[] = "\1\0\0\0\0\5\0\1hello";
     static const char pieces[] = "\1\0\0\0\0\3\0\2abc\0\0\0\0\3\0\3def\0\0\0\0\3\0\4ghi";
     static const char orphan[] = "\1\0\0\0\0\3\0\3def\0\0\0\0\3\0\1ghi";

@@ -91,7 +91,8 @@ describe('tokens and account management', { concurrency: true }, () => {
   });
 
   test('sign-up cannot claim the app or an HTTP API user, and an API key needs `users` to manage accounts', async (t) => {
-    // With `users = any`, no backend registers users, so the first request of a user has to reserve the ID.
+    // With the setting `users = any`, the backend does not register users. A user's first request must therefore
+    // reserve the ID, so that a sign-up cannot claim it.
     const own = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on', CLUSTER_USERS: 'any' } });
     t.after(() => own.stop());
     const at = own.url;
@@ -221,7 +222,8 @@ test('invalid account requests are rejected', async () => {
 test('login is rate limited after failed attempts', async () => {
   const began = performance.now();
   const responses = await Promise.all(Array.from({ length: 14 }, (_, i) => login('guessed', `guess number ${i}`)));
-  const more = Math.floor((performance.now() - began) / 10000); // attempts regained, one per EDGE_LOGIN_TRY_S
+  // attempts that the rate limiter has refilled meanwhile, one per EDGE_LOGIN_TRY_S
+  const more = Math.floor((performance.now() - began) / 10000);
   const limited = responses.filter((a) => a.name === 'rate_limited');
   assert.ok(limited.length <= 4 && limited.length >= 4 - more, `${limited.length} of 14`);
   for (const { after_ms } of limited) assert.ok(after_ms > 0 && after_ms <= 10000, `${after_ms}`);

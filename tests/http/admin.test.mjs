@@ -149,7 +149,7 @@ test('receipts and the member count ignore the app, which stays a member', async
     (await ok('buyer', 'who', { chat, seq })).users.map(({ user }) => user),
     ['seller'],
   );
-  // The buyer has never connected a device.
+  // The read receipt must reach the buyer even though the buyer has never connected a device.
   await until('the buyer has the read receipt', async () => {
     const { state } = await ok('admin', 'user.export', { user: 'buyer' });
     return state.chats?.some((item) => item.chat === chat && item.others_read_seq === seq);

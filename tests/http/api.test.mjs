@@ -367,7 +367,8 @@ test('requests and responses match /v1/openapi.json', async () => {
     'account.create': NO_ACCOUNTS,
     'account.login': NO_ACCOUNTS,
   };
-  // A user token cannot act as another user with `as`. Only requests that need no credential skip this check.
+  // A user token cannot act as another user with `as`, so the server returns 403. The requests in publicStatus need no
+  // credential and skip this check.
   for (const type of all)
     assert.equal((await post('cyd', type, { as: 'ann' })).status, publicStatus[type] ?? 403, type);
 
@@ -523,11 +524,12 @@ for (const [version, open] of Object.entries(eventSources)) {
 test('an EventSource keeps reconnecting while the edge is full', async (t) => {
   const full = await startServer({ settings: { EDGE_MAX_SOCKETS: 4 } });
   t.after(() => full.kill().then(() => full.stop()));
-  // A full edge stops listening and rejects the connections in its backlog. Pause the server to fill the backlog.
+  // An edge at its socket limit stops listening and rejects the connections in its listen backlog. Pause the server so
+  // that all five connections wait in the backlog.
   full.child.kill('SIGSTOP');
   const sockets = Array.from({ length: 5 }, () => net.connect(full.port, '127.0.0.1').on('error', () => {}));
   await Promise.all(sockets.map((socket) => once(socket, 'connect')));
-  // The first request uses the fifth connection, which exceeds the limit.
+  // The EventSource sends its first request on the fifth connection, which exceeds the limit of four.
   const excess = sockets.pop();
   const agents = [Object.assign(new http.Agent(), { createConnection: () => excess })];
   const source = new EventSource4(`${full.url}/v1/events?device=reader`, {

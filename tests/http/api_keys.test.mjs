@@ -14,7 +14,7 @@ let server, file;
 
 const command = (...args) => server.command('key', ...args);
 
-// Sends SIGHUP and waits for both `event` and the audit line of the reload.
+// Sends SIGHUP, and waits until the server has logged both `event` and the audit record of the reload.
 async function reload(event = 'api_keys_read') {
   const from = server.log.length;
   await server.reload(`event=${event}`);
@@ -242,7 +242,7 @@ test('SIGHUP applies a revocation, and an invalid key file is ignored', async ()
   const old = command('make', 'old', '--rights', 'read');
   await reload();
   await callOk(old, 'chats');
-  chmodSync(file, 0o640); // group read access, which an edge that runs as another user needs
+  chmodSync(file, 0o640); // an edge that runs as another OS user needs group read access
   command('revoke', 'old');
   assert.equal(statSync(file).mode & 0o777, 0o640);
   await reload();

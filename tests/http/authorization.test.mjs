@@ -54,9 +54,9 @@ class Column {
     if (transport.refresh) this.#planRefresh();
   }
 
-  // Plans a token refresh. The session starts with a token whose permissions differ from those of the new token, so the
-  // responses show which token is in effect. If the edge itself rejects the new token, the session continues with the
-  // old one. If the new token is revoked, the session is closed.
+  // Plans a test of token refresh. The session starts with an initial token and then switches to the credential under
+  // test. The two have different permissions, so the responses show which is in effect. If the edge itself rejects the
+  // credential, the session keeps the initial token. If the credential is revoked, the session is closed.
   #planRefresh() {
     const { credential } = this;
     this.initialClaims = credential.readOnly || credential.revoked ? {} : { rights: 'read_only' };
@@ -126,8 +126,8 @@ class Column {
     const sessionToken = effective === credential ? tokens.token : tokens.initialToken;
     const requests = batch.map((row, i) => ({ id: AUTH_ID + 1 + i, ...this.#request(row, sessionToken) }));
     const { frames, closed } = await transport.exchange(server, tokens, requests);
-    // Skip pushed frames: until the revoked token closes the session, the initial token may still receive its own
-    // inbox.
+    // When the session refreshes to a revoked token, check only responses (frames with an ID). Until the server closes
+    // the session, the initial token is still in effect, so the session may receive the user's inbox.
     const checked = transport.refresh && credential.revoked ? frames.filter(({ id }) => id) : frames;
     for (const frame of checked) this.#checkLeaks(batch[frame.id - AUTH_ID - 1]?.name ?? `pushed ${frame.type}`, frame);
 
@@ -166,8 +166,8 @@ class Column {
     this.#checkLeaks('after the allowed requests', { state, chats, ownHistory });
   }
 
-  // Sends the rows one by one, and checks that each write changes the snapshot of the fixture's data. This proves that
-  // the snapshot would also reveal a write that was wrongly allowed.
+  // Sends the requests one by one, and checks that each write changes the result of fixture.snapshot(). This proves
+  // that the snapshot would also reveal a write that was wrongly allowed.
   async #sendAudited(list) {
     for (const row of list) {
       await this.#send([row]);
@@ -191,8 +191,9 @@ class Column {
     const { fixture, transport, credential } = this;
     const isPost = !transport.session && !transport.get;
     // Password hashing is slow, so the user gets a password only for POST requests with a valid user token or an
-    // `audited` API key (see credentials.mjs). With that key, a password change must show in the snapshot. The snapshot
-    // sees only the tokens that the change revokes, and setting a first password revokes none.
+    // `audited` API key (see credentials.mjs). For an `audited` key, a password change must alter the snapshot. The
+    // snapshot detects the change only through the tokens that it revokes. Setting a first password revokes none, so
+    // the user must already have one.
     if (isPost && !credential.rejected && (!credential.permissions || credential.audited)) await fixture.setPassword();
     fixture.stored ??= await fixture.snapshot();
     if (transport.receiveOnly) return this.#receive().then(() => true);

@@ -1,5 +1,5 @@
-// Tests the backend API with `users = known`: registering users, revoking tokens, and importing, exporting and erasing
-// data. Also tests the daily quotas for directory lookups and uploads.
+// Tests the backend API with the setting `users = known`: registering users, revoking tokens, and importing, exporting
+// and erasing data. Also tests the daily quotas for directory lookups and uploads.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -68,7 +68,8 @@ test('user.set registers a user and updates the profile', async () => {
   assert.deepEqual(await card('true'), { user: 'true' });
   await callOk(keys.all, 'send', { to: 'ann', client_msg_id: 'm', body: 'Welcome!' });
   await callOk(token('ann'), 'send', { to: 'app', client_msg_id: 'm', body: 'Thanks!' });
-  await callOk(token('bob'), 'send', { to: 'app', client_msg_id: 'm', body: 'Hello?' }); // the app is registered too
+  // the user `app` counts as registered, although no user.set created it
+  await callOk(token('bob'), 'send', { to: 'app', client_msg_id: 'm', body: 'Hello?' });
 });
 
 test('a message from or to an unknown user is rejected', async () => {

@@ -31,7 +31,8 @@ before(async () => {
 
 after(() => server.stop());
 
-// `user` is a user ID, ADMIN, or null for the API key.
+// `user` selects the credential: a user ID for that user's token, ADMIN for the admin key, or null for the ordinary API
+// key.
 function post(user, type, fields) {
   return fetch(`http://127.0.0.1:${server.port}/v1/${type}`, {
     method: 'POST',

@@ -121,7 +121,7 @@ test('invalid fields are named in the error', async () => {
 test('guessing links exhausts the rate limit quickly', async () => {
   const guess = () => call('eve', 'chat.peek', { invite: `g:none.${randomUUID().replaceAll('-', '')}` });
   let limited = false;
-  // The default burst is 500 ordinary requests.
+  // The rate limit allows a burst of 500 ordinary requests. A wrong guess costs extra, so 100 guesses must exceed it.
   for (let round = 0; round < 10 && !limited; round++)
     limited = (await Promise.all(Array.from({ length: 10 }, guess))).some(({ name }) => name === 'rate_limited');
   assert.ok(limited);

@@ -117,7 +117,8 @@ test('the last valid keys stay in use when the provider returns an invalid respo
 test('a token with an unknown kid causes one fetch, and further ones are rate limited', async (t) => {
   respond = serveKeys('one');
   await start(t, { EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
-  await server.logged(/event=token_keys_read[^]*event=token_keys_read/); // the key files, then the fetched set
+  // logged once for the key files, and again for the fetched JWK Set
+  await server.logged(/event=token_keys_read[^]*event=token_keys_read/);
   const before = fetches;
   const began = performance.now();
   respond = serveKeys('two');
@@ -166,7 +167,7 @@ test('the first tokens with a new key wait for one fetch, on every transport', a
   const large = post('send', JSON.stringify({ to: 'bob', client_msg_id: 'n', body: 'x'.repeat(30000) }), { headers });
   const poll = post('poll', JSON.stringify(hello('c', token)));
   await assert.rejects(post('chats', '{}', { headers, signal: AbortSignal.timeout(200) }), { name: 'TimeoutError' });
-  assert.equal(await statusWithKey('one'), 200); // other tokens do not wait
+  assert.equal(await statusWithKey('one'), 200); // a token with a known key does not wait for the fetch
   serveKeys('one', 'two')(null, provided);
   assert.deepEqual([(await large).status, (await poll).status], [200, 200]);
   await server.until('both WebSockets have their responses', () => fresh[2] && old[2]);

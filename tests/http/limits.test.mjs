@@ -9,7 +9,7 @@ import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 
-const BURST = 100; // burst allowance of an address, as a number of seconds at its rate limit
+const BURST = 100; // invalid tokens allowed in a burst: 100 seconds' worth at the configured rate of 1 per second
 let server, token;
 
 before(async () => {
@@ -76,7 +76,8 @@ test('tenant limits are reloaded on SIGHUP and do not affect other tenants', asy
   const own = await startServer({ settings: { CLUSTER_TENANTS: 'default acme' } });
   t.after(() => own.stop());
   // A new store enforces quotas only after it has written the cluster level (the version of store behaviour in use) to
-  // its log. The server's self-check at startup causes that write, so wait for the check's session to end.
+  // its log. At startup, the server checks itself by opening a session, which causes that write. Wait for the session
+  // to end.
   await own.logged(/event=session_ended .*parley-probe/);
   const conf = join(own.data, 'cluster.conf');
   const plain = readFileSync(conf, 'utf8');

@@ -31,7 +31,7 @@ async function call(caller, type, fields = {}, status = 200) {
 }
 const write = (caller, type, fields) => call(caller, type, { client_msg_id: `m${sent++}`, ...fields });
 
-// Follows `next` through all pages of one item each.
+// Fetches a list with one item per page, following the `next` cursor to the end. Returns the chat or user IDs.
 async function all(caller, type, fields = {}) {
   const items = [];
   for (let cursor = {}; cursor; ) {

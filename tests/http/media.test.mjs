@@ -16,7 +16,7 @@ import { noSeaweed, seaweed, standIn } from '../lib/storage.mjs';
 
 const servers = [];
 
-// Starts a server that runs until the end of this file. `settings` receives its data directory.
+// Starts a server that runs until all tests in this file end. `settings` is a function of the server's data directory.
 async function serve(settings) {
   const server = await startServer({
     settings: (data) => ({ EDGE_ORIGINS: 'https://app.example', ...settings(data) }),
@@ -207,7 +207,8 @@ test('invalid upload and download requests are rejected', async () => {
   ];
   for (const [response, status] of rows)
     assert.deepEqual([response.status, JSON.parse(response.text).type], [status, 'error'], response.text);
-  assert.match(rows.at(-2)[0].text, /use PUT/); // HTML forms upload with POST
+  // an HTML form would upload with POST, so the error names the right method
+  assert.match(rows.at(-2)[0].text, /use PUT/);
   assert.equal(files(disk).length, before);
   assert.equal((await put(url, 'x'.repeat(10))).status, 200);
   assert.equal((await put(url, 'y'.repeat(10))).status, 200); // a retry succeeds and keeps the first upload
@@ -314,7 +315,8 @@ test('files are uploaded to and downloaded from an S3 bucket through signed URLs
   );
   assert.match(server.log, /media_overwritable/);
   assert.ok(server.log.length > 0 && !server.log.includes(bucket.key.secretAccessKey));
-  // The bucket holds only the file, because reference markers are written only if media.s3_clean is enabled.
+  // The bucket holds only the file. Reference markers (objects that record that a message uses a file) are written only
+  // if media.s3_clean is enabled.
   assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]);
 });
 
@@ -325,12 +327,12 @@ const idOf = (days, legacy) =>
   randomBytes(12).toString('hex').slice(1);
 
 // Fills the bucket for a cleanup test, with files and reference markers (objects that record that a message uses a
-// file). Returns `stay`, the names that must survive the cleanup, and `deleted`, the file that must get a `.gone`
-// marker.
+// file). Returns `stay`, the names that must survive the cleanup, and `deleted`, a file whose message was deleted. The
+// cleanup must mark that file as unreferenced with a `.gone` object.
 async function fill(bucket, server) {
   const marker = async (id, deleted, legacy) => {
-    // Sends a message that stands for a use of file `id`, and deletes the message if `deleted` is set. Returns the name
-    // of the matching reference marker, in the current or legacy format.
+    // Sends a message for the marker of file `id` to refer to, and deletes the message if `deleted` is set. Returns the
+    // name of that reference marker, in the current or legacy format.
     const sent = await call(server, 'ann', 'send', {
       to: 'bob',
       client_msg_id: id,

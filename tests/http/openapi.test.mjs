@@ -1,4 +1,5 @@
-// Tests the API documents as input for readers and code generators, and the setting edge.strict_fields.
+// Tests that the OpenAPI and AsyncAPI documents are usable by readers and code generators. Also tests the setting
+// edge.strict_fields.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

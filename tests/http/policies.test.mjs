@@ -1,5 +1,5 @@
-// Tests the tenant policies, bans from the tenant, reports over HTTP and the moderation of profiles and custom
-// events, on a cluster with two shards. The tenant `shop` has every policy, and the tenant `default` has none.
+// Tests tenant policies, tenant-wide bans, reports over HTTP, and the moderation of profiles and custom events. The
+// cluster has two shards. The tenant `shop` enables every policy, and the tenant `default` enables none.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -105,7 +105,7 @@ async function fails(name, message, ...args) {
   return frame;
 }
 
-// Opens a WebSocket and resolves when it is welcomed or closed.
+// Opens a WebSocket, and resolves when the server sends `welcome` or closes it.
 async function connect(credential, features) {
   const session = { frames: [], presence: {}, closed: undefined };
   const socket = new Connection(cluster.address(), {

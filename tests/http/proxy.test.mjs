@@ -73,7 +73,7 @@ backend edges
     server edge1 127.0.0.1:${ports.headers} source 127.0.0.2
 `,
   );
-  // Use the documented config, with a separate port and source address for each of two clients.
+  // Use the HAProxy config from the docs, changed to listen on two ports. Each port fakes a different client address.
   let config = page.split('```haproxy-tcp\n')[1].split('```')[0];
   [ports.one, ports.other] = [await freePort(0), await freePort(0)];
   const change = (from, to) => {

@@ -14,10 +14,10 @@ const dir = tempDir('tls');
 const at = (name) => join(dir, name);
 const openssl = (...args) => execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'ignore'], encoding: 'utf8' });
 let port, server, token, ca;
-let unfinished; // handshakes that time out after 10 s; started early so that no test has to wait
+let unfinished; // promise for handshakes that time out after 10 s; started early so that no test has to wait
 
-// Creates NAME.key and NAME.pem. The latter is the chain: a certificate for localhost and the intermediate CA that
-// signed it, as public CAs issue them.
+// Creates NAME.key and NAME.pem. NAME.pem is a chain like those that public CAs issue: a certificate for localhost, and
+// the certificate of the intermediate CA that signed it.
 function createCertificate(name) {
   openssl(
     'req',
@@ -237,8 +237,8 @@ test('a third-party WebSocket client works over TLS, even when it reads slowly',
   const { chat } = JSON.parse(curl('/v1/send', '-d', JSON.stringify({ to: 'ann', client_msg_id: 'late', body: 'x' })));
   session.socket.pause();
   for (let i = 0; i < 8; i++) session.send({ type: 'history', id: 10 + i, chat, limit: 50 });
-  // Send a later request on another connection and wait for its response. By then, the edge has queued the eight
-  // history pages for the client that is not reading.
+  // Send the same request on another connection. When its response arrives, the edge has already queued the eight
+  // history pages for the paused client.
   const other = await connect('other');
   other.send({ type: 'history', id: 2, chat, limit: 50 });
   assert.equal((await other.response(2)).type, 'page');
@@ -293,7 +293,8 @@ test('local clients can use plain HTTP, but get metrics only from the admin port
 test('a connection that does not complete the handshake is closed', async () => {
   const broken = await msUntilClosed(Buffer.from('16030100050100000100', 'hex'));
   assert.ok(broken < 9000, `${broken}`); // closed without waiting for the timeout
-  for (const ms of await unfinished) assert.ok(ms > 9000, `${ms}`); // EDGE_HTTP_CONN_HEAD_MS
+  // closed only by the 10 s timeout, EDGE_HTTP_CONN_HEAD_MS
+  for (const ms of await unfinished) assert.ok(ms > 9000, `${ms}`);
 });
 
 test('an edge with an unusable certificate exits and logs the reason', async () => {

@@ -120,7 +120,8 @@ test('an invalid token is rejected with the reason', async () => {
   const rows = [
     [new UnsecuredJWT({ sub: 'ann' }).setExpirationTime('1h').encode(), /not a JWT/], // alg none, no signature
     [`${base64({ alg: 'none' })}.${claims}.${signature}`, /alg must be/],
-    // Algorithm confusion: HS256 must use only token.key, never a public key.
+    // Algorithm confusion attack: the token is signed with a public key as its HS256 secret. The server must verify
+    // HS256 only with token.key.
     [hmac(await exportSPKI(keys['RS256-1'].publicKey)), /signature does not match/],
     [hmac(Buffer.alloc(0)), /signature does not match/],
     [await mint('RS256-1', { exp: undefined }), /exp is missing/],

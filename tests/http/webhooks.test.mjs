@@ -17,7 +17,8 @@ import { tlsServer } from '../lib/tls.mjs';
 const createSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
 const first = createSecret();
 let cluster, backend, untrusted, ann, bob, examplePort;
-let undelivered; // a message whose webhook event is due only after 10 s, so it is sent before the first test
+// a message that causes an `undelivered` event after 10 s; sent before the first test to shorten the wait
+let undelivered;
 
 class Backend {
   secret = first;
@@ -216,8 +217,8 @@ test('a rejected event is retried and does not delay other chats', async () => {
   await expectStatus(/^app .*last error .* ago: answered 500$/m);
 });
 
-// The example's receiver has been down until now, and that must not have delayed the other webhooks. This test runs
-// early, because the retry delay of the example's webhook keeps doubling while the receiver is down.
+// The receiver from the webhooks guide starts only in this test. Its absence must not have delayed the other webhooks.
+// This test runs early, because the server keeps doubling the retry delay while that receiver is down.
 test('the receiver in the webhooks guide works and receives missed events', async () => {
   const dir = join(cluster.data, 'example');
   const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
@@ -285,7 +286,8 @@ test('the moderation webhook can change or reject a message', async () => {
   const changed = await ann.send({ chat }, 'damn', 'same');
   const { messages } = await ann.history(chat);
   assert.match(messages.at(-1).body, /^d\d+$/);
-  const again = await ann.send({ chat }, 'damn', 'same'); // the webhook returns a different text this time
+  // a retry; the moderation webhook returns a different text this time
+  const again = await ann.send({ chat }, 'damn', 'same');
   assert.deepEqual([again.seq, again.dup], [changed.seq, true]);
   assert.deepEqual((await ann.history(chat)).messages, messages);
   await assert.rejects(ann.send({ chat }, 'spam'), (error) => /refused/.test(`${error.name} ${error.message}`));
@@ -302,7 +304,8 @@ test('parley hooks shows how long the moderation webhook has been failing, and w
   );
   backend.broken = false;
   const { length } = backend.moderated;
-  // After each backoff delay, one message probes whether the webhook has recovered.
+  // The edge skips a failing moderation webhook, except for one trial message after each backoff delay. Keep sending
+  // until moderation resumes.
   let sent = 0;
   await until(
     'messages are moderated again',

@@ -13,7 +13,7 @@ const BACKOFF_MS = 200;
 const BACKOFF_CAP_MS = 10000;
 
 export class Client {
-  // recorder: receives every ack before the client handles it.
+  // recorder: an observer; the client calls its acked() before handling each ack, and delivered() for each new entry.
   // patient: also retry requests that fail with `retry: later`.
   // features: the optional protocol features to list in `hello`.
   constructor(cluster, user, { device = 'd1', name, recorder, cursor, patient = false, features } = {}) {
@@ -166,7 +166,8 @@ export class Client {
   }
 
   tick() {
-    // After a stall of this process, input may be waiting unread, so restart the silence timeout.
+    // If this process was stalled, input from the server may be waiting unread. Restart the SILENT_MS timeout so that
+    // the connection is not mistaken for dead.
     if (now() - this.ticked > 3 * PING_MS) this.lastInput = now();
     this.ticked = now();
     if (this.state === 'ready') this.connection.send('{"type":"ping"}');
@@ -213,7 +214,8 @@ export class Client {
   }
 
   resync(event) {
-    if (this.cursor) this.seen.resyncs++; // the initial resync discards nothing, so it is not counted
+    // a client without a cursor has no state to discard, so its resync is not counted
+    if (this.cursor) this.seen.resyncs++;
     this.cursor = { era: event.era, inbox_seq: event.inbox_seq ?? 0 };
   }
 

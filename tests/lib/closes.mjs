@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
-// Arguments for strace, to be followed by the command. LeakSanitizer does not work under ptrace.
+// Returns the arguments for strace, to be followed by the command. They turn off LeakSanitizer, which does not work
+// under ptrace.
 export const traceCloses = (file) => [
   '-f',
   '-q',

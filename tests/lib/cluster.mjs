@@ -11,7 +11,8 @@ import { performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import './ending.mjs';
 
-// fetch() parses HTTP in WebAssembly. Optimizing that parser takes longer than all the parsing in a test.
+// fetch() parses HTTP with a WebAssembly module. Turn off V8's optimizing compiler for WebAssembly, because optimizing
+// that module takes longer than all the parsing in a test.
 setFlagsFromString('--liftoff-only');
 
 export const parley = resolve(process.env.PARLEY ?? 'build/asan/parley');
@@ -268,7 +269,8 @@ export class Cluster {
     return Promise.race([ended, late]).finally(() => clearTimeout(timer));
   }
 
-  // Returns true if the logs show this store as the leader of its shard. The highest term wins.
+  // Returns true if this store leads its shard, that is, if it has logged `event=leading` with the shard's highest
+  // term.
   leads(name) {
     const { shard } = this.nodes[name];
     if (shard === undefined) return false;

@@ -11,5 +11,6 @@ function endSoon() {
   }, GRACE_MS).unref();
 }
 
-// setImmediate() registers this hook after those that the test file registers while it loads.
+// setImmediate() delays the registration until the test file has loaded, so this hook runs after the file's own `after`
+// hooks.
 if (process.argv[1]?.endsWith('.test.mjs')) setImmediate(() => after(endSoon));

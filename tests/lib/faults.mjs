@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { now, sleep, until, within } from './cluster.mjs';
 
-const DISK_WAIT_MS = 20000; // time for a store to reach the failing sync
+const DISK_WAIT_MS = 20000; // how long to wait for a store to call the fdatasync that is set to fail
 
 function handlesSigterm(pid) {
   const [, caught] = /^SigCgt:\s*(\w+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
@@ -112,7 +112,7 @@ export class Faults {
   begin() {
     const [kind, , run] = this.choose();
     const fault = { kind, at: now() };
-    this.beginning = fault; // the first line that run() logs synchronously becomes fault.text
+    this.beginning = fault; // say() stores the first line that run() logs synchronously in fault.text
     const begun = run();
     this.beginning = null;
     const promise = begun
@@ -126,8 +126,8 @@ export class Faults {
     this.running.add(promise);
   }
 
-  // Runs work(names) with the nodes marked as busy, then restarts those that are down. Returns false if a node is
-  // already busy.
+  // Marks the nodes as busy, runs work(names), and then restarts the nodes that are down. Returns false, without
+  // running `work`, if a node is already busy.
   async hold(names, work) {
     if (names.length === 0 || names.some((name) => !name || this.busy.has(name))) return false;
     for (const name of names) this.busy.add(name);
@@ -192,7 +192,8 @@ export class Faults {
   restart() {
     return this.hold([this.one()], async ([name]) => {
       this.say(`restart ${name}`);
-      // An earlier fault may have just started the node. SIGTERM would then end it while it is still being loaded.
+      // An earlier fault may have just started the node. Wait until the node has installed its SIGTERM handler, or the
+      // signal would kill it during startup.
       const { child } = this.cluster.nodes[name];
       await until(`${name} handles SIGTERM`, () => handlesSigterm(child.pid), 30000);
       const { code, signal, ms } = await this.cluster.term(name);
@@ -250,7 +251,8 @@ export class Faults {
 
   // ---- disks ----
 
-  // Attaches strace to a running store and applies `inject` to its fdatasync calls until end() is called.
+  // Attaches strace to a running store and injects a fault into its fdatasync calls until end() is called. `inject` is
+  // in strace's syntax, such as `error=EIO`.
   trace(name, inject) {
     const child = spawn(
       'strace',

@@ -2,7 +2,8 @@
 import http from 'node:http';
 import net from 'node:net';
 
-// `rule` decides how an upgrade request is handled: 'pass', 'drop', 'silence', or an HTTP status to respond with.
+// `rule` decides how a WebSocket upgrade request is handled: 'pass' forwards it, 'drop' closes the connection,
+// 'silence' never responds, and a number is the HTTP status to respond with.
 export class Gateway {
   rule = 'pass';
   upgrades = 0; // upgrade requests received
@@ -84,7 +85,8 @@ export class Gateway {
     if (rule !== 'pass') for (const socket of this.sockets) socket.destroy();
   }
 
-  // Destroys all client connections, because server.close() would wait for those that requested an upgrade.
+  // Also destroys all client connections, because server.close() alone would wait for the connections that requested a
+  // WebSocket upgrade.
   async stop() {
     const closed = new Promise((done) => this.server.close(done));
     this.agent.destroy();

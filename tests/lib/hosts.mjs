@@ -90,7 +90,7 @@ export class Hosts extends Cluster {
   static async make(options) {
     removeNetworks((number) => !alive(number));
     const c = await super.make(options);
-    c.cuts = new Map(); // 'from>to' -> number of active cuts
+    c.cuts = new Map(); // 'from>to' -> number of cut() calls not yet undone
     c.turn = 0;
     process.on('exit', () => c.removeNetwork());
     c.createNetwork();

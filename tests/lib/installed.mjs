@@ -21,7 +21,8 @@ export function install(dir) {
     execFileSync('pkg-config', [...words, 'libparley'], { env, encoding: 'utf8' })
       .trim()
       .split(/\s+/);
-  // Compiles `source` to DIR/NAME. `words` replace the default linker arguments, which use the shared library.
+  // Compiles `source` to the program `name` in `dir`. By default it links against the shared library. If `words` are
+  // given, they replace the linker arguments.
   const compile = (source, name, ...words) => {
     const flags = [
       '-std=gnu11',

@@ -64,7 +64,7 @@ static int talk(char **words)
     assert(e.type == PARLEY_CHAT && strcmp(e.chat, chat) == 0 && strcmp(e.user, "bob") == 0 && e.place > 0);
     assert(await_response(p, id).type == PARLEY_DONE && parley_waiting(p) == 0);
 
-    /* Encodes Request { members = 8 { chat = 1 } } by hand. */
+    /* Encodes a protobuf Request by hand. Its field 8 is `members`, whose field 1 is `chat`. */
     char frame[80];
     int n = snprintf(frame, sizeof frame, "\x42%c\x0a%c%s", (int)strlen(chat) + 2, (int)strlen(chat), chat);
     e = await_response(p, parley_request(p, frame, (size_t)n));
@@ -228,7 +228,8 @@ static int bad_state(char **words)
     return 0;
 }
 
-/* Prints each message after the cursor words[2], with the new cursor, until the message words[3] arrives. */
+/* Resumes from the cursor words[2], and prints each message with the updated cursor. Stops at the message whose text is
+ * words[3]. */
 static int follow(char **words)
 {
     const parley_event *e;
@@ -276,7 +277,8 @@ static int ask(char **words)
 {
     const parley_event *e;
     parley *p = open_as(words, "ask");
-    /* Wait for the initial resync first, because a reply that is stored before the resync would not be delivered. */
+    /* Wait for the initial resync first. A new device receives only messages stored after its resync, so it would miss
+     * an earlier reply. */
     while ((e = parley_next(p, 20000)) && e->type != PARLEY_RESYNC) {
     }
     assert(e);
@@ -309,8 +311,8 @@ static int count(char **words)
     return 0;
 }
 
-/* Sends each line of standard input to the user words[2]. Prints "(from here)" at the resync, and then each message
- * from other users. Exits when the input has ended and all messages are acknowledged. */
+/* Sends each line of standard input to the user words[2]. Prints "(from here)" when the resync event arrives, and then
+ * prints each message from other users. Exits when the input has ended and all messages are acknowledged. */
 static int relay(char **words)
 {
     parley *p = open_as(words, "relay");

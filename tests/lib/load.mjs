@@ -94,7 +94,8 @@ export class Load {
     if (begin > 0) this.slow.push({ what: 'delivered', from: begin, took: now() - begin });
   }
 
-  // Returns the highest latency among the messages that were in flight during [from, to].
+  // Returns the highest latency among the messages that were in flight during [from, to]. `what` selects the latency of
+  // acks or of deliveries.
   longest(what, from, to) {
     return Math.round(
       Math.max(
@@ -104,8 +105,8 @@ export class Load {
     );
   }
 
-  // Stops sending, then waits until all messages are acknowledged and delivered to all devices. Returns both durations
-  // in milliseconds.
+  // Stops sending, then waits until all messages are acknowledged and delivered to all devices. Returns the
+  // milliseconds until the last ack (`answered`) and until the last delivery (`complete`).
   async settle(ms = 60000) {
     this.talking = false;
     const begin = now();

@@ -1,14 +1,15 @@
-// A workload of replies, edits and deletions, and the check that offline devices later receive only current text.
+// A workload of replies, edits and deletions. Also checks that a device that was offline receives only the current
+// text of each message when it reconnects.
 //
-// Each round sends messages, and changes messages of every earlier round and of its own. A test that runs one round per
-// phase of an upgrade therefore covers every pair of "sent in" and "changed in" phases.
+// Each round sends new messages, and changes messages from this round and from every earlier one. An upgrade test runs
+// one round per phase, so it covers every combination of the phase that sends a message and the phase that changes it.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client } from './client.mjs';
 import { until } from './cluster.mjs';
 
-// A random hash key assigns users to shards. With two shards and eight readers, only 1 run in 256 has every reader on
-// the same shard as the group.
+// The test needs a reader on a different shard than the group, but users are assigned to shards by a randomly keyed
+// hash. With two shards and eight readers, only 1 run in 256 has no such reader.
 const READERS = Array.from({ length: 8 }, (_, i) => `reader${i}`);
 const FORMER = READERS.slice(0, 4); // the readers that are removed from the second group
 const AUTHOR = 'author';
@@ -59,7 +60,7 @@ export class MessageChanges {
     await this.request('chat.remove', { chat, members: FORMER });
   }
 
-  // No text is a substring of another.
+  // Returns a unique text. The brackets ensure that no text is a substring of another.
   newText(phase) {
     return `<${phase} ${this.texts++}>`;
   }
@@ -91,7 +92,8 @@ export class MessageChanges {
     const plan = async (chat, delay) => {
       const edited = await this.sendWithReply(chat, phase);
       const deleted = await this.sendWithReply(chat, phase);
-      await this.change(deleted, this.newText(phase)); // the deletion must also remove the text of this edit
+      // edit before deleting: the deletion must also remove the edit's text
+      await this.change(deleted, this.newText(phase));
       this.planned[delay] ??= [];
       this.planned[delay].push({ edited, deleted });
     };
@@ -112,13 +114,14 @@ export class MessageChanges {
     await this.change(this.formerMessages[1], '');
   }
 
-  // Connects this device of every reader, and checks what it receives. Returns the number of entries.
+  // Reconnects each reader's device named `device`, and checks what the devices receive. Returns the number of entries.
   async checkCatchUp(device) {
     const clients = READERS.map(
       (user, i) => new Client(this.cluster, user, { ...options, device, cursor: this.cursors[device][i] }),
     );
     const ends = await Promise.all(this.chats.map(({ chat }) => this.author.send({ chat }, 'end')));
-    // A device that connects before a change is delivered may still receive the old text.
+    // Wait until the stores have delivered every change to the inboxes. A device that connects earlier may still
+    // receive the old text.
     await until('the outboxes are empty once', this.outboxesWereEmpty());
     try {
       await Promise.all(clients.map((client) => client.start()));

@@ -1,5 +1,5 @@
-// Reads a server's data through the client protocol. tests/data/formats/create.mjs records the responses of an old
-// version with this code, and tests/live/old_data.test.mjs compares them with those of the current version.
+// Reads a server's data through the client protocol. With this code, tests/data/formats/create.mjs records the
+// responses of an old version, and tests/live/old_data.test.mjs compares them with the current version's responses.
 import { Connection } from './connection.mjs';
 
 export const USERS = ['ann', 'bob', 'cat', 'dan', 'eve'];

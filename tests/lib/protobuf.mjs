@@ -45,13 +45,13 @@ export class ProtobufSocket extends Raw {
     return socket;
   }
 
-  // Sends the Request whose `body` is the field `number`.
+  // Sends a Request. `number` is the field number of the request type in the oneof `body`.
   request(number, fields) {
     const body = Object.entries(fields).flatMap(([n, text]) => field(Number(n), Buffer.from(text)));
     this.send(frame(OP.binary, sized(field(number, body))));
   }
 
-  // Waits for the next Event whose `body` is the field `number`, and returns that body.
+  // Waits for the next Event that has the field `number` set in its oneof `body`, and returns that field decoded.
   async next(number) {
     for (;;) {
       if (this.#unread.rest.length === 0) {

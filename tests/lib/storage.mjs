@@ -72,8 +72,8 @@ function isSigned(request, url, key) {
 
 const PAGE = 7; // names per list response; small, so that tests cover pagination
 
-// S3 may return fewer names than requested, or none, even if more follow. `short` simulates this: the pages of a
-// listing alternate between one name and no name.
+// S3 may return fewer names than requested, or none, even if more follow. If `short` is set, the fake does the same:
+// the pages of a listing alternate between one name and no name.
 function list(objects, query, short) {
   const token = query.get('continuation-token');
   const [page, after] = token ? JSON.parse(atob(token)) : [0, query.get('start-after') ?? ''];
@@ -102,7 +102,7 @@ export async function standIn() {
       const name = decodeURIComponent(url.pathname.slice('/files/'.length));
       if (bucket.down) return response.writeHead(503).end();
       if (!isSigned(request, url, bucket.key)) return response.writeHead(403).end();
-      // MinIO limits a path segment to 255 bytes.
+      // Reject a path segment longer than 255 bytes, as MinIO does.
       if (name.split('/').some((segment) => segment.length > 255)) return response.writeHead(400).end();
       if (request.method === 'PUT' && request.headers['if-none-match'] === '*' && objects.has(name))
         return response.writeHead(412).end();
@@ -127,7 +127,7 @@ export async function standIn() {
   return bucket;
 }
 
-// Directories to search for `weed`. scripts/deps.sh installs it in the last one.
+// Directories to search for `weed`, the SeaweedFS binary. scripts/deps.sh installs it in the last directory.
 const places = [
   ...(process.env.PATH ?? '').split(':'),
   join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'parley/seaweedfs/bin'),

@@ -10,7 +10,8 @@ export function whyNoInstall() {
   return spawnSync('systemd-sysusers', ['--version']).status === 0 ? false : 'systemd is not installed';
 }
 
-// Returns a temporary root directory with the units and the list of system users. The units run PREFIX/bin/parley.
+// Returns a temporary root directory with parley's systemd units and sysusers file. The units run bin/parley under
+// `prefix`.
 export function systemRoot(prefix = '/usr') {
   const root = tempDir('root');
   for (const dir of ['etc/systemd/system', 'etc/sysusers.d', 'var/lib'])
@@ -24,5 +25,5 @@ export function systemRoot(prefix = '/usr') {
   return root;
 }
 
-// Returns the instances that are enabled in a root directory, such as parley-store@store1.service.
+// Returns the systemd unit instances that are enabled in a root directory, such as parley-store@store1.service.
 export const enabledUnits = (root) => readdirSync(join(root, 'etc/systemd/system/multi-user.target.wants')).sort();

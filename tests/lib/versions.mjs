@@ -53,8 +53,8 @@ const fileWith = (pattern, commit) =>
     .split(':')
     .at(-1);
 
-// Returns the version numbers { link_min, link, level, format, format_min } and the log entry types (`kinds`).
-// format_min is read only from the working tree.
+// Returns the version numbers of the link protocol (link_min, link), the cluster level (level) and the data format
+// (format, format_min), plus the log entry types (kinds). format_min is undefined if `commit` is given.
 export function numbers(commit) {
   const define = (name) =>
     Number(new RegExp(`^#define ${name} (\\d+)`, 'm').exec(source(fileWith(`^#define ${name} `, commit), commit))[1]);
@@ -68,8 +68,9 @@ export function numbers(commit) {
   };
 }
 
-// Parses a .proto file into a map from 'Message 3' or 'ENUM 3' to { what: 'repeated string', name }. For a reserved
-// number, `what` is 'reserved'.
+// Parses a .proto file into a map with one item per field or enum value. A key is the message or enum name and the
+// number, such as 'Message 3'. A value is { what, name }, where `what` is a type such as 'repeated string', or
+// 'reserved'.
 export function schema(file, commit) {
   const found = new Map();
   const text = source(`proto/${file}.proto`, commit).replace(/\/\/.*$/gm, '');

@@ -42,7 +42,7 @@ test('an interrupted backup fails the check and can be rerun', async () => {
   );
   child.kill('SIGKILL');
   await child.ended;
-  rmSync(join(dir, 'manifest'), { force: true }); // in case the backup finished before the kill
+  rmSync(join(dir, 'manifest'), { force: true }); // if the backup finished before the kill, make it incomplete
   const checked = spawnSync(parley, ['backup', '--check', dir], { encoding: 'utf8' });
   assert.equal(checked.status, 1);
   assert.match(checked.stderr, /not a backup/);

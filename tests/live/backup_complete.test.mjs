@@ -1,5 +1,5 @@
-// Tests that a backup has the whole service, not only its messages. A cluster with every feature in use is backed up,
-// deleted together with its files, restored and started.
+// Tests that a backup covers the whole service, not only its messages. The test backs up a cluster that uses every
+// feature, deletes the cluster and its files, and then restores and starts it.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
@@ -275,7 +275,7 @@ test("the cluster's own files are newer than the backup and are kept", () => {
   const data = at('in-place');
   fs.mkdirSync(data);
   fs.copyFileSync(join(cluster.data, 'cluster.conf'), join(data, 'cluster.conf'));
-  fs.writeFileSync(join(data, 'api.keys'), ''); // the key was revoked after the backup
+  fs.writeFileSync(join(data, 'api.keys'), ''); // simulates revoking the API key after the backup
   assert.match(succeeds('restore', at('remote'), '--data', data, '--keep-keys'), /warning: edge.token_key_file/);
   for (const store of ['store1', 'store2']) fs.rmSync(join(data, store), { recursive: true });
   assert.match(succeeds('restore', at('whole'), '--data', data), /^kept .*api.keys/m);
@@ -334,7 +334,8 @@ test('a cluster of one shard is restored for parley serve, or with --cluster as 
     assert.match(succeeds('restore', at('small'), '--data', at('single')), /^created .* for `parley serve`/m);
     assert.match(read(at('single'), 'cluster.conf'), /token_audience = "shop parley"/);
     assert.equal(read(at('single'), 'token.key'), read(small.data, 'token.key'));
-    server = await startServer({ data: at('single') }); // on 127.0.0.1, not on the address of the cluster
+    // must listen on 127.0.0.1, not on the original cluster's 127.0.0.2
+    server = await startServer({ data: at('single') });
   } finally {
     await server?.kill();
     await small.stop({ quiet: true });

@@ -79,8 +79,8 @@ function records(file) {
   return found;
 }
 
-// Corrupts the last byte of one record in the newest log file. `part` (0 to 1) selects the record. Valid records follow
-// it, so it cannot be mistaken for a torn write.
+// Corrupts the last byte of one record in the newest log file. `part` is the record's relative position, from 0 to 1.
+// At least one valid record follows, so the store cannot mistake the damage for a torn write.
 function flipRecord(name, part) {
   const file = files(name, '.log').at(-1);
   const all = records(file);
@@ -110,8 +110,8 @@ function flip(file, places) {
   closeSync(fd);
 }
 
-// Kills a store under load, corrupts its data and restarts it. Checks that the store recovers all data and that its log
-// matches `found`.
+// Kills a store under load, corrupts its data and restarts it. Checks that the store recovers all data and logs a
+// message that matches `found`.
 async function corruptAndRecover(name, corrupt, found) {
   const from = cluster.log(name).length;
   const newLog = () => cluster.log(name).slice(from);

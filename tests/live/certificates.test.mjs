@@ -37,7 +37,7 @@ const rsa = selfSigned('rsa', 'rsa:2048');
 const ed25519 = selfSigned('ed25519', 'ed25519');
 const encrypted = (key) => openssl(['pkey', '-aes128', '-passout', 'pass:secret'], key);
 
-// Flips one bit of the private scalar and keeps the public key.
+// Returns a copy of the key in which one bit of the private part is flipped. The public part is unchanged.
 function damaged(key) {
   const parsed = createPrivateKey(key);
   const der = parsed.export({ type: 'pkcs8', format: 'der' });

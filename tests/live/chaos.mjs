@@ -24,7 +24,8 @@ import { Recorder, compareChat, compareDevice } from '../lib/recorder.mjs';
 const CALM_MS = 2500; // fault-free time before a failover is measured
 const HEAL_MS = 90000; // time limit for all acks and deliveries after the last fault
 const AGREE_MS = 30000;
-const ROUNDS = 8; // limit on the elections that compareReplicas() forces so that every replica leads once
+// maximum elections per shard that compareReplicas() forces while trying to make every replica lead once
+const ROUNDS = 8;
 
 // Membership entries have no body.
 const hash = (body) => (body === undefined ? '-' : createHash('sha256').update(body).digest('hex').slice(0, 16));
@@ -190,8 +191,8 @@ function disagreements(cluster) {
   return bad;
 }
 
-// Detects replicas that have the same index but different rows. Only the leader serves histories, so this function
-// kills leaders until every replica has led, and reads the histories from each. Returns a list of problems.
+// Detects replicas that have the same applied index but different rows. Only the leader serves histories, so this
+// function kills leaders until every replica has led, and reads the histories from each. Returns a list of problems.
 async function compareReplicas(cluster, members, chats, log) {
   const bad = [];
   const shards = new Set(cluster.names('store').map((name) => cluster.nodes[name].shard));
@@ -220,8 +221,9 @@ async function compareReplicas(cluster, members, chats, log) {
   return bad;
 }
 
-// Measures a failover after SIGKILL, with no other faults. Returns a function that computes the milliseconds until the
-// last affected send was acknowledged. A send is affected if it was in flight at the kill or began within 200 ms.
+// Kills the node `name` while no other fault is active, and restarts it later. Returns a function that computes the
+// failover time: the milliseconds from the kill to the ack of the last affected send. A send is affected if it was in
+// flight at the kill or began within 200 ms after it.
 async function failover(cluster, load, name) {
   await sleep(CALM_MS);
   const at = now();
@@ -239,8 +241,8 @@ async function failover(cluster, load, name) {
     );
 }
 
-// Returns one line of latency statistics per kind of fault. Faults overlap, so a latency may be due to a different
-// fault.
+// Returns one line of latency statistics per kind of fault. Faults overlap, so a latency listed under one kind may have
+// been caused by another.
 function byKind(done, load) {
   return [...new Set(done.map(({ kind }) => kind))].sort().map((kind) => {
     const of = done.filter((fault) => fault.kind === kind);
@@ -306,8 +308,8 @@ function report({ load, witness, faults, figures, each }, log) {
   );
 }
 
-// Measures `n` failovers, one at a time. Kills the shard leaders in turn, and a router every third time. Returns a list
-// of { name, took }.
+// Measures `n` failovers, one at a time. Each cycle of three kills the leader of shard 0, the leader of shard 1 (shard
+// 0 again if it is the only shard), and a router. Returns a list of { name, took }.
 async function failovers(cluster, load, n) {
   const all = [];
   const shards = new Set(cluster.names('store').map((name) => cluster.nodes[name].shard)).size;

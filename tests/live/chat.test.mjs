@@ -116,7 +116,8 @@ test('both users see every line exactly once, although both edges are killed', a
 test('a restart with the same state file shows missed messages once', async () => {
   const file = (user) => join(cluster.data, `${user}.state`);
   const state = (user) => readFileSync(file(user), 'utf8').split(' ');
-  // Simulate a clock that was once an hour ahead. The attempt number in hello must still increase.
+  // The state file holds the `attempt` counter of the last hello, which is based on the clock. Simulate a clock that
+  // was an hour ahead in the previous run. The counter must still increase.
   const ahead = Date.now() + 3600e3;
   writeFileSync(file('bob'), `${[...state('bob').slice(0, 2), String(ahead).padStart(20, '0')].join(' ')}\n`);
   writeFileSync(file('ann'), `${state('ann').slice(0, 2).join(' ')}\n`); // the older format, without an attempt number
@@ -232,7 +233,7 @@ test('message requests, group roles and forwarding work in the terminal', async 
   for (const person of [eva, fin, gil]) assert.equal((await person.child.ended).code, 0, details());
 });
 
-// `script` runs the client in a pseudo-terminal.
+// The script(1) utility runs the client in a pseudo-terminal.
 test('a half-typed line survives incoming messages and shows a typing indicator', async () => {
   const [hal, ivy] = ['hal', 'ivy'].map((user) => {
     const command = [parley, 'chat', '--user', user, '--port', cluster.port, '--data', cluster.data].join(' ');

@@ -46,7 +46,7 @@ test('an idle console keeps its links and always reports a healthy cluster', asy
   await get('/cluster');
   const before = await downs();
   for (let i = 0; i < 4; i++) {
-    await sleep(2500); // links time out after 2 s of silence
+    await sleep(2500); // longer than the 2 s after which a silent link times out
     assert.deepEqual((await (await get('/cluster')).json()).problems, []);
   }
   assert.equal(await downs(), before);

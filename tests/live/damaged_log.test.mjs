@@ -32,7 +32,8 @@ async function send(count) {
   ann.stop();
 }
 
-// Logs bob in, from `cursor` if given, and returns the stopped client once it has `entries` entries.
+// Logs bob in, resuming from `cursor` if given. Waits until he has received `entries` inbox entries or a resync, and
+// then stops the client and returns it.
 async function catchUp(cursor, entries = 0) {
   const bob = new Client(server, 'bob');
   bob.cursor = cursor && { ...cursor };
@@ -99,7 +100,7 @@ test('a missing empty log file stops neither the store nor salvage', async () =>
 // Returns the log's size before those messages, and bob's cursor after them.
 async function stopWithUnappliedEntries() {
   const old = join(server.data, 'old');
-  await catchUp(); // without a known device, bob would get a resync in any case
+  await catchUp(); // registers bob's device; an unknown device would get a resync even without damage
   await server.kill('SIGTERM');
   const size = statSync(newestLog()).size;
   cpSync(store, old, { recursive: true, filter: (file) => !file.endsWith('.raft') });
@@ -126,7 +127,7 @@ test('damage to an unapplied entry is rejected, and a torn tail makes devices re
   await server.start();
   assert.match(server.log, /event=log_tail_cut .*\.raft: incomplete frame at offset/);
   assert.equal(await countMessages(), sent - 5);
-  await send(6); // these reuse the inbox positions that bob has already seen
+  await send(6); // these messages reuse the inbox positions of the five lost ones, which bob has already received
   const bob = await catchUp(cursor, 1);
   assert.equal(bob.seen.resyncs, 1);
 

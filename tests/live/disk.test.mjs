@@ -229,7 +229,7 @@ describe('without a watermark', () => {
     assert.equal(talk.recorder.acks, acks, 'a message was acknowledged while the disk was full');
     empty(disk);
     await talk.expectRecovery();
-    await cluster.kill('store1'); // verify the data on disk, not the cache
+    await cluster.kill('store1'); // restart, so that the next check reads from disk and not from the store's cache
     cluster.start('store1');
     await talk.expectRecovery();
     talk.stop();
@@ -275,8 +275,8 @@ describe('three replicas without a watermark', () => {
   });
 });
 
-// Starts a cluster whose store runs under strace, which applies `inject` to fdatasync. LeakSanitizer does not work
-// under ptrace.
+// Starts a cluster whose store runs under strace, which injects the fault `inject` into fdatasync calls. Turns off
+// LeakSanitizer, which does not work under ptrace.
 async function traced(inject) {
   const cluster = await Cluster.make({ edges: 1, routers: 1 });
   cluster.env.store = { ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:detect_leaks=0` };

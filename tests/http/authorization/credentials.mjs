@@ -1,14 +1,15 @@
 // The credentials of the authorization matrix, and the rule that gives the expected result of each cell.
+// A credential has these properties:
 //
 //   token(fixture)  returns the token or API key
-//   rejected        the authentication error; absent: the credential is valid
-//   revoked         only the store knows that the token is invalid
-//   permissions     it is an API key with these permissions
-//   readOnly        it is a read-only user token
-//   relation        its relation to the fixture's chats: 'owner' (the default), 'outsider' or 'removed'
-//   foreign         it belongs to a user with the same ID in another tenant
-//   slow            it also sends the requests that requests.mjs marks as `slow`
-//   audited         the snapshot of the fixture's data must change after each of its successful writes
+//   rejected        the expected authentication error; absent if the credential is valid
+//   revoked         the token passes the edge's own checks, and only the store knows that it is invalid
+//   permissions     the credential is an API key with these permissions
+//   readOnly        the credential is a read-only user token
+//   relation        the user's relation to the fixture's chats: 'owner' (the default), 'outsider' or 'removed'
+//   foreign         the credential belongs to a user with the same ID in another tenant
+//   slow            the credential is also tested with the requests that requests.mjs marks as `slow`
+//   audited         each successful write with the credential must change the result of fixture.snapshot()
 import { OTHER_TENANT } from './server.mjs';
 
 export const PERMISSIONS = ['read', 'send', 'manage', 'import', 'users', 'export', 'erase', 'as'];

@@ -68,8 +68,8 @@ export class Fixture {
     if (relation === 'removed') await this.#as(peer, 'read', { chat: this.chat, seq: this.late.seq });
   }
 
-  // Removes the user from the chats. The user is an admin when removed, so if the server kept that role by mistake,
-  // most requests would wrongly succeed.
+  // Removes the user from the chats. The user is an admin at the time of removal. If the server kept that role by
+  // mistake, most requests would wrongly succeed, and the matrix would detect the bug.
   async #removeUser() {
     const { user, peer } = this;
     await Promise.all(
@@ -106,7 +106,7 @@ export class Fixture {
   // Reads all data in the default tenant that a request of the matrix can change.
   async snapshot() {
     const { server, user, peer } = this;
-    // the user no longer exists after account.delete
+    // tolerate no_such_user, because the test of account.delete deletes the user
     const read = (type, fields) => server.backend(type, fields, { tolerated: 'no_such_user' });
     // This write is a barrier. The store applies writes in order, so once it completes, any requests still in flight
     // from a closed session have been applied too.

@@ -1,23 +1,23 @@
 // The rows of the authorization matrix: one for each request type in proto/client.proto, plus variants that need other
 // permissions. The expectations come from docs/reference/ and docs/guides/. Do not derive them from the server's own
-// table.
+// permission table.
 //
-// A row is row(name, response, fields, ...properties). The first word of the name is the request type, `response` is
-// the type of a successful response, and fields(fixture) returns a request that succeeds for the owner of the chats.
-// Rows run in the order of this table, so destructive ones come last.
+// A row is row(name, response, fields, ...properties). The first word of the name is the request type. `response` is
+// the type of a successful response. fields(fixture) returns a request that succeeds for the owner of the chats.
+// Rows run in the order of this table, so destructive ones come last. The properties describe the request:
 //
-//   key        permissions that an API key needs, all of them
+//   key        an API key needs all of these permissions
 //   readOnly   a read-only token may send it
 //   keyOnly    only an API key may send it, never a user token
 //   noAs       an API key sends it without `as`
 //   public     it needs no credential over HTTP
 //   via        'session': only on a WebSocket or in a poll; 'http': only as an HTTP request
 //   get        it may be sent by GET
-//   stores     a success changes the snapshot of the fixture
-//   outsider   the error for a user who never was a member of the chat; absent: it succeeds
-//   removed    the error for a removed member; absent: it succeeds
+//   stores     a success changes the result of fixture.snapshot()
+//   outsider   the error for a user who never was a member of the chat; absent if the request succeeds
+//   removed    the error for a removed member; absent if the request succeeds
 //   quietOnSession  on a session, it succeeds without effect for an outsider or a removed member
-//   reveals    a member's response contains the secret text
+//   reveals    the response to a member contains the text SECRET (fixture.mjs)
 //   error      the error that an authorized caller receives
 //   slow       it is public and hashes a password, so only some credentials send it
 import { PASSWORD } from './fixture.mjs';
@@ -61,7 +61,8 @@ export const rows = [
   row('watch', 'presence', (f) => ({ users: [f.peer] }), SESSION),
   row('device.push', 'done', (f) => ({ platform: 'apns', token: f.pushToken }), SESSION, { stores: true }),
 
-  // Reads. For the credential of a removed member, the message `early` was sent before the removal and `late` after it.
+  // Read requests. When the user is a removed member, the message `early` was sent before the removal and `late` after
+  // it.
   row('history', 'page', inChat(), READ, PAST_MEMBERS, { reveals: true }),
   row('history after', 'page', (f) => ({ chat: f.chat, after: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
   row('history around', 'page', (f) => ({ chat: f.chat, around: f.late.seq }), READ, PAST_MEMBERS, { reveals: true }),
@@ -102,8 +103,8 @@ export const rows = [
   row('message.edit', 'ack', at('own', { body: 'edited' }), SEND, MEMBERS),
   row('message.react', 'ack', at('early', { reaction: 'x' }), SEND, MEMBERS),
   row('message.pin', 'ack', at('early'), SEND, MEMBERS),
-  // Reports are not part of the snapshot. Instead, the test ends by comparing the accepted reports with those that the
-  // operator sees.
+  // fixture.snapshot() does not include reports. Instead, the test ends by comparing the reports that the server
+  // accepted with the reports that the operator sees.
   row('report', 'done', (f) => at('early', { reason: `${f.name}-early` })(f), OWN_STATE, PAST_MEMBERS, {
     stores: false,
   }),
@@ -151,7 +152,8 @@ export const rows = [
   row('chat.invites', 'invites', inChat(), READ, MEMBERS),
   row('chat.uninvite', 'done', inChat({ invite_id: '0123456789abcdef' }), MANAGE, MEMBERS, { stores: false }),
   row('chat.peek', 'chat', inChat(), READ, AFTER_REMOVAL, { get: false }),
-  row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, { stores: false }), // a member's request has no effect
+  // has no effect if the user is already a member
+  row('chat.join', 'chat', inChat(), MANAGE, AFTER_REMOVAL, { stores: false }),
   row('chat.join with a wrong link', 'chat', wrongLink, MANAGE, AFTER_REMOVAL, { stores: false }),
   row('chat.ban', 'ack', (f) => ({ chat: f.chat, user: f.guest }), MANAGE, MEMBERS),
   row('chat.bans', 'bans', inChat(), READ, MEMBERS),
@@ -206,7 +208,7 @@ export const rows = [
   }),
   row('user.erase', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { stores: true }),
 
-  // The account. An API key needs no password.
+  // Account requests. A caller with an API key does not need the user's password.
   row('account.logout', 'done', () => ({ device: 'phone' }), ACCOUNT),
   row('account.password', 'done', (f) => ({ password: f.password, new_password: PASSWORD }), ACCOUNT),
   row('account.delete', 'done', (f) => ({ password: f.password }), ACCOUNT),

@@ -67,8 +67,8 @@ export class Server {
     return this.#server.command(...args);
   }
 
-  // Creates the API keys for these credentials. If a credential must be rejected, its key is used once and then
-  // revoked.
+  // Creates the API keys for these credentials. For a credential that must be rejected, checks that the key works and
+  // then revokes it.
   async createKeys(credentials, allPermissions) {
     const created = new Map();
     const create = (permissions, tenant, revoke = false) => {

@@ -1,9 +1,9 @@
 // The transports of the authorization matrix.
 //
-// A session transport has exchange(server, tokens, requests). It presents tokens.token, sends the requests with their
-// IDs, and resolves with { frames, closed } once all are answered or the session has ended. `frames` is everything that
-// was received, and `closed` is the close code or HTTP status of an ended session. The response to the credential has
-// the ID AUTH_ID. A transport with `refresh` opens the session with tokens.initialToken.
+// A session transport has exchange(server, tokens, requests), which authenticates with tokens.token and sends the
+// requests. It resolves with { frames, closed } once all requests are answered or the session has ended. `frames` holds
+// every received frame, including the authentication response, which has the ID AUTH_ID. `closed` is the close code or
+// HTTP status of an ended session. A transport with `refresh` first opens the session with tokens.initialToken.
 //
 // An HTTP transport has call(server, token, request), which resolves with { status, frame }.
 import { once } from 'node:events';
@@ -93,8 +93,8 @@ async function poll(server, { token }, requests) {
   throw new Error(`timeout; received ${encode(frames)}`);
 }
 
-// Reads server-sent events, a transport that cannot carry requests. The first connection receives a resync. The second
-// one reads the whole inbox from its first entry.
+// Reads server-sent events, a transport that cannot carry requests. Reads twice: first without a cursor, which yields a
+// resync and the inbox's era, and then from the first entry of that inbox.
 async function events(server, { token }) {
   const path = `/v1/events?device=${hello().device}`;
   const frames = [];
