@@ -1,7 +1,7 @@
 /* The router's event loop: passes messages between the link and the core.
  *
- * A graceful shutdown has two states after RUN:
- * - WAIT lasts until the edges have disconnected. It applies only with inproc links.
+ * In a graceful shutdown, the router goes from the state RUN through two more states:
+ * - WAIT lasts until the edges have disconnected. It applies only if all nodes run in one process (inproc links).
  * - LEAVE lasts until the router is out of the ring and has no pending requests. */
 #include "router/serve.h"
 

@@ -61,7 +61,7 @@ The \`parley\` program runs the server, administers it, and includes a terminal 
 \`parley help\` lists the commands, and \`parley help COMMAND\` prints the text shown here.`;
 
 /**
- * Escapes text for a Markdown table cell. Code spans keep their content.
+ * Escapes text for a Markdown table cell. Inside code spans, only `|` is escaped.
  * @param {string} text
  */
 const cell = (text) =>

@@ -22,7 +22,8 @@ class Types {
 
   constructor(document) {
     this.schemas = document.components.schemas;
-    // Responses use the interfaces of protocol.d.ts where possible, because those say which fields are always present.
+    // Collect the interface names in protocol.d.ts. Response types reuse these interfaces where possible, because the
+    // interfaces say which fields are always present.
     const protocol = readFileSync(new URL('protocol.d.ts', CLIENT), 'utf8');
     this.shared = new Set([...protocol.matchAll(/^export interface (\w+)/gm)].map(([, name]) => name));
   }
@@ -34,7 +35,7 @@ class Types {
     return {
       properties: Object.assign({}, ...all.map(({ properties }) => properties)),
       required: all.flatMap(({ required = [] }) => required),
-      anyOf: all.find(({ anyOf }) => anyOf)?.anyOf, // alternatives of required fields, such as `chat` or `to`
+      anyOf: all.find(({ anyOf }) => anyOf)?.anyOf, // alternative required fields, such as either `chat` or `to`
     };
   }
 
@@ -48,7 +49,7 @@ class Types {
     if (isResponse && this.shared.has(name)) return `protocol.${name}`;
     const alias = `${name}${isResponse ? 'Data' : 'Fields'}`;
     if (!this.declarations.has(alias)) {
-      this.declarations.set(alias, ''); // ends the recursion of a schema that references itself
+      this.declarations.set(alias, ''); // a placeholder, so that a self-referencing schema cannot recurse forever
       this.declarations.set(alias, `type ${alias} = ${this.of(this.schemas[name], isResponse)};`);
     }
     return alias;
@@ -79,7 +80,7 @@ export function generate(document) {
   const idempotent = [];
   for (const path of Object.keys(document.paths).sort()) {
     const { post } = document.paths[path];
-    if (!jsonOf(post?.requestBody)) continue; // long polling and server-sent events
+    if (!jsonOf(post?.requestBody)) continue; // skip paths with no JSON body: long polling and server-sent events
     const type = path.slice('/v1/'.length);
     const { properties, required, anyOf } = types.flatten(jsonOf(post.requestBody));
     if (properties.client_msg_id) idempotent.push(`  '${type}',`);

@@ -115,7 +115,7 @@ for (const page of pagesOf('docs/internals/test-coverage')) {
   }
 }
 
-// Pages for users name neither test files nor C tests.
+// The README and the docs outside docs/internals/ must not name a test file or a C test.
 const cTests = new Set([...tests.values()].flatMap((text) => text.match(/(?<=^TEST\w*\()\w+(_\w+){3}/gm) ?? []));
 for (const page of pages.filter((name) => /^(README\.md|docs\/(?!internals\/))/.test(name))) {
   for (const [name] of read(page).matchAll(/\w+(\.c\b|\.test\.mjs)?/g)) {
@@ -147,7 +147,7 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
       for (const [, name] of line.matchAll(
         /(?<![\w./*$}-])((?:\w+|\*)\/[\w./*-]*\.(?:c|h|md|mjs|js|sh|py|proto))(?![\w*{])/g,
       )) {
-        // a generated file, or a URL of the web app
+        // Do not check generated protobuf files, or names that are URLs of the web app's files.
         const isExempt = /\.pb-c\.[ch]$/.test(name) || files.includes(`web/${name}`);
         const problem = isExempt ? undefined : checkPath(name);
         if (problem) problems.push(`${file}:${i + 1}: ${problem}`);
@@ -157,8 +157,9 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
 
 // ---- errors, log events and metrics ----
 
-// Checks that the pages under `prefix` mention each of `names`. Having fewer than `minimum` names is also a problem,
-// because the regular expression that extracts them has probably stopped matching the source.
+// Checks that the pages whose path starts with `prefix` mention each of `names`. Also reports a problem if there are
+// fewer than `minimum` names, because the regular expression that extracts the names has then probably stopped matching
+// the source.
 function checkDocumented(prefix, kind, names, minimum, format = (name) => `\`${name}\``) {
   const text = pagesOf(prefix).map(read).join('\n');
   for (const name of names) {
@@ -188,7 +189,8 @@ for (const [, level, event] of code.matchAll(/\bmesh_log\(\s*([^,;]+),\s*([^,;]*
 }
 checkDocumented('docs/reference/log-events', 'log event', events, 50);
 
-// A metric name is either a "parley_..." literal, or a suffix to which a macro in the same file adds the prefix.
+// A metric name appears in the source either as a whole "parley_..." literal, or as a suffix that a macro in the same
+// file appends to a "parley_..." prefix.
 const metrics = new Set();
 for (const text of sources.map(read)) {
   for (const [, name] of text.matchAll(/"(?:# HELP )?(parley_[a-z_]*[a-z])[" ]/g)) metrics.add(name);

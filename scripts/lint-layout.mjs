@@ -19,8 +19,8 @@ const includes = [...sources].flatMap(([file, text]) =>
   [...text.matchAll(/^#include "([^"]+)"/gm)].map(([, header]) => ({ file, header })),
 );
 
-// Returns the tables whose first column has this heading. The result is indexed as [table][row][cell], and each cell is
-// an array of the names that it has in backticks.
+// Returns the tables of the source layout page whose first column has this heading. The result is indexed as
+// [table][row][cell]. Each cell is an array of the names that appear in backticks in that cell.
 function tables(heading) {
   const found = readFileSync(PAGE, 'utf8')
     .split('\n\n')

@@ -4,8 +4,8 @@
 
 #include "router/state/state.h"
 
-/* Reads the original message from its store, with the permissions of the sender. msg is a send_more whose `forwarded`
- * field references the original. */
+/* Reads the original message from its store, with the permissions of the user who forwards it. `msg` is a send request
+ * (send_more) whose `forwarded` field references the original. */
 void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 /* Handles the store's response to the read that router_forward_start sent. Copies the original message into the
  * client's request, and sends that request to the store of the destination chat. */

@@ -1,6 +1,6 @@
-/* Confirms deliveries to the stores. A store keeps each delivery in its outbox until the router confirms it. No
- * client waits for the confirmation, so the router holds it briefly and tries to send it together with another
- * message to the same store. That saves a network frame and a wake-up of the store. */
+/* Confirms deliveries to the stores. A store keeps each delivery in its outbox until the router confirms the delivery.
+ * No client waits for a confirmation, so the router delays it briefly and tries to send it together with another
+ * message to the same store. This saves a network frame and a wake-up of the store. */
 #ifndef ROUTER_CONFIRM_H
 #define ROUTER_CONFIRM_H
 
@@ -20,8 +20,8 @@ void router_confirm_put(const mesh_turn *turn, router_core *core, mesh_peer stor
                         size_t size);
 /* Drops the confirmations for a store whose link went down. The store repeats those deliveries. */
 void router_confirm_down(router_core *core, mesh_peer store);
-/* Sends the confirmations that are due, and those for a store that is being sent another message anyway. Call it
- * last in an event loop iteration. Returns the next deadline. */
+/* Sends the confirmations that are due. Also sends a store's confirmations early if another message to that store is
+ * being sent anyway. Call this function last in an event loop iteration. Returns the next deadline. */
 mesh_ms router_confirm_turn(const mesh_turn *turn, router_core *core);
 
 #endif

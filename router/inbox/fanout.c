@@ -59,8 +59,8 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
     if (!entry || deliver->n_users == 0) {
         return false;
     }
-    /* Validate `chat`. It is normally a chat ID. However, an entry with `marks` carries updates from one store to
-     * another, and its `chat` names the target of those updates, which may be a user ID. */
+    /* `entry->chat` is normally a chat ID. An entry with `marks` is an exception: it carries updates between shards,
+     * such as read receipts. Its `chat` names the target of the updates, which may be a user ID. */
     if (!(entry->n_marks > 0 ? mesh_qid_valid(entry->chat) : mesh_qid_chat_valid(entry->chat))) {
         return false;
     }
@@ -202,8 +202,8 @@ static void handle_results(const mesh_turn *turn, router_core *core, const Mesh_
             add_gap(turn, response, user, result->expected);
             mesh_stats_add(core->stats, ROUTER_STAT_GAPS, 1);
             break;
-        /* The store rejected the append because it has a newer ring. Have the delivery retried, and renew the lease
-         * now, because the lease response contains the current ring. */
+        /* The store rejected the append because it has a newer ring. Ask the store that sent the Deliver to retry. Also
+         * renew the lease now, because the lease response contains the current ring. */
         default:
             response->retry = true;
             core->next_lease = turn->now.mono;

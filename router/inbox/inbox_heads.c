@@ -29,8 +29,8 @@ static uint32_t sessions_of(const router_user *user)
     return n;
 }
 
-/* Sends an edge the newest inbox_seq (inbox head) of each of its live sessions, for the sessions at registry positions
- * [from, to). */
+/* Sends an edge the newest inbox_seq (inbox head) of each of its live sessions. Covers only the sessions at indexes
+ * [from, to) of the session registry. */
 static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t from, size_t to)
 {
     Mesh__Target **heads = mesh_arena_alloc(turn->arena, HEADS_PER_MSG * sizeof *heads);
@@ -58,9 +58,9 @@ static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer ed
     }
 }
 
-/* Returns how long the session has been waiting for entries that are in its inbox but have not been sent to it.
- * Returns 0 if sending is paused because the client has not acknowledged earlier entries. Otherwise one slow device
- * would make the whole cluster look slow. */
+/* Returns how long the session has been waiting for entries that are in its inbox but have not been sent to it. Returns
+ * 0 if sending is paused because the client has not acknowledged earlier entries. Counting that wait would let one slow
+ * device make the whole cluster look slow. */
 static mesh_ms backlog_age(router_session *s, mesh_ms now)
 {
     if (s->state != ROUTER_LIVE || s->next > s->head || s->next - 1 - s->acked >= ROUTER_CREDIT) {

@@ -1,6 +1,6 @@
-/* Before a store sends push notifications, it asks which of the recipients have no active session. This module
- * answers that query. It omits users that another router owns, and sends no answer right after a ring change. For a
- * user who is not in the answer, the store waits longer before it sends the notification. */
+/* Before a store sends push notifications, it asks the router which recipients have no active session. This module
+ * answers that query. The answer omits users that another router owns, and no answer is sent right after a ring change.
+ * If a user is not in the answer, the store waits longer before notifying that user. */
 #include "router/inbox/push_activity.h"
 
 static bool has_active(const router_core *core, const char *qid)

@@ -53,9 +53,9 @@ static void add_target(router_core *core, size_t n, const router_session *s, uin
     core->targets[n] = (struct router_target){ s->edge, s->id, inbox_seq, era };
 }
 
-/* Selects the recipients of one Live message from the first n sessions in core->targets. It takes up to
- * ROUTER_LIVE_TARGETS sessions that have the same edge and the same inbox history ID (era) as the first. Moves them
- * from core->targets to `live`, and returns the number that remain. */
+/* Selects the recipients of one Live message from the first `n` sessions in core->targets. Selects up to
+ * ROUTER_LIVE_TARGETS sessions that have the same edge and inbox history ID (era) as targets[0]. Moves them from
+ * core->targets to `live`, and returns the number of sessions that remain. */
 static size_t pick_targets(router_core *core, size_t n, Mesh__Live *live)
 {
     struct router_target first = core->targets[0];

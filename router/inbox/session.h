@@ -1,5 +1,4 @@
-/* Delivery to a registered session: the attach response, then the user's inbox entries in order. Also closes
- * sessions. */
+/* Sends a registered session its attach response, and then the user's inbox entries in order. Also closes sessions. */
 #ifndef ROUTER_SESSION_H
 #define ROUTER_SESSION_H
 
@@ -42,9 +41,9 @@ void router_session_remove(router_core *core, router_session *s);
 void router_session_release(router_core *core, router_session *s);
 /* Cancels the session's pending attach without removing the session. */
 void router_session_drop_attach(router_core *core, const router_session *s);
-/* Removes the session and sends the reason to its edge. FAULT_REPLACED closes the client's connection. After any other
- * code the edge attaches the session again: with a resync after FAULT_RESYNC, and at another router after
- * FAULT_NOT_OWNER. */
+/* Removes the session and sends `code` to its edge as the reason. For FAULT_REPLACED, the edge closes the client's
+ * connection. For any other code, the edge attaches the session again. FAULT_RESYNC makes it attach with a resync, and
+ * FAULT_NOT_OWNER makes it attach at another router. */
 void router_session_close(const mesh_turn *turn, router_core *core, router_session *s, mesh_fault code);
 
 #endif

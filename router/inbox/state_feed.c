@@ -4,8 +4,8 @@
 
 #include "router/inbox/session.h"
 
-/* Returns true if the update must also be sent for sessions that do not subscribe to state updates. That applies to
- * changes of the user's privacy settings and of blocked users: for every session, the edge must know whether the
+/* Returns true if the update must also be sent for sessions that do not subscribe to state updates. This applies to
+ * changes of the user's privacy settings or block list. The edge needs those for every session, to know whether the
  * user hides their last-seen time and which users are blocked. */
 static bool is_for_all(const Mesh__StateNews *news)
 {
@@ -21,8 +21,8 @@ static bool wants_update(const router_session *s, mesh_peer edge, bool all)
     return (s->wants_state || all) && s->state == ROUTER_LIVE && s->edge == edge;
 }
 
-/* Sends the state update to the edge of session `first`, in one message. Its recipients are `first` and each
- * following session of the user that is on the same edge and needs the update. */
+/* Sends the state update to the edge of session `first`, in one message. The message is addressed to `first` and to
+ * each later session in the user's session list that is on the same edge and needs the update. */
 static void send_update(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news,
                         const router_session *first)
 {

@@ -148,15 +148,15 @@ size_t router_channel_follow_edges(const router_core *core, const char *chat, me
 
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent)
 {
-    /* Look up every chat, even if Sent.channel is false. The entry that converts a channel to a group does not have
-     * that flag, but the edges that follow the channel must still learn of it. */
+    /* Look up every chat, even if sent->channel is false. That flag is false for the entry that converts a channel to a
+     * group, but the edges that follow the channel must still learn of this entry. */
     router_follows *all = core->follows;
     followed *channel = all->n_followers > 0 ? mesh_table_get(all->channels, mesh_table_str(sent->chat)) : NULL;
     if (channel == NULL || sent->seq == channel->head) {
         return;
     }
-    /* Record the new head. A lower seq is accepted too if the previous head has already been announced, because
-     * restoring a backup moves the seq backwards. */
+    /* Record the new head. Restoring a backup can move a channel's seq backwards, so accept a lower seq too, but only
+     * if the previous head has already been announced. */
     if (sent->seq > channel->head || channel->head == channel->announced) {
         channel->head = sent->seq;
     }

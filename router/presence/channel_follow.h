@@ -1,10 +1,10 @@
-/* Tracks which edges follow which channels, and announces each channel's head (its last seq) to them.
+/* Tracks which edges follow (subscribe to) which channels, and announces each channel's head (its last seq) to them.
  *
- * The router learns of a new entry from the Sent response that it passes on. It announces the head at once if the
- * channel was quiet, and otherwise ROUTER_FOLLOW_GAP_MS after the previous announcement. Announcements are hints: an
- * edge that misses one finds the entry at its next periodic read (edge/channel/channel.h).
+ * The router learns of a new entry when it relays the store's Sent response. It announces the new head at once, but no
+ * sooner than ROUTER_FOLLOW_GAP_MS after the channel's previous announcement. Announcements may be lost: an edge that
+ * misses one finds the entry at its next periodic read (edge/channel/channel.h).
  *
- * Edges renew their subscriptions. One that is not renewed expires, so a lost edge or a moved slot needs no cleanup. */
+ * A subscription expires unless its edge renews it, so no cleanup is needed when an edge goes down or a slot moves. */
 #ifndef ROUTER_CHANNEL_FOLLOW_H
 #define ROUTER_CHANNEL_FOLLOW_H
 
@@ -24,7 +24,8 @@ void router_channel_follow_handle(router_core *core, mesh_peer from, const Mesh_
 /* Call this for each Sent response that the router relays from a store. If any edge follows the chat, schedules an
  * announcement of the chat's new last seq. */
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent);
-/* Stores the edges that follow the channel in `edges`, which needs space for every node. Returns their number. */
+/* Writes the edges that follow the channel to `edges` and returns their number. The array needs one element per node of
+ * the cluster. */
 size_t router_channel_follow_edges(const router_core *core, const char *chat, mesh_peer *edges);
 
 /* Callback that adds a channel's last seq (`head`) to the next batch of updates for `edge` (router/presence/hints.h).

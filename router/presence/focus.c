@@ -75,8 +75,8 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
         (read_by->seq == open_chat->read_seq && read_by->count == open_chat->read_count)) {
         return;
     }
-    /* Publish the count unless it is a count of 0 for a new message. Clients already assume that a new message
-     * starts at 0. */
+    /* Publish the read count, unless it is 0 for a new message. Clients already assume that a new message has no
+     * readers. */
     bool news = read_by->count > 0 || read_by->seq == open_chat->read_seq;
     open_chat->read_seq = read_by->seq;
     open_chat->read_count = read_by->count;
@@ -168,8 +168,8 @@ void router_focus_drop(router_core *core, router_focus *f)
     }
 }
 
-/* Returns true if this router owns the chat (msg->key). Also returns true if the edge has a newer ring, under which
- * this router may be the owner. */
+/* Returns true if this router owns the chat (msg->key). Also returns true if the edge that sent `msg` has a newer ring
+ * than this router, because the newer ring may assign the chat to this router. */
 static bool may_own(const router_core *core, const Mesh__Msg *msg)
 {
     return msg->epoch > mesh_ring_epoch(core->ring) || mesh_ring_router_of(core->ring, msg->key) == core->self;

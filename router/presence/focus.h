@@ -50,7 +50,8 @@ struct router_focus { /* one chat that is open in one session */
     /* The chat's typing_version and read_version as last sent to this session; 0 if none. */
     uint64_t typing_sent, read_sent;
     TAILQ_ENTRY(router_focus) of_chat;
-    /* Link in router_focuses.queue (waiting for a membership check) or in router_focuses.confirmed (check passed). */
+    /* List node for router_focuses.queue (waiting for a membership check) or router_focuses.confirmed (check
+     * passed). */
     TAILQ_ENTRY(router_focus) due;
     TAILQ_ENTRY(router_focus) typing; /* link in the list of typing sessions, ordered by typing_until */
     char user[];
@@ -65,7 +66,9 @@ struct router_open_chat { /* a chat that is open in at least one session */
     uint64_t typing_version, read_version; /* incremented when typing or the read count changes */
     uint64_t read_seq;
     uint32_t read_count;
-    bool changed; /* queued in `changes`: a session still needs the latest typing or read state */
+    /* True while the chat is in router_focuses.changes, because a session still needs its latest typing state or read
+     * count. */
+    bool changed;
     TAILQ_ENTRY(router_open_chat) changes;
     char chat[];
 };
@@ -97,9 +100,9 @@ void router_focus_ring(router_core *core); /* Drops the chats whose slot has mov
 /* ---- membership checks: router/presence/focus_check.c ---- */
 /* Handles a store's response to a membership check. `asked` is the check's index in router_focuses.checks, plus 1. */
 void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
-/* Call for each request that is forwarded to a store. If the request removes members from a chat, stops sending them
- * the chat's typing indicators and read counts, and returns true. The caller must then call router_focus_edited when
- * the request completes. */
+/* Call for each request that is forwarded to a store. If the request removes members from a chat, stops sending the
+ * chat's typing indicators and read counts to those members, and returns true. After a result of true, the caller must
+ * call router_focus_edited when the request completes. */
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg);
 void router_focus_edited(router_core *core, const char *chat);
 /* Sends the membership checks that are due. Returns when to call it again. */
@@ -111,10 +114,10 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 router_open_chat *router_focus_find_chat(const router_core *core, const char *chat); /* NULL if not open anywhere */
 /* Returns NULL if the session does not have the chat open. */
 router_focus *router_focus_find(const router_core *core, const router_open_chat *open_chat, uint64_t session);
-/* Returns the focus that holds the typing indicator of a user without a session, such as a bot that uses the HTTP
- * API. Creates it if necessary. Call this only right after the store has confirmed that the user may type in the
- * chat. When that confirmation expires, the focus is dropped instead of being checked again. Returns NULL if there
- * are already ROUTER_FOCUS_MAX focuses. */
+/* Returns the focus that holds the typing indicator of a user without a session, such as a bot that uses the HTTP API.
+ * Creates the focus if necessary, or returns NULL if there are already ROUTER_FOCUS_MAX focuses. Call this only right
+ * after the store has confirmed that the user may type in the chat. When the confirmation expires, the focus is dropped
+ * instead of being checked again. */
 router_focus *router_focus_sessionless(const mesh_turn *turn, router_core *core, char *chat, char *user);
 /* Frees the focus. Also frees its chat if no other session has the chat open. */
 void router_focus_drop(router_core *core, router_focus *f);

@@ -3,7 +3,8 @@
  *
  * - A member is checked again after ROUTER_FOCUS_VALID_MS.
  * - If the user is not a member, the router drops its record of the open chat (the focus).
- * - If the chat is an unaccepted message request, the user is checked again on typing, in case it has been accepted.
+ * - If the chat is an unaccepted message request, the check is repeated when the user types, because the request may
+ *   have been accepted since the last check.
  * - A user who is being removed counts as a non-member until the removal completes, and is then checked again. */
 #include "router/presence/focus.h"
 #include "router/state/message_types.h"
@@ -48,7 +49,8 @@ static void send_check(const mesh_turn *turn, router_core *core, router_focus *f
     Mesh__Members members = MESH__MEMBERS__INIT;
     members.user = f->user;
     members.chat = f->open_chat->chat;
-    /* The check needs only the request's success and the member count, so ask for the shortest list. */
+    /* The check is a request for the member list, which fails for a non-member. The listed members are not needed, so
+     * ask for only one. */
     members.limit = 1;
     MESH_MSG(msg, MEMBERS, members, &members);
     msg.key = f->open_chat->chat;

@@ -1,6 +1,6 @@
 /* Builds the batches (frames) of typing indicators and read counts for the edges, at the end of each event loop
- * iteration. mesh/link/hint_socket.c publishes them. A session is sent a chat's state whenever the version that it
- * last received differs from the current one (router/presence/focus.h). */
+ * iteration. mesh/link/hint_socket.c publishes them. A chat's typing state and read count each have a version number. A
+ * session gets an update whenever the version last sent to it is not the current one (router/presence/focus.h). */
 #include "router/presence/hints.h"
 
 #include "mesh/alloc.h"
@@ -27,7 +27,8 @@ struct router_hints {
     uint64_t owned_since[MESH_SLOTS];
     mesh_ms tick_ms, next_tick;
     mesh_ms planned; /* when router_hints_turn is expected to run next */
-    bool late;       /* the event loop ran late since updates were last published, a sign of overload */
+    /* True if the event loop has run late since updates were last published. This is a sign of overload. */
+    bool late;
 };
 
 router_hints *router_hints_new(const mesh_conf *conf, mesh_time now)
@@ -402,8 +403,8 @@ void router_hints_flush(const mesh_turn *turn, router_core *core)
     }
 }
 
-/* Announces new channel posts to the edges at once, in frames of their own. An edge fetches a post only after it
- * learns of it, so waiting for the next regular batch of hints would delay the post. */
+/* Announces new channel posts to the edges at once, in separate frames. An edge fetches a post only after the
+ * announcement, so waiting for the next regular frame would delay the post. */
 static mesh_ms send_heads(const mesh_turn *turn, router_core *core)
 {
     mesh_ms next = router_channel_follow_turn(turn, core, add_head);

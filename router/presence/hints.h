@@ -23,8 +23,8 @@
 #define ROUTER_HINTS_FRAMES 8      /* maximum frames per edge and tick; they are sent together */
 #define ROUTER_HINTS_CHATS 4000    /* maximum chats processed per tick */
 #define ROUTER_HINTS_ELEMENTS 7000 /* maximum submessages and array elements per frame; mesh/wire.h allows 8,192 */
-/* For the ROUTER_HINTS_ELEMENTS limit, a string counts as one extra element per this many bytes. That limit
- * therefore also keeps a frame's size below MESH_MSG_MAX. */
+/* A string counts toward ROUTER_HINTS_ELEMENTS as one extra element for every ROUTER_HINTS_ELEMENT_BYTES of its length.
+ * The element limit therefore also keeps a frame's size below MESH_MSG_MAX. */
 #define ROUTER_HINTS_ELEMENT_BYTES 100
 #define ROUTER_TYPING_MS 5000
 #define ROUTER_TYPING_SHOWN 20 /* maximum typing users listed per chat */
@@ -35,9 +35,9 @@ router_hints *router_hints_new(const mesh_conf *conf, mesh_time now);
 void router_hints_free(router_hints **hints_p);
 void router_hints_edge_up(router_core *core, mesh_peer edge);
 
-/* Returns the batch of updates being built for this edge, after reserving `elements` of its ROUTER_HINTS_ELEMENTS
- * elements. If the batch is full, sends it and starts another. Returns NULL if that would exceed ROUTER_HINTS_FRAMES
- * batches for the edge in this interval. */
+/* Returns the frame being built for this edge, and reserves room in it for `elements` more elements. If the frame would
+ * exceed ROUTER_HINTS_ELEMENTS, sends it and starts another. Returns NULL if the edge would get more than
+ * ROUTER_HINTS_FRAMES frames in this tick. */
 Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t elements);
 
 /* sends the pending batches of updates immediately */

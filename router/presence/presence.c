@@ -6,9 +6,10 @@
 
 #include "mesh/alloc.h"
 
-/* The subscription array grows by this many entries, which is 16 bytes, malloc's allocation step. */
+/* The subscription array grows by this many entries at a time. They take 16 bytes, the granularity of malloc's block
+ * sizes. */
 #define SUBSCRIPTIONS_STEP 8
-/* Initial capacity of the subscription array. With it, a router_watched fills its malloc block exactly. */
+/* Initial capacity of the subscription array. At this capacity, a router_watched fills its malloc block exactly. */
 #define SUBSCRIPTIONS_FIRST 1
 
 static_assert(MESH_NODES_MAX <= 1024, "a router_subscription has 10 bits for the edge");
@@ -121,7 +122,8 @@ static router_subscription *find_subscription(const router_core *core, router_wa
 static router_subscription *add_subscription(router_core *core, presence_user *user, mesh_peer edge)
 {
     router_watched *watched = router_presence_watch(core, user);
-    /* The array grows in steps of SUBSCRIPTIONS_STEP, so it can be full only at these sizes. */
+    /* The capacity is not stored. It is SUBSCRIPTIONS_FIRST plus a multiple of SUBSCRIPTIONS_STEP, so the array can be
+     * full only at such a count. */
     if (watched->n_subscriptions % SUBSCRIPTIONS_STEP == SUBSCRIPTIONS_FIRST) {
         watched = mesh_realloc(watched, watched_size(watched->n_subscriptions + SUBSCRIPTIONS_STEP));
         user->watched = watched;
@@ -239,8 +241,8 @@ void router_presence_end_statuses(router_core *core)
 
 /* ---- session and cluster events ---- */
 
-/* Recomputes the user's presence from the user's sessions whose token a store has accepted. If none of them is
- * active or away, the user counts as disconnected since `gone_at`. */
+/* Recomputes the user's presence from the user's verified sessions (those whose token a store has accepted). If no such
+ * session is active or away, the user counts as disconnected since `gone_at`. */
 static void recompute(router_core *core, const char *id, mesh_ms gone_at)
 {
     const router_user *user = router_registry_user(core->registry, id);
@@ -297,9 +299,9 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        /* The store now has the user's new last-seen time. The router cannot publish that time by itself, because it
-         * has not loaded the user's status. Instead, make the edges resubscribe, which fetches the time from the store.
-         */
+        /* The store now has the user's new last-seen time. The router cannot publish the time itself: it has not loaded
+         * the user's status, so it does not know whether the user is invisible. Instead, make the edges resubscribe,
+         * which fetches the time from the store. */
         router_presence_invalidate(core, user);
     }
 }
@@ -326,8 +328,8 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     router_subscription next = presence->templates[edge];
     next.link_generation++;
     /* Mark the edge's existing subscriptions as stale by incrementing its link_generation, a 2-bit count of link
-     * failures. The cleanup scan removes stale subscriptions later. If the count is about to wrap around to a value
-     * that unremoved subscriptions may still have, they would look current again, so finish the scan first. */
+     * failures. The cleanup scan removes stale subscriptions later. The count can wrap around to a value that old,
+     * unremoved subscriptions still have, which would make them look current. In that case, finish the scan first. */
     if (next.link_generation == presence->swept[edge].link_generation) {
         while (router_presence_sweep(core)) {
         }
@@ -339,10 +341,10 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
 }
 
 /* The cleanup scan calls this for each user. If the user has moved to another router, drops all subscriptions to the
- * user. Otherwise drops those that were made before their edge's last link failure.
+ * user. Otherwise drops the subscriptions that were made before their edge's last link failure.
  *
- * Also queues the user if a subscription still has an unsent update. That happens if an edge subscribes before this
- * router has received the ring that makes it the user's owner. */
+ * Also queues the user for publishing if a subscription still has an unsent update. An update stays unsent if an edge
+ * subscribes before this router has received the ring that makes it the user's owner. */
 static void clean(void *arg, presence_user *user)
 {
     router_core *core = arg;

@@ -22,8 +22,8 @@
 #define ROUTER_PRESENCE_SLOW_MS 10000  /* longest interval between batches, under overload */
 #define ROUTER_PRESENCE_PER_TURN 5000  /* maximum timer-driven state changes per event loop iteration */
 #define ROUTER_PRESENCE_PER_TICK 60000 /* maximum users published per batch; the rest wait for the next one */
-/* Number of hash chains that the cleanup scan visits per event loop iteration. The scan runs after an edge goes down
- * or the ring changes. */
+/* Number of hash buckets of users that the cleanup scan visits per event loop iteration. The scan removes obsolete
+ * subscriptions after an edge goes down or the ring changes. */
 #define ROUTER_PRESENCE_SWEEP 4000
 #define ROUTER_LAST_SEEN_PER_S 1000 /* last-seen writes per second and shard, across all routers; the rest wait */
 
@@ -49,8 +49,8 @@ typedef struct router_status { /* custom status set by the user */
 TAILQ_HEAD(router_status_list, router_status);
 
 typedef struct router_watched { /* a user with at least one watcher */
-    /* Version under which presence/permit.h caches what each watcher may see. Changing it invalidates those cache
-     * entries. */
+    /* Version of the user's cached permissions (presence/permit.h), which say what each watcher may see. Changing the
+     * version invalidates those cache entries. */
     uint64_t version;
     /* watchers whose permissions are being fetched from the store; NULL if none */
     struct router_permit_query *query;
@@ -59,10 +59,10 @@ typedef struct router_watched { /* a user with at least one watcher */
     uint16_t pending_changes; /* pending requests that change who may see the user's presence */
     uint16_t n_subscriptions;
     presence_state published_state : 2; /* the state last published or queued for publishing */
-    /* `status` has been loaded. The store sends the status only if some watcher may see it. */
+    /* True once `status` has been loaded. The store sends the status only if some watcher may see it. */
     bool has_status : 1;
-    /* More watchers may now be allowed to see this user. Their permissions are fetched again when the user comes
-     * online. */
+    /* True if a change may have allowed more watchers to see this user. The watchers' permissions are then fetched
+     * again when the user comes online. */
     bool recheck_when_online : 1;
     router_subscription subscriptions[]; /* n_subscriptions entries, plus spare capacity */
 } router_watched;
@@ -74,8 +74,8 @@ struct router_presence {
     size_t *of_edge; /* by peer: number of users that the edge watches */
     /* Per edge: the template from which a new subscription is copied. It holds the edge's current link_generation. */
     router_subscription *templates;
-    /* Per edge: the value that `templates` had when the last cleanup scan finished. No subscription with an older
-     * link_generation remains. */
+    /* Per edge: a copy of its `templates` entry from the end of the last cleanup scan. That scan removed all
+     * subscriptions with an older link_generation. */
     router_subscription *swept;
     size_t sweep;                       /* position of the cleanup scan */
     bool sweeping;                      /* a cleanup scan is in progress, after an edge loss or ring change */
@@ -102,14 +102,16 @@ void router_presence_edge_down(router_core *core, mesh_peer edge);
 /* Call when the write of the user's last-seen time has finished. */
 void router_presence_written(router_core *core, const char *user);
 
-/* Handles a PresenceQuery: adds whether each listed user is connected, and forwards the query to the users' store. */
+/* Handles a PresenceQuery. Marks in the query which of the listed users are connected, and forwards it to the users'
+ * store. */
 void router_presence_query(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 
 /* ---- subscriptions: called by router/presence/watch.c ---- */
 /* Returns the record of the user's watchers and status (user->watched), and creates it if needed. */
 router_watched *router_presence_watch(router_core *core, presence_user *user);
-/* Subscribes an edge to the user's presence. `may` says what the edge's watchers may see (PRESENCE_MAY_*). The
- * user's state is sent if the edge may now see more than before, or if `tell` is set. Nothing is sent if `may` is 0. */
+/* Subscribes an edge to the user's presence. `may` says what the edge's watchers may see (PRESENCE_MAY_*). If `may` is
+ * 0, nothing is sent. Otherwise the user's state is sent if `tell` is set or if the edge may now see more than
+ * before. */
 void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell);
 /* Reduces what an edge may see of the user's presence to `may` (PRESENCE_MAY_*). If `nobody` is set, the edge has no
  * watchers left and its subscription is removed. */
@@ -127,7 +129,8 @@ mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core);
 /* ---- frames: router/presence/presence_publish.c, called by router/presence/hints.c ---- */
 mesh_ms router_presence_next(const router_core *core); /* time of the next update to publish */
 /* Adds the presence updates that are due to the batches being built for the edges (router/presence/hints.h). `hints_ms`
- * is the current interval between batches. When it grows under overload, presence updates slow down in proportion. */
+ * is the current interval between those batches. When overload lengthens this interval, the interval between presence
+ * updates grows in proportion. */
 void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hints_ms);
 /* Checks whether the edge watches any user of this router. */
 bool router_presence_is_watched(const router_core *core, mesh_peer edge);

@@ -242,8 +242,9 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);
 }
 
-/* Writes the last-seen times of users who went offline. Runs every WRITE_MS, and writes at most this router's share of
- * ROUTER_LAST_SEEN_PER_S for each shard. Users are hashed to shards, so the writes spread evenly. */
+/* Writes the last-seen times of users who went offline. Runs every WRITE_MS. All routers together may write
+ * ROUTER_LAST_SEEN_PER_S times per second and shard, and this router uses at most an equal share of that total. Users
+ * are hashed to shards, so the writes spread evenly. */
 static void write_last_seen_batch(const mesh_turn *turn, router_core *core)
 {
     presence_core *people = core->presence->core;

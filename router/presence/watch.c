@@ -86,7 +86,7 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
         next = TAILQ_NEXT(viewer, due);
         Mesh__Hints *frame = router_hints_frame(turn, core, viewer->edge, 1);
         if (frame == NULL) {
-            continue; /* the edge's batch is full, so retry with its next one */
+            continue; /* this edge's frames are full, so retry at the next tick */
         }
         Mesh__MayKnow *item = mesh_arena_alloc_uninit(turn->arena, sizeof *item);
         mesh__may_know__init(item);
@@ -107,8 +107,8 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
 
 /* ---- requests from edges ---- */
 
-/* Returns true if this router owns the user's slot. Also returns true if the edge has a newer ring, under which this
- * router may be the owner. */
+/* Returns true if this router owns the user's slot. Also returns true if the edge that sent `msg` has a newer ring than
+ * this router, because the newer ring may assign the slot to this router. */
 static bool may_own(const router_core *core, const Mesh__Msg *msg, const char *user)
 {
     return msg->epoch > mesh_ring_epoch(core->ring) || mesh_ring_router_of(core->ring, user) == core->self;

@@ -1,12 +1,12 @@
 /* Presence subscriptions and presence visibility. The stores decide what a watcher may see, and presence/permit.h
  * caches the decisions.
  *
- * An edge sends one Watch per client. It lists the users that the client displays and that this router owns. Cached
- * permissions are returned in the next hint frame; the others follow as the stores respond.
+ * An edge sends one Watch request per client. The Watch lists the users that the client displays and that this router
+ * owns. Cached permissions are returned in the next hint frame; the others follow as the stores respond.
  *
  * A request that changes a user's contacts, blocks, audience or status is routed by the user's ID, so it passes
  * through the router that owns the user. That router suspends presence updates for the user until the store
- * responds. It then invalidates the cached permissions, and the edges resubscribe. */
+ * responds. The router then invalidates the cached permissions, and the edges resubscribe. */
 #ifndef ROUTER_WATCH_H
 #define ROUTER_WATCH_H
 

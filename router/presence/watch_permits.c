@@ -1,7 +1,7 @@
 /* Queries the stores for presence visibility: what each waiting watcher may see of a user. The number of concurrent
  * queries is limited, so that they do not delay messages.
  *
- * - On success, the permissions are cached and sent to the viewers.
+ * - On success, the permissions are cached and queued for the watchers' edges.
  * - On failure, the query is queued again after a delay.
  * - If visibility changed while the query was in flight, the response is discarded and the query is queued again. */
 #include "router/presence/watch_permits.h"
@@ -218,10 +218,10 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* Invalidate the cached permissions now, unless the user is offline and `watchers` is not empty. A non-empty
-     * `watchers` means that watchers only gained access, so the cached permissions reveal nothing that they should
-     * not, and the invalidation can wait until the user comes online. This saves load for a bot that writes through
-     * the HTTP API: it is never online, but may have many watchers. */
+    /* A non-empty `permit->watchers` means that watchers only gained access, so the outdated cached permissions leak
+     * nothing. If the user is also offline, delay the invalidation until the user comes online. Otherwise invalidate
+     * the cache now. The delay saves load for a bot that writes through the HTTP API: it is never online, but may have
+     * many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

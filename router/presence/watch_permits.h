@@ -58,10 +58,11 @@ struct router_watches {
 };
 
 /* ---- router/presence/watch.c ---- */
-/* Records that the watcher of this Watch request may see `may` of the user, and queues the result for the edge.
- * `place` is the user's position in the client's watch list. */
+/* Records `may`, the permissions that the watcher of the Watch request `viewer` has for `user`, and queues this result
+ * for the edge. `place` is the user's position in the client's watch list. */
 void router_watch_resolve(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may);
-/* Counts one permission lookup as completed. Frees its Watch request if that has nothing else pending. */
+/* Counts one permission lookup as completed. Frees the lookup's Watch request if the request has no other pending
+ * lookups and no unsent results. */
 void router_watch_pair_done(router_core *core, router_pair *pair);
 
 /* ---- router/presence/watch_permits.c ---- */

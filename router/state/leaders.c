@@ -174,9 +174,9 @@ static void reset_backoff(shard *s)
     s->ready_at = 0;
 }
 
-/* Picks another store of the shard to send requests to, and increases the backoff. It prefers `hint`, the store that
- * was suggested as the leader, if that store is up. Otherwise it picks the next store that is up, which may be the
- * current one. */
+/* Picks a new target (the store that receives the shard's requests) and increases the backoff. `hint` is the store that
+ * was suggested as the leader, and is preferred if it is up. Otherwise picks the next store that is up. If no other
+ * store is up, the target stays the same. */
 static void switch_target(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
 {
     size_t to = s->n;

@@ -1,12 +1,13 @@
 /* Leader discovery and failover: selects the store of each shard that requests are sent to (the target).
  *
- * The target is known to be the leader once it has sent Leading or a response. The target changes if it rejects a
- * request, goes down or is unresponsive. The new target is the leader that the old one suggested, if that store is up,
- * and otherwise the next store that is up. Requests to the shard are then delayed with exponential backoff from
- * ROUTER_BACKOFF_MIN_MS to ROUTER_BACKOFF_MAX_MS. A response or a Leading resets the backoff.
+ * The target is known to be the leader once it has sent a response or a Leading message, which announces a leader. The
+ * router switches targets if the target rejects a request, goes down or is unresponsive. It switches to the store that
+ * the old target suggested as the leader, if that store is up, and otherwise to the next store that is up. After a
+ * switch, requests to the shard are delayed with exponential backoff from ROUTER_BACKOFF_MIN_MS to
+ * ROUTER_BACKOFF_MAX_MS. A response or a Leading message resets the backoff.
  *
- * Only events of the current target count, so a burst of rejections from one store changes the target once. A shard's
- * only store is always its target. */
+ * Only failures of the current target count, so a burst of rejections from one store causes only one switch. In a shard
+ * with a single store, that store is always the target. */
 #ifndef ROUTER_LEADERS_H
 #define ROUTER_LEADERS_H
 

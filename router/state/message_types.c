@@ -1,7 +1,7 @@
 /* The table of node message types, indexed by Msg.body_case.
  *
- * Responses from stores have no rows: router/core/response.c matches them to their requests by correlation ID. Operator
- * commands (Operate) never reach the core; see router/command.h. */
+ * Responses from stores are not in the table: router/core/response.c matches them to their requests by correlation ID.
+ * Operator commands (Operate) never reach the core; see router/command.h. */
 #include "router/state/message_types.h"
 
 #define EDGE (1u << MESH_EDGE)

@@ -10,7 +10,7 @@
 #include "mesh/conf/conf.h"
 
 /* Selects the function that router/core/core.c calls for a message. The table stores this enum instead of a function
- * pointer, because the handlers read the table, and pointers to them would create an include cycle. */
+ * pointer to avoid an include cycle: the handlers read the table, so the table must not include their headers. */
 typedef enum router_handler {
     ROUTER_HANDLE_NONE,
     ROUTER_HANDLE_FORWARD,      /* sent to the shard that owns Msg.key */
@@ -45,8 +45,10 @@ typedef struct router_message_type {
     unsigned senders; /* bit (1 << mesh_role) for each role that may send it */
     router_handler handler;
     router_body body;
-    bool keyless;     /* an edge may send it without a valid Msg.key */
-    bool full_ttl;    /* the router retries it for router.ttl_ms, even if the sender's ttl_ms is shorter */
+    bool keyless; /* an edge may send it without a valid Msg.key */
+    /* the router retries the request for the whole time in the setting router.ttl_ms, even if the sender's ttl_ms is
+     * shorter */
+    bool full_ttl;
     bool chat_quota;  /* may add users to a chat, so router/handler/chat_quota.h applies */
     bool ends_typing; /* clears the typing indicator of its author */
     bool moderated;   /* carries the decision of the moderation webhook */
@@ -56,7 +58,8 @@ typedef struct router_message_type {
 const router_message_type *router_message_types_get(const Mesh__Msg *msg);
 bool router_message_types_allows(const router_message_type *type, mesh_role sender);
 
-/* Return the body of msg if it is a Send or a ChatEdit respectively, and NULL otherwise. */
+/* These functions return the body of msg if it is a Send (first function) or a ChatEdit (second), and NULL
+ * otherwise. */
 const Mesh__Send *router_message_types_send(const Mesh__Msg *msg);
 const Mesh__ChatEdit *router_message_types_chat_edit(const Mesh__Msg *msg);
 

@@ -34,7 +34,8 @@ typedef struct router_session {
     uint64_t head;      /* highest inbox_seq known to exist */
     uint64_t ack_sent;  /* highest ack sent to the store */
     uint64_t pull_corr; /* correlation ID of the pending inbox read; 0 if none */
-    /* For the backlog metric: the value of `head` when the periodic scan found unsent entries; 0 if there are none. */
+    /* For the backlog metric: the value that `head` had when the periodic scan of sessions found unsent entries. 0 if
+     * the session has no backlog. */
     uint64_t backlog_head;
     mesh_ms backlog_since; /* when the periodic scan set backlog_head */
     bool ack_in_flight;    /* an ack is in flight to the store */
@@ -45,13 +46,14 @@ typedef struct router_session {
      * sessions. */
     bool verified;
     bool wants_state;
-    bool hides_last_seen; /* from the attach response; kept until the chat list is ready */
+    /* the user hides their last-seen time; saved from the store's attach response until the chat list is ready */
+    bool hides_last_seen;
     Mesh__ActivityState activity;
     mesh_ms active_at; /* while away: time of last activity; PRESENCE_LONG_AGO if none */
     /* highest known position in the user's state feed, the log of changes to drafts, settings and similar state */
     uint64_t state_head;
-    /* The last time at which the router asked the edge to catch up on the user's state feed, or at which the session
-     * attached. The router need not report updates that were lost before this time. */
+    /* When the session attached or, if later, when the router last asked the edge to catch up on the user's state feed.
+     * The router need not report updates that were lost before this time. */
     mesh_ms state_synced_at;
     char *name; /* display name, saved while syncing; NULL otherwise */
 } router_session;

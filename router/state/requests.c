@@ -93,7 +93,7 @@ router_request *router_requests_first(const router_requests *requests, router_re
 static uint64_t next_corr(router_requests *requests)
 {
     if (++requests->last_corr == 0) {
-        requests->last_corr = 1; /* skip 0, which as a correlation ID means that no response is expected */
+        requests->last_corr = 1; /* skip 0: a correlation ID of 0 means that no response is expected */
     }
     return requests->last_corr;
 }

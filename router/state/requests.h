@@ -2,7 +2,8 @@
  * in one of four lists according to their retry state. The table holds at most ROUTER_INFLIGHT_MAX requests and
  * ROUTER_HELD_BYTES_MAX bytes of messages; the shards share both limits (router/state/shard_budget.h).
  *
- * Sorted insertion searches from the tail. Nearly all requests have the same TTL, so it almost always stops at once. */
+ * Sorted insertion searches from the tail. Nearly all requests have the same TTL, so a new request almost always
+ * belongs at the tail and the search stops at once. */
 #ifndef ROUTER_REQUESTS_H
 #define ROUTER_REQUESTS_H
 
@@ -40,10 +41,11 @@ typedef enum router_request_list {
 typedef struct router_request {
     uint64_t corr; /* correlation ID of the latest try, assigned by this router */
     router_request_kind kind;
-    /* The shard whose budget is charged for this request. It stays the same if `shard` changes. */
+    /* The shard whose budget (router/state/shard_budget.h) this request counts against. It does not change when `shard`
+     * does. */
     uint32_t charged;
     uint32_t shard;
-    bool bound; /* the request always goes to `shard`; otherwise, to the current owner of `slot` */
+    bool bound; /* if true, the request always goes to `shard`; if false, to the shard that currently owns `slot` */
     mesh_slot slot;
     mesh_peer to;   /* the store last tried; MESH_NO_PEER if not sent yet */
     mesh_peer from; /* the requester, which gets the response: an edge, a store, or MESH_NO_PEER */
@@ -71,8 +73,8 @@ typedef struct router_request {
 
 typedef struct router_requests router_requests;
 
-/* Creates the table. Its correlation IDs start from a value derived from `boot`, the random ID of this process run,
- * so that a response to a request from before a restart matches nothing. conf is borrowed for the table's lifetime. */
+/* Creates the table. Its first correlation ID is derived from `boot`, the random ID of this process run. A response to
+ * a request from before a restart therefore matches no request. `conf` is borrowed for the table's lifetime. */
 router_requests *router_requests_new(const mesh_conf *conf, uint64_t boot);
 void router_requests_destroy(router_requests **requests_p);
 /* Adds a request to the list of requests that wait for a store (ROUTER_PARKED). Sets its correlation ID, kind, shard

@@ -1,6 +1,6 @@
-/* A limit shared by all shards, such as the number of pending requests. Half of it is reserved, in equal parts per
- * shard; the other half is a common pool, allocated first come, first served. An unresponsive shard whose requests pile
- * up therefore cannot starve the others. */
+/* A limit shared by all shards, such as the number of pending requests. Half of the limit is reserved, in equal parts
+ * per shard. The other half is a common pool, allocated first come, first served. If requests pile up for an
+ * unresponsive shard, the other shards still have their reserves. */
 #ifndef ROUTER_SHARD_BUDGET_H
 #define ROUTER_SHARD_BUDGET_H
 

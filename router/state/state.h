@@ -52,10 +52,11 @@ typedef enum router_stat {
     ROUTER_STAT_PERMITS,
     ROUTER_STAT_LAST_SEEN,
     ROUTER_STAT_BACKLOG_AGE,
-    ROUTER_STATS /* followed by one leader_known gauge per shard */
+    ROUTER_STATS /* number of fixed metrics; one leader_known gauge per shard follows them */
 } router_stat;
 
-typedef struct router_age { /* when a session's socket was opened, cached to order a device's sessions */
+/* when a session's socket was opened; cached to decide which of a device's sessions is newer */
+typedef struct router_age {
     uint64_t session;
     mesh_ms opened_at;
 } router_age;
@@ -91,8 +92,10 @@ struct router_core {
     mesh_ms *state_lost_at; /* by shard: when state updates may have been lost (router/inbox/state_feed.h) */
     size_t state_shards;
     mesh_ms next_heads;
-    size_t heads_at;     /* position at which the periodic scan of sessions continues (router/inbox/inbox_heads.c) */
-    mesh_ms backlog_age; /* the longest wait of a session for its inbox entries, so far in the current scan */
+    size_t heads_at; /* position at which the periodic scan of sessions continues (router/inbox/inbox_heads.c) */
+    /* the longest time that a session has waited for its inbox entries, among the sessions visited so far in this
+     * scan */
+    mesh_ms backlog_age;
     struct router_target {
         mesh_peer edge;
         uint64_t session;

@@ -9,7 +9,9 @@
 #define ROUTER_LIST_WAIT_MS 1500 /* chat list timeout, capped at half the requester's remaining time */
 /* Maximum sessions per user; beyond it, a new session replaces the oldest once its token is verified. */
 #define ROUTER_USER_SESSIONS_MAX 20
-#define ROUTER_AGE_ERROR_MS 3000 /* two socket ages must differ by this much to show which session is newer */
+/* An attaching session counts as certainly newer than an existing session of the same device if its socket appears
+ * younger by more than this. */
+#define ROUTER_AGE_ERROR_MS 3000
 /* Number of sessions whose socket age router/handler/attach.c remembers. If an age is evicted, the session's edge must
  * report it again. */
 #define ROUTER_AGES 4096

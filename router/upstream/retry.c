@@ -1,20 +1,21 @@
 /* Sends a request to the leader of its shard and retries it until the shard responds.
  *
  * A request is retried, with its remaining TTL, when
- * - the store rejects it with NOT_LEADER (after the shard's backoff, see router/state/leaders.h) or with UNAVAILABLE
- *   (after the delay that the store specifies);
+ * - the store rejects it with NOT_LEADER (retried after the shard's backoff, see router/state/leaders.h) or with
+ *   UNAVAILABLE (retried after the delay that the store specifies);
  * - the link to the store goes down;
- * - another store becomes leader, or the same store in a later term, which means it has lost its pending requests;
+ * - another store becomes leader;
+ * - the same store becomes leader again in a later term, which means that it has lost its pending requests;
  * - the store sends no response of any kind for ROUTER_TRY_MS.
- * A store that is merely slow gets no duplicates, which would only add to its load. This module never abandons a
- * request; only the deadline does.
+ * A store that is merely slow gets no duplicates, which would only add to its load. Retries end only at the request's
+ * deadline.
  *
- * All requests are idempotent at the store, so retries are safe. Each try has its own corr, and only the response to
- * the latest try counts, because a store may reject an earlier try and accept a later one.
+ * All requests are idempotent at the store, so retries are safe. Each try has its own correlation ID, and only the
+ * response to the latest try counts, because a store may reject an earlier try and accept a later one.
  *
  * A try can be delayed in a link while its store loses and regains leadership. Meanwhile another leader may have
- * executed the request and newer requests, so the delayed try must not run. Each try therefore carries the Raft term
- * that it is meant for, and a leader in a later term rejects it. */
+ * executed a retry of the request, and newer requests after it, so the delayed try must not run. Each try therefore
+ * carries the Raft term that it is meant for, and a leader in a later term rejects it. */
 #include "router/upstream/retry.h"
 
 #include <inttypes.h>

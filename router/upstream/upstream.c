@@ -27,9 +27,9 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
     mesh_out_put(turn->out, to, &msg);
 }
 
-/* Returns how long the router keeps retrying a request: the sender's ttl_ms, capped at core->ttl_ms. An attach
- * always gets the full core->ttl_ms. If the edge times out, it sends the attach again, and the router can then
- * answer that retry with the store's response to the original. */
+/* Returns how long the router keeps retrying a request: the sender's ttl_ms, capped at core->ttl_ms. An attach always
+ * gets the full core->ttl_ms, so that it can stay pending after the edge times out. The edge then sends the attach
+ * again, and the router answers that retry with the store's response to the original. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
     bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;

@@ -4,8 +4,9 @@
 
 #include "router/state/state.h"
 
-/* Records a request to the shard that owns msg->key, and sends it under a new corr as soon as the shard has a leader.
- * The request table owns the result. `from` is the requester, or MESH_NO_PEER for the router's own requests.
+/* Adds a request for the shard that owns msg->key to the request table, and sends it under a new correlation ID as soon
+ * as the shard has a leader. The table owns the returned request. `from` is the requester, or MESH_NO_PEER for the
+ * router's own requests.
  *
  * Returns NULL if the request could not be accepted. The requester, if any, has then been sent an error. */
 router_request *router_upstream_store(const mesh_turn *turn, router_core *core, router_request_kind kind,

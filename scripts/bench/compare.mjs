@@ -1,6 +1,7 @@
 #!/usr/bin/env node
-// Measures throughput, latency and memory of two builds alternately, and prints ratios. Run it in the repository root.
-// One load generator, with JSON clients, drives both builds. docs/operations/benchmarks.md describes the options.
+// Compares the throughput, latency and memory use of two builds by running them alternately, and prints the ratios. Run
+// it in the repository root. The same load generator, with JSON clients, drives both builds.
+// docs/operations/benchmarks.md describes the options.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -38,7 +39,7 @@ function build(name) {
     execFileSync('git', ['archive', '--output', `${tree}.tar`, commit]);
     execFileSync('tar', ['-xf', `${tree}.tar`, '-C', tree]);
     rmSync(`${tree}.tar`);
-    // Variables from the command line of a calling make, such as MODE, must not reach this build.
+    // If make started this script, its command-line variables, such as MODE, must not reach this build.
     const env = { ...process.env, MAKEFLAGS: '' };
     const args = ['-s', `-j${availableParallelism()}`, '-C', tree, 'MODE=release', 'build/release/parley'];
     execFileSync('make', args, { stdio: 'inherit', env });
@@ -86,7 +87,8 @@ function compare(options) {
   if (!options.base || !known || !Number.isInteger(rounds) || rounds < 1 || !(seconds > 0)) throw new Error(USAGE);
   const builds = { base: build(options.base), new: build(options.new) };
   mkdirSync(dirname(options.out), { recursive: true });
-  // A run replaces only the results that it measures, provided that the file compares the same two builds.
+  // If the output file already compares the same two builds, keep its results for the benchmarks that this run does not
+  // measure.
   const earlier = existsSync(options.out) ? JSON.parse(readFileSync(options.out, 'utf8')) : {};
   const kept = earlier.base === options.base && earlier.new === options.new ? earlier.results : {};
   /** @type {Record<string, import('./figures.mjs').Rounds & { seconds: number }>} */

@@ -1,4 +1,5 @@
-// The main figures (tests/bench/run_main.c), and the statistics that compare.mjs and report.mjs print for them.
+// The headline benchmark results (tests/bench/run_main.c), and the statistics that compare.mjs and report.mjs print for
+// them.
 import { formatNumber } from '../lib/svg_plot.mjs';
 
 /** @typedef {{ base: number[], new: number[] }} Rounds The values of one result, with one item per round. */

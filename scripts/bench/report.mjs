@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // Writes benchmark results into the tables of the performance page and the README, and draws the page's plot. Run it
-// from the repository root. A row of the page names its result. A row whose result is in neither file keeps its value.
+// from the repository root. Each table row on the page contains the name of the result that it shows. If no input file
+// has that result, the row keeps its value.
 //
 // usage: report.mjs [FILE...]        (default: build/bench.json and build/bench-compare.json, if they exist)
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,7 +14,8 @@ const PLOT_BLOCK = /(<!-- bench-plot: start -->\n).*?(<!-- bench-plot: end -->)/
 const ROW = /^(\| [^|]+ \| `(\w+)` \| )([^|]+)( \|.*)$/gm;
 const NUMBER = /\d[\d,]*(?:\.\d+)?/;
 
-// Each bar is a label and a result. A bar is omitted while its result has not been measured.
+// `bars` maps the label of each bar to the name of its result. A bar is omitted if the page has no value for that
+// result.
 const CHARTS = [
   { title: '1:1 throughput', unit: 'messages/s', bars: { '1 store': 'main_direct', '2 × 3 stores': 'main_cluster' } },
   {
@@ -25,7 +27,8 @@ const CHARTS = [
   { title: 'Failover, median', unit: 's', bars: { 'store leader': 'leader_kill_p50', router: 'router_kill_p50' } },
 ];
 
-// The start of a row in the README, its result, and the text after the value.
+// Each item has the text with which a README table row starts, the name of the row's result, and the text that follows
+// the value.
 const README_ROWS = [
   ['Durable 1:1 messages', 'main_direct', 'per second'],
   ['Deliveries in a group of 100', 'main_group', 'per second'],
@@ -52,10 +55,10 @@ function load(files) {
 }
 
 /**
- * Returns the new text of a value cell.
+ * Returns the new text of the table cell that shows the result `name`.
  * @param {Record<string, number[]>} results
  * @param {string} name
- * @param {string} cell the current text, which supplies the unit of an ordinary result
+ * @param {string} cell the current text; for a result without a format of its own, only the number in it is replaced
  */
 function format(results, name, cell) {
   const value = withRange(results[name]);

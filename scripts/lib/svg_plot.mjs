@@ -37,7 +37,8 @@ const line = (x1, y1, x2, y2, stroke) =>
   `<path d="M${pixels(x1)} ${pixels(y1)}L${pixels(x2)} ${pixels(y2)}" stroke="${stroke}"/>`;
 
 /**
- * Chooses round ticks that cover the values, and maps the first tick to `from` and the last to `to`.
+ * Builds the scale of an axis, with ticks at round numbers that cover the values. The first tick is drawn at the
+ * coordinate `from`, and the last at `to`.
  * @param {number[]} values
  * @param {Axis} axis
  * @param {number} from
