@@ -62,7 +62,8 @@ test('a message listener can send a question and await the reply', async () => {
   const [eve, bot] = await Promise.all([enter('eve'), enter('bot')]);
   bot.on('message', async ({ chat, sender, body }) => {
     if (sender !== 'eve' || body !== 'hello') return;
-    let next = bot.once('message'); // subscribe first: the reply may beat the send response
+    // Subscribe before sending, because the reply may arrive before the response to send().
+    let next = bot.once('message');
     await bot.send({ chat, body: 'your name?' });
     let answer = await next;
     while (answer.sender !== 'eve') {

@@ -106,7 +106,8 @@ test('a second process waits for the file lock and then sees all writes', async 
   rows = await FileRows.open(path, 0);
   await rows.close();
   for (const left of ['', '1 0', 'x']) {
-    // Stale locks: a crash before the PID was written, a reused PID, and invalid content.
+    // Each value is a stale lock file: '' is left by a crash before the PID was written, '1 0' names a PID that another
+    // process now uses, and 'x' is invalid.
     writeFileSync(`${path}.lock`, left);
     await (await FileRows.open(path, 60000)).close();
   }

@@ -18,7 +18,8 @@ test('every public method that has parameters validates them', () => {
       .filter(([name, { value }]) => value && name !== 'constructor' && !(name in signatures))
       .map(([name]) => name)
       .join(' ');
-  // These have no parameters, return undefined for an unknown ID, or are validated in listeners.js.
+  // These methods need no argument check in arguments.js. Each one either has no parameters, returns undefined for an
+  // unknown ID, or is validated in listeners.js.
   const others = 'chat directWith connect live close erase on off once';
   assert.equal(unchecked(BaseClient, { ...SYNCHRONOUS, ...ASYNCHRONOUS }), others);
   assert.equal(unchecked(RequestMethods, ASYNCHRONOUS), 'readAll');

@@ -100,7 +100,9 @@ test('a direct chat has unread counts, receipts, edits, typing indicators and pr
   ann.open(chat);
   bob.open(chat);
   bob.setActivity('active');
-  await Promise.all([ann.members(chat), bob.members(chat)]); // a round trip ensures that both focus frames were sent
+  // open() sends a `focus` frame and has no response to await. A later round trip ensures that both clients have sent
+  // that frame.
+  await Promise.all([ann.members(chat), bob.members(chat)]);
   await until('ann sees bob typing', () => {
     bob.typing(chat);
     return typing.includes('bob');
@@ -127,7 +129,8 @@ test('presence arrives promptly after many rapid watch() calls', async () => {
   const rested = performance.now();
   kim.watch(['lee']);
   await until('lee is online', () => kim.presence.get('lee')?.state === 'online');
-  assert.ok(performance.now() - rested < 5000); // sending all 60 watch lists would take about 9 s
+  // The client must skip outdated watch lists: sending all 60 would take about 9 s.
+  assert.ok(performance.now() - rested < 5000);
   await Promise.all([kim.close(), lee.close()]);
 });
 

@@ -1,5 +1,5 @@
-// Runs examples/marketplace in Chromium, against the tarball of the package. The example uses React's development build
-// and strict mode, so this also tests the hooks, and any warning from React fails it.
+// Runs examples/marketplace in Chromium, with the SDK installed from its tarball. The example uses React's development
+// build and strict mode, so this test also covers the SDK's React hooks. Any warning from React fails the test.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
@@ -13,7 +13,8 @@ const SHELL = '/usr/bin/chromium-headless-shell';
 const path = (name) => fileURLToPath(new URL(name, import.meta.url));
 const json = (name) => JSON.parse(readFileSync(path(name), 'utf8'));
 
-// Copies the example, and installs the packed package and this folder's copies of the other dependencies.
+// Copies the example to a temporary directory. Installs the SDK there from its tarball, and takes the other
+// dependencies from tests/client.
 function install() {
   const project = tempDir('marketplace');
   cpSync(path('../../examples/marketplace'), project, { recursive: true, filter: (f) => !f.endsWith('node_modules') });

@@ -20,7 +20,8 @@ class Talker extends Device {
   hear(event, detail) {
     const { world, server, engine } = this;
     if (event === 'message') this.take(detail);
-    if (event === 'pending') for (const { id } of detail) this.kept.add(id); // persisted, so it must never be lost
+    // A message that is reported as pending has been persisted, so it must never be lost.
+    if (event === 'pending') for (const { id } of detail) this.kept.add(id);
     if (event === 'reset') this.resets++;
     if (event === 'refused') this.refused.push(detail.id);
     if ((event === 'message' || event === 'changed') && !server.isCalm && world.random() < 0.03)

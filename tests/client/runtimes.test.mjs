@@ -1,4 +1,5 @@
-// The client in a JavaScript context that has as few globals as React Native. long/runtimes.test.mjs covers Bun and Deno.
+// Runs the client in a JavaScript context that has only the few globals that React Native has. long/runtimes.test.mjs
+// covers Bun and Deno.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

@@ -132,7 +132,7 @@ test('list() follows every kind of cursor', async () => {
   assert.deepEqual(exported.map(({ body }) => body).filter(Boolean), members);
 });
 
-// marketplace.test.mjs verifies requests that a real server has signed.
+// This test signs its own requests. marketplace.test.mjs covers requests that a real server has signed.
 test('verifyWebhook accepts only a recent request with a matching signature', () => {
   const [secret, other] = [randomBytes(32).toString('base64'), randomBytes(32).toString('base64')];
   const body = '{"chat":"g:1","events":[{"sender_name":"Zoë"}]}';

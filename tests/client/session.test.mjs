@@ -6,7 +6,8 @@ import { Session } from '../../web/client/session.js';
 const token = (seconds) => `x.${Buffer.from(JSON.stringify({ exp: seconds })).toString('base64url')}.x`;
 const WALL = 1.8e12;
 
-// Creates a session fixture that reports actions as short strings. `at` is its clock.
+// Creates a test harness around a Session. The harness reports the session's actions as short strings, and `harness.at`
+// is the virtual time.
 function start({ activity = 'active', cursor = null, random = () => 0.5, ends = WALL / 1000 + 86400 } = {}) {
   const harness = {
     at: 0,

@@ -25,7 +25,7 @@ const launch = {
     '--disable-sync',
   ],
 };
-// The headless shell opens pages much faster than full Chromium, which only the test with a user profile needs.
+// Prefer the headless shell, which opens pages much faster. Only the test with a user profile needs full Chromium.
 const SHELL = '/usr/bin/chromium-headless-shell';
 const fastLaunch = !process.env.CHROMIUM && existsSync(SHELL) ? { ...launch, executablePath: SHELL } : launch;
 const CONCURRENCY = 4;
@@ -88,8 +88,8 @@ function openOwn() {
   };
 }
 
-// Opens a tab with a live client for `user`. In the page, `told` lists the received bodies and `peer` is the
-// user to write to. `storage` is the source text of a function that opens a custom storage.
+// Opens a tab with a live client for `user`. The page gets two globals: `told` lists the bodies of the received
+// messages, and `peer` is the user to write to. `storage` is the source text of a function that opens a custom storage.
 async function newTab({ real, host, context, user, peer, storage = 'undefined' }) {
   const page = await context.newPage();
   page.problems = [];
@@ -149,7 +149,8 @@ both('two tabs share one connection, and closing the leader hands it over', asyn
   const waiting = two.evaluate(() => Promise.all([1, 2, 3].map((n) => client.send({ to: peer, body: `moving ${n}` }))));
   await one.close();
   await waiting;
-  // The first tab may have handled all sends before it closed, so they do not prove that the second tab is connected.
+  // The first tab may have sent all three messages before it closed, so their success does not prove that the second
+  // tab is connected.
   await until('the other tab has a connection', () => two.sockets === 1);
   await bob.send({ to: ann, body: 'still there?' });
   await until('the other tab receives the message', async () => (await told(two)).includes('still there?'));
@@ -260,7 +261,8 @@ both('erase() in one tab deletes the data and closes all tabs', async ({ ann, bo
 both(
   'the outbox survives a reload, and history and search work offline',
   async ({ real, host, context, ann, bob, openTab }) => {
-    await bob.send({ to: ann, body: 'only on the server' }); // makes history() try the server before it falls back
+    // The device never stores this message, so history() tries the server before it falls back to local storage.
+    await bob.send({ to: ann, body: 'only on the server' });
     const page = await openTab();
     await send(page, 'before');
     await until('the message arrives', async () => (await told(page)).includes('before'));
@@ -270,7 +272,8 @@ both(
     await page.close();
 
     const again = await context.newPage();
-    await real.start(); // needed to serve the page; the client stays offline without a token
+    // The server must run to serve the page. The client still stays offline, because its token() never resolves.
+    await real.start();
     await again.goto(`http://${host}:${real.port}/icon.svg`);
     const found = await again.evaluate(
       async ([url, user, peer]) => {

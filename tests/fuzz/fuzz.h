@@ -20,10 +20,9 @@ const char *fuzz_file(mesh_slice bytes);
 /* Returns a shared config with two edges, a router and the stores of two shards. */
 const mesh_conf *fuzz_conf_nodes(void);
 enum { FUZZ_EDGE, FUZZ_EDGE_2, FUZZ_ROUTER, FUZZ_STORE, FUZZ_STORE_2, FUZZ_NODES };
-/* Expands a short input into a large message (up to a megabyte) and updates *packed to match.
- *
- * If a body starts with 0xfe and a 16-bit number N, the rest of the body is repeated to fill 16 * N bytes. The member
- * "*" of a new group becomes the maximum number of members, with IDs of maximum length. */
+/* Expands a short input into a large message (up to a megabyte) and updates *packed to match. There are two rules:
+ *   - If a body starts with 0xfe and a 16-bit number N, the rest of the body is repeated to fill 16 * N bytes.
+ *   - If a new group's only member is "*", the group gets the maximum number of members, with IDs of maximum length. */
 void fuzz_grow(Mesh__Msg *msg, mesh_slice *packed, mesh_arena *arena);
 /* Returns a private in-memory directory. It is removed with its files at exit. */
 const char *fuzz_dir(void);

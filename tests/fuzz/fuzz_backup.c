@@ -1,5 +1,5 @@
-/* Fuzzes the backup manifest parser. If bit 0 of the first byte is set, the digest in the last line is corrected
- * first. */
+/* Fuzzes the backup manifest parser. The input is a byte of flags and the manifest. If bit 0 of the flags is set, the
+ * digest in the manifest's last line is corrected, so that the input passes the digest check. */
 #include <assert.h>
 #include <fcntl.h>
 #include <sodium.h>

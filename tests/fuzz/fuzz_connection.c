@@ -1,8 +1,9 @@
-/* Drives one client connection from raw socket bytes: PROXY header, pipelined heads and bodies, file transfers and the
- * WebSocket upgrade. API requests get a fixed response; fuzz_http.c covers what the core does with them.
+/* Drives one client connection from raw socket bytes: PROXY header, pipelined HTTP requests, file transfers and the
+ * WebSocket upgrade. API requests get a fixed response; fuzz_http.c covers what the edge core does with them.
  *
  * Input: one byte of flags, one byte that chooses the read boundaries, then the stream. The stream is sent twice, whole
- * and in pieces, and the edge must see the same requests both times. "$PUT" and "$GET" expand to signed file links. */
+ * and in pieces, and the edge must see the same requests both times. "$PUT" and "$GET" in the stream are replaced with
+ * signed file links. */
 #include <assert.h>
 #include <errno.h>
 #include <ftw.h>
@@ -217,7 +218,8 @@ static bool turn(int fd, uv_run_mode mode, mesh_ms later)
     return edge.trace->responses.size > before;
 }
 
-/* Sends the stream in pieces of 1 to piece_max bytes (0: at once), and waits until the edge releases the socket. */
+/* Sends the stream in pieces of 1 to piece_max bytes, or all at once if piece_max is 0. Then waits until the edge
+ * releases the socket. */
 static void run(mesh_slice stream, size_t piece_max, trace *out)
 {
     mesh_rand rand = { piece_max };
@@ -240,7 +242,8 @@ static void run(mesh_slice stream, size_t piece_max, trace *out)
         bool transfers = edge_media_conns_count(edge.files) > 0; /* file transfers run in other threads */
         bool answered = turn(fd, transfers ? UV_RUN_ONCE : UV_RUN_NOWAIT, idle > IDLE_TURNS ? LATER_MS : 0);
         idle = answered || transfers ? 0 : idle + 1;
-        /* an API request that is never answered would not time out in this target */
+        /* Stop waiting if an API request is unanswered. This fuzz target never times such a request out, so the socket
+         * would stay open. */
         if (idle > IDLE_TURNS && edge.caller != 0) {
             break;
         }

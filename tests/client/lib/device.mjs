@@ -36,8 +36,8 @@ export class Device {
     return engine;
   }
 
-  // Opens a transport to the fake server. As in transport/fallback.js, change() can replace the transport with a second
-  // one, at most once.
+  // Opens a transport to the fake server. A test can then call this.change() once, to switch to a second transport as
+  // transport/fallback.js does.
   open(events) {
     const { server } = this;
     let way = server.open(events);

@@ -2,7 +2,8 @@
 import { until } from '../../lib/cluster.mjs';
 import { randomFrom } from './world.mjs';
 
-// The long texts are truncated when a reply quotes them. The characters at the cut are 1 to 4 bytes long.
+// A reply that quotes one of the long texts truncates it. The long texts use characters of 1, 2, 3 and 4 bytes, so that
+// the cut is tested with each size.
 const TEXTS = ['hi', 'lunch?', 'x'.repeat(300), `a${'é'.repeat(300)}`, '語'.repeat(300), `a${'😀'.repeat(300)}`];
 // The operations do not check permissions first, so the server rejects some of them.
 const EXPECTED_ERRORS = new Set(['denied', 'not_found', 'invalid']);
