@@ -13,8 +13,8 @@ static bool log_has_deleted_text(const store_core *core)
 }
 
 /* Step 2 of the purge of deleted text (store/purge.h): rewrites the last Raft log entry into a new file and starts the
- * LevelDB compaction. The leader first appends a no-op, so that every replica has an entry after the deletion at which
- * its log can start. Returns the delay until the next step. */
+ * LevelDB compaction. The log will later start at the rewritten entry, so that entry must come after the deletion. The
+ * leader first appends a no-op to give every replica such an entry. Returns the delay until the next step. */
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
@@ -31,8 +31,8 @@ static mesh_ms renew(store_core *core, mesh_ms step)
         f->merging = true;
         return step;
     }
-    /* The leader's no-op entry must follow the last deletion, but more text was deleted after it. The next attempt
-     * therefore appends another no-op. */
+    /* The log has no suitable entry after the last deletion yet, for example because more text was deleted after the
+     * leader's no-op. On the leader, the next attempt appends another no-op. */
     f->asked = false;
     return RETRY_MS;
 }

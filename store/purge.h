@@ -1,20 +1,21 @@
 /* Purges deleted message text from a store's files within `store.forget_s`, even if the store is idle.
  *
- * A text exists in LevelDB's files, which store_kv_purge (store/kv/kv.h) handles, and in the Raft log entry that added
- * it. The log must be compacted up to and including the entry that deleted the text. Normal compaction retains
- * `store.log_trail_kib` for lagging replicas, which can span months in an idle store. After a text is deleted or
- * replaced by an edit, each replica therefore runs these steps independently, at intervals of `store.forget_s` /
- * STORE_PURGE_STEPS:
+ * A message's text exists in two places: in LevelDB's files, which store_kv_purge (store/kv/kv.h) handles, and in the
+ * Raft log entry that added the message. The log must be compacted up to and including the entry that deleted the text.
+ * Normal compaction retains `store.log_trail_kib` for lagging replicas, which can span months in an idle store.
+ *
+ * After a text is deleted or replaced by an edit, each replica therefore runs these steps independently. One interval
+ * is `store.forget_s` / STORE_PURGE_STEPS.
  *   1. Wait one interval, to batch further deletions.
- *   2. Rewrite the last log entry into a new file and start the LevelDB compaction. This needs an entry after the
- *      deleting one, so the leader appends a no-op.
- *   3. Wait another interval, then compact the log so that it starts at that entry, and delete the earlier files.
+ *   2. Rewrite the last log entry into a new file and start the LevelDB compaction. The rewritten entry must come after
+ *      the deletion, so the leader first appends a no-op.
+ *   3. Wait another interval. Then compact the log so that it starts at the rewritten entry, and delete earlier files.
  * Text deleted after step 2 is purged in the next round.
  *
- * Running replicas have the entries long before step 3. A replica that has been down since step 2 receives a snapshot
- * when it returns, which replaces its old files. Another replica may still need the old entries at step 3, because it
- * is fetching a snapshot or has just returned. Step 3 is then postponed by one interval. If that replica has still not
- * caught up, it must start over with a new snapshot.
+ * Running replicas receive the old entries long before step 3 deletes them. A replica that has been down since step 2
+ * receives a snapshot when it returns, which replaces its old files. Step 3 is postponed by one interval if another
+ * replica still needs the old entries, because it is fetching a snapshot or has just returned. If that replica has
+ * not caught up after the extra interval, it must start over with a new snapshot.
  *
  * Store__AppliedRow.purge_index records the last entry that deleted text. If the log still contains that entry after a
  * crash, the replica resumes at step 2. */
@@ -30,18 +31,19 @@
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {
-    bool pending;     /* the files may contain deleted text */
-    bool asked;       /* the leader has appended the no-op entry that step 2 above needs */
-    bool held;        /* the log compaction was already postponed once for a lagging replica */
-    uint64_t first;   /* index at which the Raft log will start after step 3; 0 until step 2 has rewritten that entry */
+    bool pending; /* the files may contain deleted text */
+    bool asked;   /* the leader has appended the no-op entry that step 2 above needs */
+    bool held;    /* the log compaction was already postponed once for a lagging replica */
+    /* index of the entry that step 2 rewrote, at which the Raft log will start after step 3; 0 before step 2 */
+    uint64_t first;
     mesh_ms due;      /* time of the next purge step; the first is due at startup */
     bool merging;     /* a LevelDB purge is running and must be polled */
     mesh_ms merge_at; /* time of the next store_kv_purge call */
     /* Text that was deleted before log_clean_at is no longer in the Raft log. Text that was deleted before
      * tables_clean_at is no longer in LevelDB's files. Both are valid while `pending` is set. */
     mesh_ms log_clean_at, tables_clean_at;
-    /* The next values of log_clean_at and tables_clean_at. They take effect when the current step 3 and the current
-     * LevelDB purge complete. */
+    /* rewritten_at becomes the new log_clean_at when step 3 completes. merge_began_at becomes the new tables_clean_at
+     * when the running LevelDB purge completes. */
     mesh_ms rewritten_at, merge_began_at;
 } store_purge_state;
 

@@ -1,8 +1,8 @@
-/* Replaces a replica's Raft log with a new single-voter group that has the same rows.
+/* Turns a replica into a new single-voter group that keeps the replica's rows but not its Raft log.
  *
- * No quorum is available to say which entries are committed, so the log is applied directly, as if they were. The log
- * is then deleted and the new group's rows are written in one batch. After a crash, the database is therefore either
- * the old replica's or the new group's. */
+ * No quorum is available to say which entries are committed, so the entries are applied directly, as if they were
+ * committed. One batch then deletes the log and writes the new group's rows. After a crash, the database is therefore
+ * either the old replica's or the new group's. */
 #include "store/refound.h"
 
 #include <inttypes.h>
@@ -88,9 +88,9 @@ static mesh_err apply(store_fsm *fsm, const store_raft_summary *summary, bool cu
     return err;
 }
 
-/* Writes the rows of the new Raft group in one batch. The group starts from the highest term that the old replica
- * knew. With a lower term, a returning replica of the old group would ignore the new leader's message that it is no
- * longer a member. */
+/* Writes the rows of the new Raft group in one batch. The group starts from the highest term that the old replica knew.
+ * If a replica of the old group returns, the new leader tells it that it is no longer a member. That replica would
+ * ignore the message if the leader's term were lower than its own. */
 static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *summary, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];
@@ -142,9 +142,9 @@ mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_s
     return err;
 }
 
-/* Returns true if the database belongs to this cluster and is the only voter of its Raft group. If the intact part of
- * the log has no Raft configuration, the database counts as the only voter, because the config file lists no other
- * store for the shard. */
+/* Returns true if the database belongs to this cluster and its replica is the only voter of its Raft group. The intact
+ * part of the log may have no Raft configuration. The replica then counts as the only voter, because the config file
+ * lists no other store for the shard. */
 static bool is_own(const mesh_conf *conf, store_kv *kv, const store_raft_summary *summary)
 {
     char why[256], *cluster = NULL;

@@ -1,6 +1,6 @@
-/* Replaces a replica's Raft log with a new single-voter group that has the same rows. Salvage does this to its copy. A
- * store that is the only one of its shard also does it at startup, if the damage to its log affects only entries that
- * it has already applied. */
+/* Turns a replica into a new single-voter group that keeps the replica's rows but not its Raft log. Salvage does this
+ * to its copy. A store that is the only one of its shard also does it at startup, if its log is damaged but all damaged
+ * entries were already applied. */
 #ifndef STORE_REFOUND_H
 #define STORE_REFOUND_H
 
@@ -23,8 +23,8 @@ MESH_MUST mesh_err store_refound_inspect(store_kv *kv, store_raft_summary *summa
 MESH_MUST mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_summary *summary, bool cut,
                                  store_kv *kv, store_refounded *n, char *why, size_t why_size);
 /* Repairs the closed database of a store that is the only one of its shard. Two kinds of damage can be repaired:
- * damaged log entries that were already applied to the rows, and a missing empty last log file. Logs the repair.
- * Errors: MESH_NO_SPACE; MESH_CORRUPT if the database has other damage. */
+ * damaged log entries that were already applied to the rows, and the loss of the last log file if that file was empty.
+ * Logs the repair. Errors: MESH_NO_SPACE; MESH_CORRUPT if the database has other damage. */
 MESH_MUST mesh_err store_refound_damaged_log(const mesh_conf *conf, mesh_peer self, const char *path,
                                              store_kv_options options);
 

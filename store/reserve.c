@@ -35,8 +35,8 @@ uint64_t store_reserve_load(const char *path)
 }
 
 /* Returns the size that the reserve should have: the size of the database files plus STORE_RESERVE_BASE, but at most
- * max. The result is rounded down to whole MiB, so that it rarely changes. Adding up stops at max, which keeps this
- * fast in a large store. */
+ * `max`. The sum is rounded down to whole MiB, so that it rarely changes. The directory scan stops once the sum reaches
+ * `max`, which keeps it fast in a large store. */
 static uint64_t needed_bytes(const char *path, uint64_t max)
 {
     uint64_t sum = STORE_RESERVE_BASE;
@@ -55,8 +55,8 @@ static uint64_t needed_bytes(const char *path, uint64_t max)
 
 void store_reserve_adjust(const char *path, uint64_t free_bytes, uint64_t free_min)
 {
-    /* Read the size every time, because an operator may delete the file. store_reserve_load is not used here: on a file
-     * system that compresses data, each call would delete the file. */
+    /* Read the size every time, because an operator may delete the file. Do not use store_reserve_load, which deletes a
+     * sparse file. On a file system that compresses data, the file looks sparse and would be deleted on every call. */
     char file[MESH_FILE_PATH];
     struct stat st;
     uint64_t held = stat(file_of(path, file), &st) == 0 ? (uint64_t)st.st_size : 0;

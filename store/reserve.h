@@ -1,10 +1,11 @@
 /* The disk space reserve: a preallocated file in a store's directory that the store deletes when the disk is full.
- * Opening the database, electing a leader and logging users in all write, so without it a full disk also stops reads.
+ * Without the reserve, a full disk would also stop reads, because opening the database, electing a leader and logging
+ * users in all need to write.
  *
- * LevelDB rewrites its write-ahead log as a table when it opens, and may then start a compaction. Neither writes much
- * more than the size of the existing files, so the reserve follows that size.
+ * LevelDB rewrites its write-ahead log as a table when it opens, and may then start a compaction. Neither step writes
+ * much more than the size of the existing files, so the reserve grows and shrinks with that size.
  *
- * All functions are best effort: a store runs without a reserve. path is the store's directory. */
+ * All functions are best effort, because a store can run without a reserve. `path` is the store's directory. */
 #ifndef STORE_RESERVE_H
 #define STORE_RESERVE_H
 
@@ -12,7 +13,8 @@
 
 /* The reserve exceeds the size of the database by this many bytes, for the writes of elections and logins. */
 #define STORE_RESERVE_BASE (2u << 20)
-/* Maximum growth of the reserve per call. If the file system lacks fallocate, libc has to write to every new block. */
+/* Maximum growth of the reserve per store_reserve_adjust call. Growing can be slow: if the file system lacks fallocate,
+ * libc has to write to every new block. */
 #define STORE_RESERVE_STEP (16u << 20)
 
 /* Returns the size of the reserve file in bytes. Deletes the file if it is sparse, as it may be after being copied,

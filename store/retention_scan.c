@@ -24,13 +24,14 @@ struct store_retention_scan {
     store_fsm *fsm;
     uint32_t keep_days; /* the setting store.keep_days */
     size_t table;       /* index into `tables` of the table being scanned; past the end between scans */
-    mesh_ms due;        /* when the next scan starts; wall time, so that time spent suspended counts */
-    mesh_ms look;       /* time of the next scan step */
-    mesh_ms ticked;     /* when the last Tick message was built, or else when this leadership began */
-    mesh_ms tick_due;   /* wall time at which to log the next Tick message */
-    store_key at;       /* the last key scanned */
-    bool again;         /* the row at `at` had expired entries, so check it again */
-    bool logging;       /* the scan's last message is in the Raft log but is not applied yet */
+    /* when the next scan starts; uses the wall clock, which keeps running while the host is suspended */
+    mesh_ms due;
+    mesh_ms look;     /* time of the next scan step */
+    mesh_ms ticked;   /* when the last Tick message was built, or else when this leadership began */
+    mesh_ms tick_due; /* wall time at which to log the next Tick message */
+    store_key at;     /* the last key scanned */
+    bool again;       /* the row at `at` had expired entries, so check it again */
+    bool logging;     /* the scan's last message is in the Raft log but is not applied yet */
     /* Sequence number of the oldest entry of the current chat or inbox when the last Expire message was added to the
      * Raft log. If that entry is still the oldest, the Expire deleted nothing. */
     uint64_t first;
@@ -90,8 +91,8 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
 }
 
 /* Returns true if the first row at or after the key `from` is older than the time `before`. `from` must end in a
- * sequence number. The last row of a chat or inbox is never deleted, so it counts as expired only while it still has
- * content. */
+ * sequence number. The last row of a chat or inbox is an exception: expiry removes its content but never deletes the
+ * row, so it counts as expired only while it still has content. */
 static bool is_expired(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
@@ -132,8 +133,8 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     if (before > 0 && is_expired(f, &key, before)) {
         return true;
     }
-    /* No message has expired, but the chat may need a cleanup step, which an Expire message also runs. should_log
-     * detects progress by comparing f->first between attempts, so store the number of cleanup steps there. */
+    /* No message has expired, but the chat may need a cleanup step, and an Expire message runs that too. Put the number
+     * of cleanup steps in f->first, because should_log detects progress by comparing f->first between attempts. */
     f->first = row->cleanup_steps;
     return store_cleanup_is_due(row, f->now_ms);
 }
@@ -237,8 +238,8 @@ static void build_expire(const store_retention_scan *e, const found *f, Mesh__Ms
     msg->expire->from = f->first;
 }
 
-/* Builds a Tick message in msg. It advances the retention clock (store/apply/common/retention_clock.h) by the time that
- * this replica has been the leader since the previous tick. */
+/* Builds a Tick message in msg. The tick advances the retention clock (store/apply/common/retention_clock.h) by the
+ * time since this leader's previous tick or, for its first tick, since its leadership began. */
 static void tick(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {
     msg->body_case = MESH__MSG__BODY_TICK;

@@ -135,8 +135,9 @@ static bool is_inproc(const serve *s)
     return strncmp(s->node->endpoint, "inproc://", 9) == 0;
 }
 
-/* Advances the shutdown state after a stop signal. In `parley serve`, all nodes receive the signal together. The
- * store then uses a longer grace period, because the routers need it while they drain. */
+/* Advances the shutdown state after a stop signal. In `parley serve`, all nodes share one process and receive the
+ * signal together. In that mode the store uses a longer grace period, because the routers need the store while they
+ * drain. */
 static void check_stop(serve *s, mesh_time now)
 {
     if (s->state == SERVE_RUN && mesh_loop_stopping()) {

@@ -21,7 +21,7 @@ int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin);
 
 /* Returns true while the store of this process rejects writes for lack of disk space. Any thread may call it. */
 bool store_serve_lacks_space(void);
-/* Returns true while the database of that store is open, which reads need. Any thread may call it. */
+/* Returns true while this process's store has its database open, and can therefore read. Any thread may call it. */
 bool store_serve_is_open(void);
 
 #endif

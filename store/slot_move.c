@@ -39,8 +39,8 @@ struct store_slot_move {
     /* True if a slot that arrived from another shard may still need work: its pending deliveries (table 'w') must be
      * moved into the outbox, or this shard's stale copies of its chat entries must be removed. */
     bool owed;
-    /* The remaining fields drive a periodic check of the slot map. The map must assign to this shard every slot that
-     * the shard has received. */
+    /* The remaining fields drive a periodic check of the slot map: every slot that has moved to this shard must also be
+     * assigned to this shard in the map. */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
     uint64_t map_epoch; /* ring epoch at the last check */
     mesh_slot map_at;   /* the slot at which the next check of the slot map starts */
@@ -139,8 +139,9 @@ static bool is_mapped(const store_slot_move *slot_move)
     return mesh_ring_shard(slot_move->fsm->ring, slot_move->slot) != slot_move->fsm->shard;
 }
 
-/* Before a slot moves here, this shard may hold copies of entries of the slot's chats. Returns the first slot that has
- * arrived and whose copies, now stale, are not removed yet. Returns MESH_SLOTS if there is none. */
+/* Finds a slot that has moved to this shard and still has stale copies here. They are copies of the entries of the
+ * slot's chats, which this shard made while the originals were on another shard. Returns the first such slot, or
+ * MESH_SLOTS if there is none. */
 static mesh_slot find_stale_copies(const store_fsm *fsm)
 {
     mesh_slot slot = 0;
@@ -346,7 +347,8 @@ static void on_taken(store_slot_move *slot_move, const Mesh__SlotTaken *t, mesh_
 {
     bool copying = store_slot_is_copying(&slot_move->fsm->slots[slot_move->slot]);
     mesh_stats_add(slot_move->fsm->stats, STORE_M_SLOT_STEPS, 1);
-    /* The target shard reports an earlier key if it has lost or discarded rows. */
+    /* t->after is the last key that the target shard has. If it is before the key recorded here, the target has lost or
+     * discarded rows. */
     bool kept = store_omap_compare((mesh_slice){ t->after.data, t->after.len }, mesh_buf_slice(&slot_move->after)) >= 0;
     slot_move->whole = t->whole && !copying;
     mesh_buf_clear(&slot_move->after);

@@ -128,8 +128,8 @@ void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake)
 }
 
 /* Queues a user whose notification is due. The user must not be in any list. If the user's job has crashed push nodes
- * twice, it is queued to run alone on a node. After more crashes, it is queued for suspension
- * (store_pusher_suspend_next). */
+ * twice, the job is queued to run alone on a node. After a third crash, the user is queued to have notifications
+ * suspended (store_pusher_suspend_next). */
 static void make_ready(store_pusher *p, push_user *user, mesh_time now)
 {
     struct push_list *list = user->crashes < 2 ? &p->ready : user->crashes == 2 ? &p->alone : &p->to_suspend;
@@ -302,8 +302,8 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
         result->reason = (char *)(uintptr_t) "push_nodes_died";
         result->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
     }
-    /* A job runs alone on a push node once it has crashed two nodes. Keep the count at 2, so that the job gets one more
-     * such attempt after the suspension. */
+    /* Set the crash count back to 2, the count at which a job runs alone on a push node. After the suspension, the job
+     * therefore gets one more attempt in isolation. */
     user->crashes = 2;
     user->blamed = MESH_NO_PEER;
     store_push_wait(p, user, now.mono + STORE_PUSH_SUSPEND_MS, now);
@@ -324,7 +324,7 @@ bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__
 
 /* ---- work done in each event loop iteration ---- */
 
-/* Asks each router which of its users have an active session. All users who need this query are sent in batches. */
+/* Asks each router which of its users have an active session. Each query covers a batch of users. */
 static void ask_routers(store_pusher *p, const uint64_t *up, mesh_arena *arena, mesh_out *out)
 {
     while (!TAILQ_EMPTY(&p->asks)) {

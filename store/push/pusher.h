@@ -56,8 +56,8 @@ void store_pusher_scan(store_pusher *p); /* starts a scan of all registrations *
 void store_pusher_noted(store_pusher *p, mesh_time now);
 /* Handles a router's response, which lists the users that have no active session. */
 void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake);
-/* Handles the results of job `corr` from push node `from`. Returns true if there are results to log, and stores them in
- * log, which points into arena and fates. */
+/* Handles the results of job `corr` from push node `from`. Returns true if some results must be written to the Raft
+ * log, and puts those results in `log`. `log` borrows from `arena` and `fates`. */
 bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const Mesh__PushFates *fates, mesh_time now,
                            mesh_arena *arena, Mesh__PushFates *log);
 /* Call after applying the Raft log entry that contains these push results. */
@@ -65,16 +65,17 @@ void store_pusher_applied(store_pusher *p, const Mesh__PushFates *fates, mesh_ti
 /* Sends a test notification to all of the user's devices now, whether or not a notification is pending. Returns "test"
  * on success, or else the reason: "no_push_node", "under_way" or "busy". */
 const char *store_pusher_test(store_pusher *p, const char *user, const uint64_t *up, mesh_time now);
-/* These two functions report that a push node's link came up or went down. A node that reconnects with the same boot ID
- * did not crash. */
+/* These two functions report that a push node's link came up or went down. If a node reconnects with the same boot ID,
+ * it only lost its connection, so the outage does not count as a crash against its jobs. */
 void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot);
 void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time now);
-/* Suspends the next user whose job has repeatedly crashed push nodes. Returns true if log contains results to append to
- * the Raft log. */
+/* Suspends notifications for the next user whose job has repeatedly crashed push nodes. Returns true if it has filled
+ * `log` with results that the caller must append to the Raft log. */
 bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
-/* Processes the next user who turned out to need no notification. Each device has a push cursor: the inbox position up
- * to which notifications were considered. If the user's cursors lag far behind the inbox, fills `log` with results that
- * advance them, and returns true. Call it after each store_pusher_turn until it returns false. */
+/* Processes the users who turned out to need no notification. Each device has a push cursor: the inbox position up to
+ * which notifications were considered. At the first user whose cursors lag far behind the inbox, fills `log` with
+ * results that advance the cursors, and returns true. After each store_pusher_turn, call this function until it returns
+ * false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 
 /* Continues the scan, queries routers and assigns the jobs that are due. up holds the boot ID of each peer, or 0 if its

@@ -10,8 +10,8 @@
 void store_pusher_scan(store_pusher *p)
 {
     if (p->scanning && p->after.size > 0) {
-        /* A scan is in progress, so start the new one after it. If every call restarted the scan, it might never
-         * finish. */
+        /* A scan is in progress, so start the new scan only when this one has finished. If every call restarted the
+         * scan, it might never finish. */
         p->rescan = true;
         return;
     }

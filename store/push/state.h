@@ -61,8 +61,8 @@ struct store_pusher {
     /* the scan of device registrations (scan.c) */
     bool scanning; /* a scan is in progress */
     bool rescan;   /* users may have been missed, so another scan is needed */
-    /* A user whose notification is deferred for a long time is removed from memory. This is the time of the scan that
-     * finds such users again. */
+    /* To save memory, a user whose notification is deferred for a long time may be dropped from `users`. This is the
+     * time of the scan that finds such users again. */
     mesh_ms scan_at;
     mesh_buf after; /* the last key scanned */
 };

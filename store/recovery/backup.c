@@ -247,8 +247,8 @@ static mesh_err read_manifest(const char *path, mesh_buf *text)
     return err == MESH_TOO_BIG ? MESH_MALFORMED : err;
 }
 
-/* Verifies and removes the last line. Returns false unless it is an "end" line with the digest of the preceding
- * lines. */
+/* Verifies and removes the manifest's last line. Returns false unless it is an "end" line with the digest of the
+ * preceding lines. */
 static bool take_end(char *text)
 {
     char hex[HEX], want[HEX];

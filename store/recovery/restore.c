@@ -106,8 +106,8 @@ static mesh_err open_all(restore *r, const store_backup *backup)
     return err;
 }
 
-/* Records the webhook that a row of the webhook queue belongs to, if the config lacks that webhook. A store deletes
- * such rows at its first start. */
+/* Takes the key of a webhook queue row. If that row's webhook is not in the config, adds the webhook's name to
+ * r->counts->unknown_hooks. A store deletes such rows at its first start. */
 static void note_hook(restore *r, mesh_slice key)
 {
     const uint8_t *end = key.data + key.size;

@@ -3,18 +3,18 @@
  * The first store of each shard receives the shard's rows as a single-voter group. The other stores start empty and
  * join automatically. Each shard gets a new era, which invalidates all client cursors and makes every device resync.
  *
- * A backup copies each shard at its own time. Each shard is internally consistent, but two shards may disagree on how
- * many entries of a chat have reached a member's inbox. The restore repairs both cases:
- *   - The inbox's shard was copied later, so the inbox has entries that the chat does not. New entries would reuse
- *     their sequence numbers and be rejected as duplicates. The inbox's position is therefore rewound to the last
- *     existing entry that the member may read. If there is none, the chat is removed from the member's chat list.
- *     The extra entries stay in the inbox but are never read after the resync. Their copies are emptied
- *     (store/recovery/restore_copies.h).
+ * A backup copies each shard at a different time. Each shard is internally consistent, but two shards may disagree on
+ * how many entries of a chat have reached a member's inbox. The restore repairs both possible cases:
+ *   - The inbox's shard was copied later, so the inbox has entries that the chat does not. The chat's new entries
+ *     would reuse those sequence numbers, and the inbox would reject them as duplicates. The inbox's position in the
+ *     chat is therefore rewound to the last existing entry that the member may read. If there is none, the chat is
+ *     removed from the member's chat list. The extra entries stay in the inbox but are never read after the resync.
+ *     The shard's copies of their content are emptied (store/recovery/restore_copies.h).
  *   - The chat's shard was copied later, so the chat has entries that are in neither the inbox nor the outbox. The
- *     last entry that the member may read is added to the outbox again. When it is delivered, the `prev` check
- *     detects the gap, and the missing entries are sent too.
+ *     last entry that the member may read is added to the outbox again. Its delivery names the member's previous
+ *     entry (`prev`), which reveals the gap, and the missing entries are then sent too.
  *
- * A chat and a member's state feed may also disagree on the read position. Both get the later one, limited to the
+ * A chat and a member's state feed may also disagree on the read position. Both get the later position, limited to the
  * entries that exist.
  *
  * The restored ring gets the highest epoch found in any shard's ring or fences. It has no routers; the first router to

@@ -12,8 +12,8 @@ typedef struct restore_subscription {
     uint64_t roster_version; /* version of the channel's subscriber list; 0 if the chat never had subscribers */
 } restore_subscription;
 
-/* Reads from kv, the backup of the chat's shard, whether the user subscribes to the channel and the version of its
- * subscriber list. */
+/* Looks up whether the user subscribes to the channel, and the version of the channel's subscriber list. `kv` is the
+ * backup of the channel's shard. */
 MESH_MUST mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
                                            const char *user, restore_subscription *result);
 

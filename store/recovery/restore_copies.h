@@ -1,9 +1,9 @@
 /* Corrects the copies that restored shards hold of other shards' chat entries (store/apply/common/copy.h). Private to
  * restore.
  *
- * If the chat's shard was backed up earlier, a copy may contain an entry or an edit that the restored chat does not
- * have. The chat will reuse those seqs. Without the correction, the copy would look newer than the chat's new edits and
- * would not be updated. */
+ * If the chat's shard was backed up before the copy's shard, the copy may contain an entry or an edit that the restored
+ * chat does not have. The chat will reuse the seq of that entry or edit. An uncorrected copy would look newer than the
+ * chat's new edits, and would therefore not be updated. */
 #ifndef STORE_RESTORE_COPIES_H
 #define STORE_RESTORE_COPIES_H
 

@@ -34,15 +34,15 @@ typedef struct repairer {
     /* The ID of the user whose rows the first pass is scanning. */
     mesh_buf user;
     uint64_t left; /* chats removed from this user's list */
-    /* How many of the chats removed from this user's list were in the states STORE_STANDING_ANSWERED and
-     * STORE_STANDING_ASKED. The user's row has a counter for each state (store/apply/user/blocks.h), and end_user
-     * subtracts these numbers from the counters. */
+    /* How many of the chats removed from this user's list had the standing STORE_STANDING_ANSWERED or
+     * STORE_STANDING_ASKED. end_user subtracts each number from the matching counter in the user's row
+     * (store/apply/user/blocks.h). */
     uint32_t answered, asked;
     /* The ID of the chat whose members the second pass is scanning. */
     mesh_buf chat;
     uint64_t head_count;
-    /* head: the last seq of the current chat. ends: the seqs to deliver again, sorted and without duplicates. Each
-     * is the last entry that some member may read but does not have in the inbox. */
+    /* head: the last seq of the current chat. ends: the seqs to deliver again, sorted and without duplicates. For each
+     * member whose inbox is behind, `ends` has the last seq that the member may read. */
     uint64_t head, *ends;
     size_t n_ends, cap_ends;
     /* entries to redeliver that are not in an outbox row yet */
@@ -286,9 +286,9 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* A channel sends updates (notices) that set fields in the user's row for that channel. Lowers any such field that is
- * ahead of the restored channel, and then sets *ahead_p. If the user is a subscriber, also sets *end_p and *count_p to
- * the seq and message count of the channel's last entry, because a subscriber may read the whole channel. */
+/* A channel's notices set news_seq and roster_version in the user's row for that channel. If either field is ahead of
+ * the restored channel, this function lowers it and sets *ahead_p. A subscriber may read the whole channel, so for a
+ * subscriber it also sets *end_p and *count_p to the seq and message count of the channel's last entry. */
 static mesh_err rewind_notices(repairer *m, const char *user, const char *chat, uint64_t *end_p, uint64_t *count_p,
                                Store__UserChatRow *row, bool *ahead_p)
 {
@@ -418,9 +418,9 @@ static void queue_read_notice(repairer *m, const char *chat, const char *user, c
     item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
 }
 
-/* Advances the read position in the chat's member row to `seq`, which comes from the user's state feed. Does nothing
- * if that message has expired. Expiry also advances the position in the state feed, and copying such a position
- * would create a read receipt for messages that the user never read. */
+/* Advances the read position in the chat's member row to `seq`, which comes from the user's state feed. Does nothing if
+ * the message at `seq` has expired. In that case the feed's position may have been advanced by the expiry, and copying
+ * it would create a read receipt for messages that the user never read. */
 static mesh_err raise_member(repairer *m, const char *chat, const char *user, Store__MemberRow member, uint64_t seq,
                              uint64_t count)
 {

@@ -1,5 +1,5 @@
-/* Implements `parley store salvage`: creates a usable copy of a damaged database, with which the operator then replaces
- * the store's data.
+/* Implements `parley store salvage`: creates a usable copy of a damaged database. The operator then replaces the
+ * store's data with the copy.
  *
  * It copies the files, truncates a torn last write, opens the copy, applies the rest of its log, checks the rows and
  * writes a new era. */
@@ -166,8 +166,8 @@ static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, 
     return err;
 }
 
-/* If the end of the log was lost, the rows show no gap, because they are consistent at any log position. Only the
- * operator's list of acknowledged messages (--acks) can then show what is missing. */
+/* Prints the totals. Losing the end of the log leaves no visible gap in the rows, because they are consistent at any
+ * log position. Such a loss can be counted only against the operator's list of acknowledged messages (--acks). */
 static void report_totals(const salvage_totals *totals, bool has_acks, bool lost_tail, FILE *report)
 {
     if (!has_acks) {

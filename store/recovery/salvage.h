@@ -60,14 +60,14 @@ MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_sal
 #define STORE_SALVAGE_EPOCHS 1000000
 
 /* Raises the epochs in a copy that will replace a store's data while routers, edges and other shards keep running. This
- * ensures that no two rings share an epoch, and fences off routers that have an older ring.
- *   - Shard 0: the ring's epoch increases by STORE_SALVAGE_EPOCHS, past any epoch in use. If the copy may be missing
- *     entries (whole is false), the ring's routers are also cleared. The first router to renew its lease then starts
+ * ensures that no two rings share an epoch, and that the store rejects routers that have an older ring.
+ *   - Shard 0: the ring's epoch increases by STORE_SALVAGE_EPOCHS, past any epoch in use. If `whole` is false, the copy
+ *     may be missing entries, so the ring's routers are also cleared. The first router to renew its lease then starts
  *     the next ring, and every session attaches again.
  *   - Other shards: the ring is unchanged, because shard 0 owns it. The store receives the newest ring at startup.
- *   - All fences are raised to the highest epoch in the copy.
- * Sets *epoch_p to that epoch, or to 0 if the shard never had a ring. Errors: MESH_CORRUPT; the error that failed the
- * kv. */
+ *   - Every shard: each slot's fence (its lowest accepted epoch) is raised to the highest epoch in the copy.
+ * Sets *epoch_p to that epoch, or to 0 if the shard never had a ring. Errors: MESH_CORRUPT; kv's own error if kv has
+ * failed. */
 MESH_MUST mesh_err store_salvage_raise_epoch(store_kv *kv, uint32_t shard, bool whole, uint64_t *epoch_p);
 
 /* Gives the database in path a new history ID (era), which invalidates all client cursors. The database must not be

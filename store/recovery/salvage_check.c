@@ -1,10 +1,10 @@
 /* Finds and reports the rows that are missing from a salvaged copy.
  *
  * It scans each table in key order and looks up everything that a row references. Each missing entry is reported
- * once, however many rows reference it. Chats of other shards cannot be checked.
+ * once, even if several rows reference it. Chats of other shards cannot be checked.
  *
- * Building a chat's keys requires its slot, which cannot be computed because the cluster's hash key may be unknown.
- * The check therefore first reads the slot of every chat from the existing keys. */
+ * A chat's keys contain its slot. Computing the slot needs the cluster's hash key, which may be unknown here, so the
+ * check first reads the slot of every chat from the existing keys. */
 #include "store/recovery/salvage_check.h"
 
 #include <czmq.h>

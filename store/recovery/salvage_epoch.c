@@ -1,8 +1,8 @@
 /* Raises the ring epoch in a salvaged copy, and also the lowest epoch that each slot accepts (its fence).
  *
- * Routers, edges and other shards keep running with the newest ring that they know. The copy may be missing the
- * latest rings and fences. Without this step, it could reuse an epoch for a different ring, and accept requests from
- * routers that no longer own their slots. */
+ * Routers, edges and other shards keep running with the newest ring that they know, but the copy may be missing the
+ * latest rings and fences. Without this step, a store that runs on the copy could reuse an epoch for a different ring,
+ * and accept requests from routers that no longer own their slots. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -45,8 +45,8 @@ static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
     return err;
 }
 
-/* Adds rows to batch that clear each slot's own history ID (era), so that the shard's new one applies to all slots.
- * A slot has its own era if it was received from another shard. */
+/* A slot that moved here from another shard has its own history ID (era). Adds rows to batch that clear those eras, so
+ * that the shard's new era applies to all slots. */
 static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch *batch)
 {
     store_key prefix;

@@ -1,11 +1,12 @@
 /* Applies the remaining log entries of a salvaged copy. The last entries can be in the log although their rows were
  * never written.
  *
- * A store's core does this at every start, but a replica of a larger group would wait indefinitely for its peers.
- * store/recovery/salvage_single.c therefore first turns the copy into a single-voter group, which elects itself.
+ * A store's core applies such entries at every start, but a replica of a larger group would first wait indefinitely for
+ * its peers. store/recovery/salvage_single.c therefore turns the copy into a single-voter group, which elects itself.
  *
- * This is done even if the copy was already the only voter. Salvage changes rows (the era and the ring epoch)
- * without log entries, so a replica that joins later must receive a snapshot instead of replaying the old log. */
+ * The new group, which has no old log, is created even if the copy was already the only voter. Salvage changes rows
+ * (the era and the ring epoch) without log entries. A replica that joins later would miss those changes by replaying
+ * the old log, so it must receive a snapshot. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>

@@ -13,7 +13,8 @@ static bool same_host(const mesh_node_conf *a, const mesh_node_conf *b)
     return strncmp(a->endpoint, b->endpoint, size + 1) == 0;
 }
 
-/* Returns the store of the shard whose zone, and then whose host, has the fewest of the n leaders chosen so far. */
+/* Returns the shard's store whose zone has the fewest of the n leaders chosen so far. On a tie, prefers the store whose
+ * host has the fewest. */
 static mesh_peer choose(const mesh_conf *conf, uint32_t shard, const mesh_peer *leaders, size_t n)
 {
     mesh_peer stores[MESH_REPLICAS_MAX], best = MESH_NO_PEER;

@@ -8,7 +8,7 @@
 
 #include "store/replica/group.h"
 
-#define STORE_BALANCE_LAG 1024 /* a replica that lags by more log entries is not given the leadership */
+#define STORE_BALANCE_LAG 1024 /* a replica that lags by more log entries than this does not count as healthy */
 
 typedef struct store_balance { /* all zeros before the first use */
     uint64_t leadership;       /* value of store_consensus_leadership when `preferred` was chosen */
@@ -18,8 +18,8 @@ typedef struct store_balance { /* all zeros before the first use */
 } store_balance;
 
 /* Returns the preferred leader of a shard, or MESH_NO_PEER if its stores have no zone. The leaders are chosen in shard
- * order. Each shard gets the store whose zone, and then whose host, has the fewest leaders so far. Adding a shard
- * therefore does not change the leader of any existing shard. */
+ * order. Each shard gets the store whose zone has the fewest leaders so far; ties go to the host with the fewest.
+ * Adding a shard therefore does not change the leader of any existing shard. */
 mesh_peer store_balance_preferred(const mesh_conf *conf, uint32_t shard);
 /* Call in every event loop iteration while this replica is a ready leader. Returns the Raft ID of the replica to
  * transfer leadership to now, or 0. */

@@ -259,7 +259,7 @@ mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out)
 /* ---- responses ---- */
 
 /* Returns true if every row of the chunk is of a kind that snapshots contain. The first chunk must also start with the
- * applied row, and the index in that row must match the chunk's. */
+ * row that records the applied index, and that index must equal chunk->index. */
 static bool rows_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk)
 {
     mesh_slice rest = { chunk->rows.data, chunk->rows.len }, key, value;

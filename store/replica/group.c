@@ -148,7 +148,7 @@ bool store_group_is_former(const store_consensus *cons)
     return state_of(cons, false) == MESH__REPLICA_STATE__REPLICA_FORMER;
 }
 
-/* Tells replica r that its data is stale if it claims to be a current or former member of the group. The caller has
+/* If replica r claims to be a current or former member of the group, notifies r that its data is stale. The caller has
  * checked that the current configuration is committed and does not contain r's Raft ID. */
 static void notify_non_member(const store_group *group, const store_consensus *cons, size_t at, replica *r,
                               mesh_time now, mesh_out *out)
@@ -203,8 +203,8 @@ bool store_group_removed(const store_consensus *cons, const char *node)
     return is_removed(list, n, node);
 }
 
-/* Removes the non-voting replica (standby) of a node that an operator removed while it was joining. Returns false if
- * the node has none. */
+/* Handles a node that an operator removed while it was joining, by removing its non-voting replica (standby). Returns
+ * false if the node has no standby. */
 static bool remove_standby(store_consensus *cons, const char *node, mesh_time now)
 {
     store_replica_role list[STORE_MEMBERS_MAX];

@@ -16,9 +16,9 @@
  * replica that lost its data never reuses its Raft ID, because it no longer knows the votes and acknowledgements given
  * under that ID. A shard with a single store founds its group immediately.
  *
- * A store removed by an operator stays in the configuration as a spare, and its node has no voter. This tells every
- * later leader that the node must not rejoin automatically, under any Raft ID. When the operator adds it again, the
- * spare becomes a standby and joins as described above.
+ * A store removed by an operator stays in the configuration as a spare (a member without vote or log). A node that has
+ * a spare and no voter must not rejoin automatically, under any Raft ID, and every later leader respects this. When the
+ * operator adds the store again, the spare becomes a standby (a non-voter with a log) and joins as described above.
  *
  * A replica whose data was quarantined (store_kv_quarantine) is "lost" until it is a voter again. It joins like an
  * empty one. No store founds a group while any replica is lost, because a new group would hide the loss of all
@@ -42,11 +42,13 @@
  * Both waits time out after STORE_GROUP_VOTE_WAIT_MS, so that a store that is down does not block the others. Time
  * during which this process was suspended does not count.
  *
- * During its term, a leader also knows which uncommitted entries a replica has acknowledged and which Raft IDs have
- * left the configuration. It names the Raft ID that must quarantine its data in Replica.stale_id. The replica obeys if
- * the leader's term is at least its own. A deposed leader could name a replica wrongly only if the replica's log has
- * since been truncated or its ID added. Both happen in a later term, which the replica then knows, so it ignores the
- * deposed leader.
+ * A leader can detect two more kinds of stale replica during its term: one that has lost uncommitted entries that it
+ * acknowledged, and one whose Raft ID has left the configuration. The leader puts that Raft ID in Replica.stale_id. The
+ * replica then quarantines its data, provided that the leader's term is at least its own.
+ *
+ * The term check protects against a deposed leader. Such a leader could name a healthy replica only if a later leader
+ * has truncated that replica's log or added its Raft ID. In both cases the replica knows the later term, so it ignores
+ * the deposed leader.
  *
  * Two cases are not detected:
  *   - A stale replica reaches no better-informed peer within STORE_GROUP_VOTE_WAIT_MS and then votes for a replica
@@ -104,8 +106,8 @@ store_group_choice store_group_decide(const store_group *group);
 /* Sends this replica's status to its peers if it is due. cons is NULL if the replica has no data. Returns the next
  * deadline. */
 mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
-/* Leader only: submits the next membership change. The changes make a voter of every store that has reported its
- * status, and remove any earlier replica on the same node from the group. */
+/* Leader only: submits the next membership change. Step by step, these changes promote every store that has reported
+ * its status to voter, and remove any earlier replica on the same node from the group. */
 void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
 /* Call after store_group_receive, on leaders and followers. Records the peer's list of how far each replica has
  * stored the log (store_confirmed). If the peer's own log is missing entries that it once stored, notifies the peer. */
@@ -117,8 +119,8 @@ bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg)
 
 /* ---- votes ---- */
 
-/* Starts the period after startup in which this replica does not vote, so that its peers can tell it if its data is
- * stale. Call it once, after opening consensus on existing data. */
+/* Starts the period after startup in which this replica does not vote. The period gives its peers time to report that
+ * this replica's data is stale. Call it once, after opening consensus on existing data. */
 void store_group_started(store_group *group, const store_consensus *cons);
 /* Returns true while this replica must not vote yet after startup; see store_group_started. */
 bool store_group_waits(store_group *group, const store_consensus *cons);
@@ -132,7 +134,8 @@ bool store_group_may_send(store_group *group, const store_consensus *cons, mesh_
  * least one had its data quarantined. */
 bool store_group_all_lost(const store_group *group, const store_consensus *cons);
 /* Among the other voters that are up and have enough disk space, returns the Raft ID of the one with the longest log,
- * or 0 if there is none. Older versions never report low disk space. */
+ * or 0 if there is none. A voter that runs an older version never reports low disk space, so it counts as having
+ * enough. */
 uint64_t store_group_with_space(const store_group *group, const store_consensus *cons);
 /* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter and has enough disk
  * space. Otherwise returns 0. */

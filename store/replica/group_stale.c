@@ -72,8 +72,8 @@ void group_send_status(const store_group *group, const store_consensus *cons, si
     mesh_out_put(out, group->peers[at], &msg);
 }
 
-/* Returns true if this replica is the leader and has news for its peers: since it last sent its status, some replica is
- * known to have stored more committed entries (see store_confirmed). */
+/* Returns true if this replica is the leader and some replica's confirmed index (see store_confirmed) has grown since
+ * the leader last sent its status. */
 static bool has_new_confirmations(const store_group *group, store_consensus *cons)
 {
     if (cons == NULL || !store_consensus_leader(cons)) {
@@ -152,8 +152,8 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
     log_silence(group, cons, now);
     mesh_ms next = settled && !awaits && !learnt ? MESH_NEVER : group->next_send_at;
     if (store_group_waits(group, cons)) {
-        /* Wake up regularly, because ran_ms, which times the wait before voting, advances by a limited amount per
-         * call. */
+        /* Wake up regularly. The wait before voting is measured in ran_ms, and each call advances ran_ms by at most
+         * STORE_GROUP_SEND_MS. */
         next = mesh_earlier(next, now.mono + STORE_GROUP_SEND_MS);
     }
     return next;
@@ -200,8 +200,8 @@ void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer
         msg->last_index < store_consensus_match(cons, msg->raft_id)) {
         report_stale(group, cons, peer, msg, out);
     } else if (msg->last_index < store_consensus_confirmed(cons, msg->raft_id)) {
-        /* The peer's log is shorter than it once was, so send the peer this replica's status. The status says how
-         * far the peer had stored the log, from which the peer learns that its data is stale. */
+        /* The peer's log is shorter than it once was, so send the peer this replica's status. The status includes the
+         * peer's confirmed index, which shows the peer that its data is stale. */
         find(group, peer)->wants_status = true;
     }
 }

@@ -11,7 +11,7 @@
 
 typedef struct hold { /* another store's request to retain the log */
     uint64_t index;   /* the store needs the entries after this index; 0 if it needs none */
-    uint64_t tail;    /* if necessary, the store can do without the entries up to this index */
+    uint64_t tail;    /* fallback for `index`: the store has its own copy of the entries up to this index */
     mesh_ms until;
 } hold;
 

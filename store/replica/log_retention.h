@@ -1,11 +1,11 @@
 /* Log retention for lagging replicas: prevents compaction of entries that another replica still needs.
  *
- * Until a replica has caught up with its leader, it needs the log after some index. That is its own last index or,
- * while it fetches a snapshot (store/replica/fetch.h), the index at which the snapshot will be installed. It sends this
- * index in a StateHold message to every store of its shard, immediately and then every STORE_LOG_RETENTION_SEND_MS, and
- * continues after installing the snapshot. Once it has caught up, it sends 0.
+ * Until a replica has caught up with its leader, it needs the log after some index. Normally that is its own last
+ * index. While it fetches a snapshot (store/replica/fetch.h), it is the index at which the snapshot will be installed.
+ * The replica sends this index to every store of its shard in a StateHold message, called a hold. It repeats the hold
+ * every STORE_LOG_RETENTION_SEND_MS, also after installing the snapshot. Once it has caught up, it sends index 0.
  *
- * Without these holds, a busy shard would compact exactly the entries that the receiver needs after a long snapshot
+ * Without holds, a busy shard would compact exactly the entries that the receiver needs after a long snapshot
  * transfer. Every store therefore retains its log above the lowest index that it has received. Followers do so too,
  * because any of them may be the leader when the transfer completes.
  *
@@ -13,9 +13,9 @@
  * entries are already gone. store/snapshot.c drops a hold that exceeds a limit (store.log_hold_mib,
  * STORE_LOG_RETENTION_ENTRIES or low disk space). The log is then compacted.
  *
- * A replica that is being rebuilt also stores the new entries itself (store/replica/tail.h), and its hold includes the
- * last index that it has stored. A store that cannot retain the whole requested log retains only the entries after that
- * index. The replica has to start over with a new snapshot only if those entries are compacted too. */
+ * A replica that is being rebuilt also stores the new entries itself (store/replica/tail.h). Its hold has a second
+ * index, `tail`: the last entry that it has stored. A store that cannot retain the whole requested log retains only the
+ * entries after `tail`. The replica has to start over with a new snapshot only if those entries are compacted too. */
 #ifndef STORE_LOG_RETENTION_H
 #define STORE_LOG_RETENTION_H
 
@@ -37,9 +37,9 @@ void store_log_retention_nodes_added(store_log_retention *retain); /* call after
 /* ---- on the lagging replica ---- */
 
 /* Asks the other stores to keep their log entries after `index`, if such a request is due. Index 0 withdraws the
- * request. `tail` is the last entry that this replica has stored outside its log, or 0. `copies` is true if this
- * replica is fetching a snapshot that will be installed at `index`; a change of this flag is sent immediately. `up` is
- * indexed by peer and is 0 for a link that is down. Returns the next deadline. */
+ * request. `tail` is the last entry that this replica has stored outside its log (store/replica/tail.h), or 0. `copies`
+ * is true if this replica is fetching a snapshot that will be installed at `index`. When `copies` changes, the request
+ * is sent immediately. `up` is indexed by peer and is 0 for a link that is down. Returns the next deadline. */
 mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies,
                                  const uint64_t *up, mesh_time now, mesh_out *out);
 
@@ -58,8 +58,9 @@ typedef struct store_log_hold {
     uint64_t tail;  /* if necessary, the peer can do without the entries up to this index; at least `index` */
 } store_log_hold;
 /* Lists the lagging peers' requests to keep the Raft log, in config order, and returns their number. `first` is the
- * lowest index from which a replica can still catch up using this store's log. A request whose `index` is below `first`
- * is listed with its `tail` as the index. It is skipped if its `tail` is below `first` too, or if it has expired. */
+ * lowest index from which a replica can still catch up using this store's log. If a request's `index` is below `first`,
+ * the list has the request's `tail` in its place. A request is skipped if it has expired, or if both `index` and `tail`
+ * are below `first`. */
 size_t store_log_retention_holds(const store_log_retention *retain, uint64_t first, mesh_time now,
                                  store_log_hold holds[MESH_REPLICAS_MAX]);
 

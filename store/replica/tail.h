@@ -20,14 +20,16 @@
 #include "store/kv/key.h"
 
 #define STORE_TAIL_BYTES (256u * 1024) /* entry bytes per response; a larger entry is sent alone */
-#define STORE_TAIL_POLL_MS 100         /* delay of the next request after one that reached the end of the log */
+/* wait before the next request, after a response that reached the end of the log */
+#define STORE_TAIL_POLL_MS 100
 #define STORE_TAIL_TIMEOUT_MS 2000
 #define STORE_TAIL_TRIES 5 /* a peer counts as failed after this many unanswered requests */
 
 /* ---- serving ---- */
 
-/* Responds with the committed commands after index ask->after that cons has passed to the state machine, or with `gone`
- * if log compaction has removed them. cons is NULL if this replica has no data. arena is scratch memory. */
+/* Responds with the committed commands after index ask->after, as far as cons has passed them to the state machine. If
+ * log compaction has removed those commands, the response has `gone` set instead. cons is NULL if this replica has no
+ * data. arena is scratch memory. */
 void store_tail_serve(store_consensus *cons, mesh_peer to, uint64_t corr, const Mesh__TailAsk *ask, mesh_arena *arena,
                       mesh_out *out);
 
@@ -51,7 +53,8 @@ mesh_ms store_tail_ask(store_tail_request *request, const mesh_peer *peers, size
  * Errors: MESH_AGAIN if it is late, empty or a refusal; MESH_MALFORMED. */
 MESH_MUST mesh_err store_tail_receive(store_tail_request *request, mesh_peer from, const Mesh__Msg *msg, uint64_t after,
                                       mesh_time now);
-/* Returns true if n peers have refused or timed out since log entries last arrived, so none is left to ask. */
+/* Returns true if none of the n peers is worth asking again: since entries last arrived, the failures add up to one
+ * refusal or STORE_TAIL_TRIES timeouts per peer. */
 bool store_tail_exhausted(const store_tail_request *request, size_t n);
 
 /* ---- the stored rows ---- */

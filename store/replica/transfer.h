@@ -26,8 +26,8 @@
 #include "store/kv/kv.h"
 
 #define STORE_TRANSFER_CHUNK (256u * 1024) /* row bytes per chunk; a larger row is sent alone */
-/* Upper bound for the rows of a chunk. No row is this large, because an entry arrives in a message of at most
- * STORE_MSG_MAX. A chunk of this size still fits in MESH_MSG_MAX. */
+/* Upper bound for the total size of a chunk's rows. Even the largest row fits, because a chat entry arrives in a
+ * message of at most STORE_MSG_MAX bytes. A chunk of this size still fits in MESH_MSG_MAX. */
 #define STORE_TRANSFER_ROWS_MAX (1010u * 1024)
 #define STORE_TRANSFER_SESSIONS 2   /* concurrent sessions, one per receiver */
 #define STORE_TRANSFER_IDLE_MS 5000 /* idle timeout of a session */
