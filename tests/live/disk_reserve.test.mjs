@@ -123,7 +123,7 @@ test('after a crash with a large write-ahead log, the server starts on a full di
   assert.match(server.log, /warning: the disk is full, so writes are rejected/);
 });
 
-// Each start adds a table file, so LevelDB starts a compaction during one of these runs.
+// Each start adds a LevelDB table file, so one of these restarts also triggers a compaction on the full disk.
 test('reads work after repeated restarts, although the disk is filled again each time', async () => {
   for (let i = 0; i < 5; i++) {
     assert.deepEqual(await server.kill('SIGTERM'), { code: 0, signal: null });
@@ -137,7 +137,7 @@ test('writes resume and the reserve is recreated when space is freed', freeDisk)
 test('reads resume if the disk fills up while the server runs', async () => {
   const from = server.log.length;
   fillDisk();
-  // Logins write to the log, so one of them finds the disk full.
+  // Each login writes to the log. Keep logging in until a write finds the disk full.
   await server.until('the reserve is released', async () => {
     await asUser(`user${++attempts}`, () => {});
     return server.log.includes('event=reserve_released', from);

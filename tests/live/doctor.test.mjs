@@ -1,4 +1,4 @@
-// Tests `parley doctor` against real nodes. edge2 stands for a second host with its own files.
+// Tests `parley doctor` against real nodes. edge2 simulates a second host with its own files.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
@@ -43,7 +43,8 @@ test('doctor finds the mistakes of one host, although the status is green', asyn
   await cluster.term('edge2');
   const key = 'ab'.repeat(32);
   writeFileSync(at('other.key'), key, { mode: 0o600 });
-  cpSync(at('media'), at('copy'), { recursive: true }); // has the same signing key
+  // the copy has the same media signing key, so comparing keys cannot show that the edges use different directories
+  cpSync(at('media'), at('copy'), { recursive: true });
   const subject = ['-subj', '/CN=localhost', '-keyout', at('tls.key'), '-out', at('tls.crt')];
   execFileSync('openssl', ['req', '-x509', '-newkey', 'ed25519', '-nodes', '-days', '3', ...subject], {
     stdio: 'ignore',

@@ -30,7 +30,7 @@ test('a draining edge asks its clients to reconnect and then exits', async () =>
   const exited = cluster.term('edge1');
   await until('the edge logs that it is draining', () => /edge_draining/.test(cluster.log('edge1')), 60000, details);
   for (let i = 0; i < 8; i++) {
-    // The draining edge accepts no new connections.
+    // The draining edge1 accepts no new connections, so every new client must reach edge2.
     const guest = new Client(cluster, 'guest', { device: `g${i}` });
     await guest.start();
     assert.equal(guest.node, 'edge2');

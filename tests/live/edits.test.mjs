@@ -8,7 +8,8 @@ import { WebSocket } from '../../examples/websocket.mjs';
 import { tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no repeated letters, so compression leaves it searchable
+// text to search for in backups; it has no repeated letters, so compression leaves it intact
+const CANARY = 'kzqvxwjpfbymgcuhdnr';
 const backups = tempDir('backups');
 let server;
 

@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, parley, sleep } from '../lib/cluster.mjs';
 
-const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no repeated letters, so compression leaves it searchable
+const CANARY = 'kzqvxwjpfbymgcuhdnr'; // text to search for; it has no repeated letters, so compression leaves it intact
 const SECRET = 'between ourselves:'; // prefix of the messages of other users
 const NAME = 'Wyhkzqxvpj';
 const TEXTS = 150;
@@ -113,7 +113,7 @@ test('the messages of a user are exported, and then erased for all members', asy
   assert.ok((await inBackup('before-name', NAME)) > 0);
 
   const erased = command('user', 'erase', '--user', 'ann');
-  await sleep(2200); // the erasure has just begun
+  await sleep(2200); // long enough for the erasure to begin, so that the kill interrupts it
   await cluster.kill('store1');
   cluster.start('store1');
   const { code, out, err } = await erased;

@@ -136,7 +136,8 @@ async function playTogether(page, heading, ...users) {
     }
   }
   for (const { socket, received } of Object.values(people)) {
-    // The edge repeats a channel's member count on a timer, so the example cannot show those frames.
+    // No frame may be left over, except `posts` frames without messages. The edge sends those on a timer to repeat a
+    // channel's member count, so the example cannot show them.
     assert.deepEqual(
       received.filter((frame) => !/^{"type":"posts"(?!.*"messages")/.test(frame)),
       [],

@@ -113,7 +113,7 @@ test('each role has its own system user and a sandbox', () => {
     }
     assert.doesNotMatch(unit(role), /^SystemCallFilter=~.*@resources/m); // ZeroMQ aborts if these calls are blocked
   }
-  // This directory must never change, or an existing store would start empty after an upgrade.
+  // The store's state directory must never change, or an existing store would start empty after an upgrade.
   assert.match(unit('store'), /^StateDirectory=parley$/m);
 });
 

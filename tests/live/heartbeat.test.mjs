@@ -15,8 +15,8 @@ before(async () => {
 });
 after(() => server?.stop());
 
-// Runs a client that sends the frame returned by own() every `every` ms, and responds to pings if `answers` is true.
-// Returns { code, ms }: the close code, if any, and the duration of the session.
+// Runs a client that calls own() every `every` ms and sends the returned frame. If `answers` is true, the client also
+// responds to pings. Returns { code, ms }: the close code, if any, and the duration of the session.
 async function live(device, own, every, answers) {
   const raw = new Raw('127.0.0.1', server.port);
   const token = server.token(device);

@@ -105,7 +105,7 @@ test('a stalled edge does not delay hints for other edges', async () => {
   try {
     for (const users of ['ann', '', 'ann', '', 'ann', '']) {
       sendHint(ann, { type: 'typing', off: users === '' });
-      // Wait less than 5 s, because after that the indicator would expire even if the hint were not delivered.
+      // The timeout must be under 5 s. After 5 s the typing indicator expires by itself, which would hide a lost hint.
       await until(`bob sees '${users}'`, () => typists(bob).at(-1) === users, 4000);
       await sleep(300);
     }

@@ -4,7 +4,8 @@ import { after, before, test } from 'node:test';
 import { Cluster, freePort, sleep, until } from '../lib/cluster.mjs';
 import { Poller, request } from '../lib/poller.mjs';
 
-const STALL_MS = 1200; // longer than the timeout of edge2, but too short for the router to disconnect the edge
+// how long edge2 is paused: longer than its 1 s request timeout, but too short for the router to disconnect it
+const STALL_MS = 1200;
 const ports = {};
 let cluster;
 

@@ -19,7 +19,7 @@ const token = (user, options) => cluster.token(user, options);
 let cluster, url;
 
 // Runs one program of tests/lib/library.c. Resolves with its output, or rejects with an error that includes its stderr.
-// A trailing object adds environment variables.
+// If the last argument is an object, it holds additional environment variables.
 function use(what, ...words) {
   return new Promise((done, fail) => {
     const more = typeof words.at(-1) === 'object' ? words.pop() : {};
@@ -38,8 +38,8 @@ function use(what, ...words) {
 before(async () => {
   compile('tests/lib/library.c', 'library');
   compile('examples/bot.c', 'bot');
-  // The test that repeatedly opens and closes handles logs in about 240 times as one user. That can exceed the default
-  // burst of the rate limit.
+  // Raise the rate limit's burst. The test that repeatedly opens and closes handles logs in about 240 times as one
+  // user, which can exceed the default.
   cluster = await Cluster.up({ edges: 1, routers: 1, env: { edge: { EDGE_BURST: 10000 } } });
   url = `ws://127.0.0.1:${cluster.port}`;
 });
@@ -242,7 +242,7 @@ test('a failed connection reports its reason, and a new token resumes it', async
 
 test('invalid UTF-8 in an error message is replaced', async () => {
   assert.match(await use('bad_state', url, 'x'), /^\/nonexistent\/caf\ufffd: No such file/);
-  // The message is truncated after 255 bytes, which is inside a two-byte character here.
+  // The error message is truncated to 255 bytes. Here the cut splits a two-byte character, which must become U+FFFD.
   assert.match(await use('bad_state', url, 'x', `a${'ä'.repeat(200)}`), /^\/nonexistent\/aä+\ufffd$/);
 });
 

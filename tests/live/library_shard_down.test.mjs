@@ -9,7 +9,7 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, run, until } from '../lib/cluster.mjs';
 import { install } from '../lib/installed.mjs';
 
-const MESSAGES = 150; // together with the replies, this exceeds the window of 256 unacknowledged entries
+const MESSAGES = 150; // with the replies, enough to exceed a session's limit of 256 unacknowledged inbox entries
 const EMPTY_STATE_SIZE = 80; // size of a state file without pending messages
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
 const state = join(dir, 'state');
@@ -34,8 +34,8 @@ function connect(user) {
   return client.start().then(() => client);
 }
 
-// Picks a user for the bot (`hub`), a client that the bot can reach (`friend`), and a user on the unavailable shard
-// (`gone`). Must be called while the second shard is down.
+// Picks three users: `hub` for the bot to log in as, `friend` (a connected client that the bot can reach), and `gone`
+// on the unavailable shard. Must be called while the second shard is down.
 async function pickUsers() {
   const names = Array.from({ length: 20 }, (_, i) => `user${i}`);
   const hub = await Promise.any(names.map(connect));
@@ -75,7 +75,8 @@ test('a shard outage affects only the chats on that shard, and pending messages 
     await friend.send({ to: hub }, i === 0 ? 'tell them' : 'and you?');
     await until(`answer ${i + 1}`, () => answers() === i + 1);
   }
-  assert.ok(statSync(state).size > EMPTY_STATE_SIZE); // the state file holds the pending first message
+  // the first message, which the bot relays to `gone`, is still pending in the state file
+  assert.ok(statSync(state).size > EMPTY_STATE_SIZE);
   bot.kill('SIGKILL');
   await bot.ended;
   cluster.start('store2');

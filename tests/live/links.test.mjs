@@ -12,7 +12,7 @@ let cluster;
 
 before(async () => {
   cluster = await Cluster.up({ routers: 3, edges: 2 });
-  await cluster.kill('router3'); // the impostors use these two names
+  await cluster.kill('router3'); // frees the names router3 and edge2 for the impostor nodes that the tests start
   await cluster.kill('edge2');
 });
 

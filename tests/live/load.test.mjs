@@ -155,7 +155,8 @@ test('--find-max lowers a rate that misses the thresholds, and a rate limit is n
 test('Ctrl-C waits for the messages in flight and fails the test', async () => {
   const job = launch(`direct --users 2 --start-at ${Math.ceil(Date.now() / 1000) + 600} --json`);
   await until('the test waits for its start', () => job.err.includes('for the start') || job.child.exitCode !== null);
-  job.child.kill('SIGINT'); // the first message is due at once, so it is in flight when the sending ends
+  // SIGINT ends the wait. The first message is due at once, so it is still in flight when the sending ends.
+  job.child.kill('SIGINT');
   const { code, result } = await job.done;
   assert.deepEqual([code, result.failures], [1, ['the test was interrupted']]);
   assert.equal(result.counts.acknowledged, result.counts.scheduled);
@@ -165,7 +166,8 @@ test('a used-up quota, a wrong key and a missing target end the test at once', a
   const dir = tempDir('load');
   writeFileSync(join(dir, 'key'), 'a key that this cluster does not know'.repeat(2));
   const cases = [
-    ['mix --users 10', 1, /rate_limited: .*chats/], // one user creates a direct chat and a group
+    // one user creates a direct chat and a group, but EDGE_NEW_CHATS allows one chat
+    ['mix --users 10', 1, /rate_limited: .*chats/],
     [`idle --users 2 --key ${dir}/key`, 1, /unauthorized/],
     [`idle --data ${dir}`, 2, /there is no installation/],
     ['direct --duration 5', 2, /with a unit/],

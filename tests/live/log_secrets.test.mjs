@@ -58,7 +58,7 @@ const post = (path, fields, token, headers = {}) =>
   }));
 
 before(async () => {
-  // Failures produce more log output than successes.
+  // The mock push gateway and backend reject every request, because failures produce more log output than successes.
   gateway = await Gateway.open(async () => ({ status: 400, body: { reason: 'BadDeviceToken' } }));
   backend = createServer((incoming, response) =>
     incoming.resume().on('end', () => response.writeHead(500).end(word('webhook response'))),

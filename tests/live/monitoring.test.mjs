@@ -91,7 +91,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-// Sends messages until each query returns data. A rate needs two scrapes with activity between them.
+// Sends messages until each query returns data. A Prometheus rate() needs two scrapes with activity between them.
 async function expectData(queries) {
   for (const [what, text] of queries) {
     await until(
@@ -117,7 +117,8 @@ test('every alert query has data, and no alert fires on a healthy cluster', { sk
   const rules = groups.flatMap((group) => group.rules);
   assert.ok(rules.length > 10);
   for (const { name, health, lastError } of rules) assert.notEqual(health, 'err', `${name}: ${lastError}`);
-  // With `bool`, a comparison returns 0 or 1 instead of an empty result.
+  // An alert's query returns nothing while its condition is false. Adding `bool` makes each comparison return 0 or 1
+  // instead.
   await expectData(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
   assert.deepEqual(
     (await get('alerts')).alerts.map(({ labels }) => labels),

@@ -27,8 +27,8 @@ function filterFields(value, keep, parent = '') {
   return Object.fromEntries(fields);
 }
 
-// Asserts that `actual` equals the recorded value. Ignores fields that appear nowhere in the recording, because later
-// versions add fields.
+// Asserts that `actual` equals `recorded`, a response of the old version. Ignores fields that appear nowhere in
+// `recorded`, because later versions add fields.
 function assertRecorded(actual, recorded) {
   const known = new Set();
   const expected = filterFields(recorded, (field) => known.add(field));

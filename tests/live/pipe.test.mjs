@@ -91,7 +91,8 @@ test('a pipeline joins a channel, follows its posts and is banned', async () => 
   await shows(owner, /rex: first[^]*@rex {2}banned, ends in 12\d min[^]*converted to a group/);
   await shows(reader, /you are no longer in news/);
   await shows(bot, /"seq":8,.*"kind":"rules"/);
-  // The entry for the conversion to a group arrives through the inbox, so it can overtake this live post.
+  // Wait for the post `secret` separately. It is delivered live, while the later conversion entry (seq 8) comes through
+  // the inbox and can arrive first.
   await shows(bot, /"body":"secret"/);
   for (const one of [owner, reader, bot]) one.stdin.end();
   assert.deepEqual(

@@ -41,8 +41,8 @@ async function write(cluster, to, n) {
 const attaches = (cluster) =>
   [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
 
-// Checks how many polls and attaches (session registrations) an idle client causes, and then the latency and order of
-// messages. `received` collects the numbers of the messages that the user `to` receives.
+// Checks how many polls and attaches (session registrations) an idle client causes. Then checks the latency and order
+// of messages. `received` is the caller's list of the numbers of the messages that the user `to` has received.
 async function check({ cluster, gateway }, to, received) {
   let begun = now();
   let before = { polls: gateway.polls, attaches: attaches(cluster) };
@@ -75,7 +75,8 @@ async function check({ cluster, gateway }, to, received) {
   console.log(
     `# ${to}: ${idle.polls} polls and ${idle.attaches} attaches in ${seconds.toFixed(0)} idle seconds; median latency ${took[5]} ms (max ${took[9]}); 10 messages cost ${each.polls} polls, ${each.attaches} attaches`,
   );
-  assert.ok(took[5] < 1000, details()); // If edges returned empty polls at once, clients would back off for seconds.
+  // The median latency must be low. If edges returned empty polls at once, clients would back off for seconds.
+  assert.ok(took[5] < 1000, details());
 }
 
 describe('polling through a round-robin proxy', { concurrency: true }, () => {

@@ -2,7 +2,8 @@
 // must be shown as offline within a time limit. A connected user must never be shown as offline. bob watches all users,
 // cyd stays connected, and ann and eve connect and disconnect.
 //
-// The tests mostly wait for the grace period of 15 s, so they run concurrently, each on its own cluster.
+// A disconnected user is shown as offline only after a grace period of 15 s. The tests mostly wait for that period, so
+// they run concurrently, each on its own cluster.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -23,7 +24,8 @@ class Fixture {
     this.cluster = await Cluster.up({ routers: 2, ...this.size, env: { router: { ROUTER_AWAY_S: AWAY_S } } });
     this.bob = await this.deviceAt('edge2', 'bob');
     await this.deviceAt('edge2', 'cyd');
-    // bob may see the presence of users who have written to him. HTTP requests do not bring the sender online.
+    // Each user writes to bob, which allows bob to see that user's presence. They use HTTP, which does not bring the
+    // sender online.
     for (const user of ['ann', 'cyd', 'eve']) {
       const { status, text } = await request(this.cluster.port, '/v1/send', {
         method: 'POST',
@@ -102,7 +104,7 @@ async function leavesStalledEdge(fixture, eve) {
   } finally {
     fixture.cluster.signal('edge3', 'SIGCONT');
   }
-  await sleep(2000); // the resumed edge now notices the closed connection
+  await sleep(2000); // give the resumed edge time to notice the closed connection
   assert.ok(fixture.isShown('eve', 'offline'));
 }
 

@@ -47,7 +47,8 @@ test('users of a partitioned edge go offline, and come back online when the part
     for (const router of routers) cluster.mend('edge1', router);
     await until('ann is online again', () => is('ann', 'online'), 30000);
 
-    cluster.cut('router1', 'edge2'); // the other direction: the edge can still reach the router
+    // now cut the other direction, from router to edge; the edge can still reach the router
+    cluster.cut('router1', 'edge2');
     const until_ = performance.now() + 5000;
     while (performance.now() < until_) {
       assert.ok(is('ann', 'online'), 'ann must stay online');

@@ -9,7 +9,8 @@ import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 let cluster;
 before(async () => {
   cluster = await Cluster.make({ edges: 2, routers: 1, shards: 2 });
-  // The moderation webhook is down and fails closed, so only exempt messages get through.
+  // The moderation webhook is down and is configured to reject messages in that case. Only messages that are exempt
+  // from moderation, such as the probe's, get through.
   writeFileSync(join(cluster.data, 'hook.key'), `${'k'.repeat(32)}\n`, { mode: 0o600 });
   appendFileSync(
     join(cluster.data, 'cluster.conf'),

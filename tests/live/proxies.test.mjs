@@ -35,7 +35,8 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-// Returns the config from the docs page. `edges` has the local ports that replace its two edges.
+// Returns the proxy config from the docs page, with the addresses of its two edges replaced by the local ports in
+// `edges`.
 function shown(language, edges, changes) {
   let text = page.split(`\`\`\`${language}\n`)[1].split('```')[0];
   for (const [from, to] of [
@@ -49,8 +50,8 @@ function shown(language, edges, changes) {
   return text;
 }
 
-// Sends `bytes` over TLS and returns the response, once it contains `wanted` or the connection ends. `then` is sent
-// after the first response data.
+// Sends `bytes` over TLS and returns the response, once it contains `wanted` or the connection ends. The optional
+// argument `then` is more data, sent when the response begins to arrive.
 function talk(to, bytes, wanted, then, ms = 5000) {
   return new Promise((done) => {
     let got = '';
@@ -98,7 +99,7 @@ async function pollsBehind(to, host, token) {
     );
   };
   const hello = { type: 'hello', device: `polls-${to}` };
-  const first = await post('poll', hello, '"answer":1'); // the last field of the response
+  const first = await post('poll', hello, '"answer":1'); // read until "answer", the last field of the response
   const era = /"era":"(\d+)","inbox_seq":(\d+)|"era":"(\d+)"/.exec(first);
   const cursor = { era: era[1] ?? era[3], inbox_seq: Number(era[2] ?? 0) };
   const [, last] = /"polled",("session":"\w+","answer":1)/.exec(first);
@@ -277,7 +278,8 @@ test('behind each proxy, a shard that is down affects only its own users', async
     await until(`${name} responds`, async () =>
       (await talk(to, `GET /healthz HTTP/1.1\r\nHost: ${host}\r\n\r\n`, '\r\n\r\n')).startsWith('HTTP/1.1 200'),
     );
-    // The hash key is random. With 24 users, one run in 8 million has all of them on one shard.
+    // The test needs users on both shards, but users are assigned to shards by a randomly keyed hash. With 24 users,
+    // only one run in 8 million has all of them on one shard.
     const users = Array.from({ length: 24 }, (_, i) => `user${i}`);
     const statuses = await Promise.all(users.map(statusOf));
     assert.deepEqual([...new Set(statuses)].sort(), ['200', '503'], name);
@@ -289,7 +291,7 @@ test('behind each proxy, a shard that is down affects only its own users', async
   const results = await Promise.allSettled(
     Object.entries(proxies).map(async ([name, runProxy]) => {
       const to = await freePort(0);
-      // The proxy treats the two entries as separate edges.
+      // List the only edge twice. The proxy treats the two entries as separate edges.
       await runProxy(to, [cluster.port, cluster.port], () => check(name, to));
     }),
   );

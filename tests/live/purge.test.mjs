@@ -9,7 +9,7 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, parley, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no repeated letters, so compression leaves it searchable
+const CANARY = 'kzqvxwjpfbymgcuhdnr'; // text to search for; it has no repeated letters, so compression leaves it intact
 const NAME = 'Wyhkzqxvpj';
 const FORGET_S = 12;
 
@@ -77,7 +77,7 @@ describe('purging', { concurrency: true }, () => {
         ),
       );
       assert.equal(code, 0, out);
-      ann.stop(); // each reconnect attempt would write ann's name to the log again
+      ann.stop(); // each reconnect attempt would write ann's name to the Raft log again
       const other = cluster.names('store').find((name) => name !== down && !cluster.leads(name));
       await cluster.kill(other);
       cluster.start(other);

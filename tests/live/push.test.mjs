@@ -45,7 +45,8 @@ async function registerPhone(cluster, user, token) {
   return phone;
 }
 
-// Runs what() after the gateway has received a notification but before it responds. Expects exactly one retry.
+// Calls `what`, which crashes a node, after the gateway has received a notification but before it responds. Expects
+// exactly one retry of the notification.
 async function crashWhileSending(user, token, what) {
   const { cluster, ann } = crashing;
   await registerPhone(cluster, user, token);
@@ -100,7 +101,9 @@ describe('push notifications', { concurrency: true }, () => {
       await laptop.request('state', { state: 'active' });
       const { chat, seq } = await ann.send({ to: 'cat' }, 'hello');
       await laptop.request('read', { chat, seq });
-      await ann.send({ to: 'bob' }, 'and to somebody who sleeps'); // delayed, because this phone was just notified
+      // bob's phone was just notified, so this notification is delayed. Waiting for it gives any notification for cat
+      // time to arrive.
+      await ann.send({ to: 'bob' }, 'and to somebody who sleeps');
       await notified('b0b1', 2);
       assert.equal(notifications('ca70').length, 0);
       assert.equal(JSON.parse(notifications('b0b1')[1].body).aps.alert.body, '2 new messages');

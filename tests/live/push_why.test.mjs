@@ -49,7 +49,7 @@ test('push why shows the delivery result, or why no notification was sent', asyn
   released = new Promise((done) => (release = done));
   const { chat, seq } = await ann.send({ to: 'bob' }, 'hello');
   const about = ['why', '--user', 'bob', '--chat', chat, '--seq', seq];
-  // It stays pending while the push node is sending it.
+  // The notification stays pending while the push node is sending it.
   await until('the notification is pending', async () =>
     /^the notification is pending/.test((await push(...about)).out),
   );

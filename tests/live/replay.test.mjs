@@ -1,5 +1,5 @@
-// Replays a real IRC log through a cluster with `parley replay`, and checks it against a list from an independent
-// parser (scripts/irc-list.mjs).
+// Replays a real IRC log through a cluster with `parley replay`. Compares the delivered messages with a list that an
+// independent parser (scripts/irc-list.mjs) creates from the same log.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';

@@ -11,7 +11,7 @@ after(() => cluster.stop({ quiet: true }));
 
 test('revoking a user closes their sessions on all edges', async () => {
   for (const user of ['ann', 'bob', 'cyd', 'dan']) {
-    // Several users cover both routers, and several devices cover both edges.
+    // Use several users so that both routers have sessions, and several devices so that both edges do.
     const clients = ['d1', 'd2', 'd3', 'd4'].map((device) => new Client(cluster, user, { device }));
     const other = new Client(cluster, 'eve', { device: user });
     await Promise.all([...clients, other].map((client) => client.start()));

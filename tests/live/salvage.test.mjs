@@ -75,8 +75,8 @@ function badRecord(at) {
   return Buffer.concat([Buffer.alloc(trailer), record]);
 }
 
-// Returns the newest nonempty file with the suffix `kind`. The LevelDB log has about one record per second, and the
-// Raft log one per sync.
+// Returns the newest nonempty file with the suffix `kind`: '.log' for the LevelDB log, which gets about one record per
+// second, or '.raft' for the Raft log, which gets one per sync.
 const newest = (dir, kind) =>
   join(
     dir,
@@ -182,7 +182,8 @@ async function badInside(kind, part, copy) {
   assert.match(stdout + stderr, new RegExp(`${log.split('/').at(-1)}.*offset`), stdout + stderr);
 }
 
-// damaged_log.test.mjs covers the Raft log, where the result depends on whether the entry was applied.
+// This test covers the LevelDB log. For corruption in the Raft log, where the result depends on whether the entry was
+// applied, see damaged_log.test.mjs.
 test('a corrupt LevelDB record followed by valid ones is rejected by the store and by salvage', async () => {
   await badInside('.log', 1 / 100, join(cluster.data, 'copy3'));
 });

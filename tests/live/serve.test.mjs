@@ -85,7 +85,7 @@ test('commands for multi-process clusters are rejected and change nothing', () =
 
 test('the data directory is not created if the port is in use or --data is empty', () => {
   const taken = command('serve', '--data', 'new', '--port', String(server.port));
-  // The directory must not be created, because its config would keep the unusable port.
+  // The failed start must not create the data directory, because the config in it would keep the unusable port.
   assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr);
   assert.match(taken.stderr, /is already in use/);
   for (const words of [['--data', ''], ['--data='], ['--data']]) {
@@ -128,7 +128,7 @@ test('a data directory can be copied and moved, even with the absolute paths of 
   );
   renameSync(join(top, data), join(top, 'moved'));
   const copied = join(top, 'copy', 'cluster.conf');
-  // A web_dir that lacks the app, as when a config from an earlier release points to web/.
+  // Set web_dir to a directory without the web app. This happens when a config from an earlier release points to web/.
   const withoutPage = join(top, 'sources');
   mkdirSync(withoutPage);
   writeFileSync(copied, readFileSync(copied, 'utf8').replace(/web_dir = .*/, `web_dir = "${withoutPage}"`));

@@ -1,5 +1,5 @@
-// Tests the interactive mode of `parley chat` in a pseudo-terminal from `script`. A minimal terminal emulator,
-// screenOf(), reconstructs the screen.
+// Tests the interactive mode of `parley chat` in a pseudo-terminal that the script(1) utility provides. A minimal
+// terminal emulator, screenOf(), reconstructs the screen.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -107,11 +107,11 @@ test('the input line shows text in any writing system correctly', async () => {
     60000,
     details,
   );
-  ann.type('\x1b[D\x1b[D'); // move before the joined emoji
+  ann.type('\x1b[D\x1b[D'); // Left twice: moves the cursor before the emoji, which is several code points
   bob.type('first\r');
   await ann.sees('bob: first');
   assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, details());
-  ann.type('\x1b[C\x1b[C'); // the emoji counts as one step
+  ann.type('\x1b[C\x1b[C'); // Right twice; the emoji counts as one step
   bob.type('meanwhile\r');
   await ann.sees('bob: meanwhile');
   assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, details());
@@ -127,7 +127,8 @@ test('the input line shows text in any writing system correctly', async () => {
   await ann.sees('bob: after that');
   assert.equal(ann.count('bob: meanwhile'), 1, details()); // redrawing removed no message
   assert.equal(ann.count('you: busy'), 1, details()); // redrawing left no stale status row
-  assert.equal(ann.count('@bob: offline'), 0, details()); // bob has just sent a message
+  // bob has just sent a message, so he must not be shown as offline
+  assert.equal(ann.count('@bob: offline'), 0, details());
 });
 
 test('special keys do not corrupt the input line, and Ctrl+R searches earlier lines', async () => {

@@ -1,5 +1,5 @@
-// Tests which JWTs a server accepts: the audience and tenants of an identity provider, the app's reserved user, key
-// rotation and one-time codes.
+// Tests which JWTs a server accepts. Covers the audience and tenants of an identity provider, the reserved user `app`,
+// key rotation and one-time codes.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHmac, generateKeyPairSync, randomBytes, randomUUID, sign } from 'node:crypto';

@@ -43,7 +43,7 @@ function startProgram(command, words, more = {}) {
 // Starts two users who write to each other, one with `parley chat` and one with libparley.
 function pair(name, url, more) {
   const [chat, lib] = [`chat-${name}`, `lib-${name}`];
-  // With this token, a request head needs more than one TLS record.
+  // In the TLS case, pad the token so that the HTTP request headers need more than one TLS record.
   const token = cluster.token(chat, name === 'tls' ? { groups: 'g'.repeat(12140) } : {});
   const people = [
     startProgram(parley, ['chat', '--url', url, '--token', token, '--linger', '600'], more),
@@ -53,7 +53,8 @@ function pair(name, url, more) {
   people.sent = 0;
   people.details = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
   people.talk = async (upto) => {
-    // Wait until both clients are connected, because one of the clients does not print messages sent before it started.
+    // Wait until both clients are connected. The libparley program does not print messages that were sent before it
+    // started.
     await until(
       'both clients are connected',
       () => people[0].out.includes(`-- @${lib} --`) && people[1].out.includes('(from here)'),
@@ -80,8 +81,8 @@ async function finish(people) {
   assert.equal((await people[0].ended).code, 0, people.details());
 }
 
-// Blocks WebSockets with each rule in turn. Both clients must fall back to polling, and return to a WebSocket when the
-// block is lifted.
+// Blocks WebSockets with each gateway rule in turn (see tests/lib/gateway.mjs). Both clients must fall back to polling,
+// and return to a WebSocket when the block is lifted.
 async function fallBackAndReturn(rules) {
   const gateway = await Gateway.up(cluster.port, rules[0]);
   try {

@@ -199,7 +199,8 @@ test('metrics are served only to loopback clients, and not through a proxy', asy
   assert.match(direct.body, /^parley_edge_websockets/m);
   const proxied = await exchange(`GET /metrics HTTP/1.1\r\nHost: ${host}\r\nX-Forwarded-For: 10.1.2.3\r\n\r\n`);
   assert.equal(proxied.status, 404);
-  // An untrusted proxy is logged, because its clients get no per-address limits.
+  // The edge logs a request from an untrusted proxy, because it cannot apply per-address limits to that proxy's
+  // clients.
   assert.equal([...cluster.log('edge1').matchAll(/event=proxy_not_trusted/g)].length, 1);
 });
 
@@ -261,7 +262,7 @@ test('a message of exactly the limit is accepted', async () => {
   raw.destroy();
 });
 
-// Python and PHP escape all non-ASCII characters like this by default.
+// By default, the JSON encoders of Python and PHP write every non-ASCII character as a \u escape, as this test does.
 test('a text of maximum length is stored even if every character is escaped', async () => {
   const raw = await loggedIn();
   const send = (id, characters) => {

@@ -45,7 +45,7 @@ test('concurrent notifications share one access token and have the expected payl
   assert.equal(message.android.collapse_key, message.android.notification.tag);
   assert.ok(Object.values(message.data).every((value) => typeof value === 'string'));
 
-  // the user read the messages on another device
+  // A silent notification that clears earlier ones, as sent after the user has read the messages on another device.
   await node.notify({ platform: 'fcm', token }, { badge: 2, chats: [], clear: true });
   const silent = JSON.parse(gateway.requests.at(-1).body).message;
   assert.equal(silent.notification, undefined);

@@ -127,8 +127,8 @@ export class Node {
   #stats = [];
   #corr = 0;
 
-  // Starts a push node with the test driver tests/push/stand.c. `settings` are those of the `push` section, without the
-  // prefix.
+  // Starts a push node with the test driver tests/push/stand.c. `settings` are those of the config's `push` section,
+  // named without the `push.` prefix.
   constructor(settings = {}) {
     const env = { PARLEY_CLUSTER_HASH_KEY: '0'.repeat(32), ...environment(settings) };
     this.process = spawn(program, { env, stdio: ['pipe', 'pipe', 'pipe'] });

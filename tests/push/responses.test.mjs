@@ -17,7 +17,8 @@ const platform = (row) =>
       ? undefined
       : 'web';
 
-// Builds the response for a row. A Retry-After date is relative to now, and a redirect points to the gateway itself.
+// Builds the response for a row of push_answers.json. A Retry-After date is set relative to the current time, and a
+// redirect points to the gateway itself.
 function responseFor(row, gateway) {
   const headers = { ...row.headers };
   if (row.status >= 300 && row.status < 400) headers.location = `${gateway.url}/elsewhere`;
@@ -54,7 +55,8 @@ async function check(row) {
     next = responseFor(row, gateway);
     const start = Date.now();
     const result = await node.notify(device(row, gateway));
-    // the device has registered again; the push node still reports the old registration as gone
+    // The numbers differ if the device registered again while the request was in flight. The push node then still
+    // reports the old registration as removed.
     const replaced = given.number_sent !== given.number_now;
     const gone = replaced || row.must.registration === 'purge';
     assert.ok(replaced || verdicts[row.must.job].includes(result.verdict), `${result.verdict} ${result.reason}`);

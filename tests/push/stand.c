@@ -1,6 +1,6 @@
-/* Test driver that runs a push node without a cluster. It reads one JSON job per line from standard input and writes
- * one line of delivery results per job to standard output. In between runs the real push node (push/gateway.h and its
- * core), without links to stores. Settings come from the environment (PARLEY_PUSH_...).
+/* Test driver that runs the real push node (push/gateway.h and its core) without a cluster, and so without links to
+ * stores. The driver reads one JSON job per line from standard input and writes one line of delivery results per job to
+ * standard output. Settings come from the environment (PARLEY_PUSH_...).
  *
  * Example job:
  *   {"corr":1,"user":"ann","badge":3,"devices":[{"device":"phone","platform":"apns","token":"ab12",...}],

@@ -1,6 +1,7 @@
-/* The workload of the runs that the reference model checks (tests/simulator/model.h). Up to 12 users edit, delete,
- * quote, forward and pin messages in a few chats, and leave and rejoin groups. Besides the faults of faults.c, nodes
- * stall while they hold a change, and the slots of members and their groups move together and apart. */
+/* The workload for runs that are checked against the reference model (tests/simulator/model.h). Up to 12 users edit,
+ * delete, quote, forward and pin messages in a few chats, and leave and rejoin groups. In addition to the faults of
+ * faults.c, nodes stall while an edit is in flight. Slots also move, so that a group and its members are sometimes on
+ * the same shard and sometimes not. */
 #include "tests/random/plan.h"
 
 #include <stdio.h>
@@ -185,9 +186,9 @@ static void act_membership(const workload *w)
 
 /* ---- faults ---- */
 
-/* Stalls a node while an edit is in flight, changes the message again, and waits for the node to resume. A long stall
- * outlasts the failure detection. Other nodes then deliver both changes before the stalled node continues with the
- * outdated edit. */
+/* Stalls a node while an edit is in flight, changes the message again, and sometimes waits for the node to resume.
+ * After a long stall, the cluster considers the node dead, and other nodes deliver both changes. The stalled node then
+ * resumes with an edit that is out of date. */
 static void stall_during_edit(plan *p, const Client__Message *message)
 {
     char node[32];

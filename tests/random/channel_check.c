@@ -35,8 +35,8 @@ static const char *text_of(const sim_op *op)
                                                                 : NULL;
 }
 
-/* Returns the text of the request that created the entry. A rejected request can also match if it was a retry, because
- * an earlier attempt may have been stored. */
+/* Returns the text of the request that created the entry. A rejected request also counts if it was sent more than once,
+ * because an earlier attempt may have been stored. */
 static const char *requested_text(const channel_model *m, const Client__Message *entry)
 {
     for (const sim_op *op = sim_ops(m->s); op; op = op->next_all) {
@@ -82,8 +82,8 @@ static void check_acked(const channel_model *m, const sim_op *op)
     }
 }
 
-/* Checks where a text is stored. If a post still has the text, at least one row must contain it. Otherwise no row may
- * contain it. */
+/* Checks the stores' rows for a text. If a post still has this text, at least one row must contain it. Otherwise no row
+ * may contain it. */
 static void check_rows(const channel_model *m, const char *text)
 {
     char tag[CHANNEL_TAG];
@@ -174,8 +174,8 @@ static uint64_t place_of(const Client__Message *m)
     return m->notice ? 2 * m->notice->last_seq + 1 : 2 * m->seq;
 }
 
-/* Returns true if the user is still in the chat according to the inbox. Channel notices may reach the inbox before
- * earlier chat entries. */
+/* Returns true if the user is still in the chat according to the inbox. Judges by the item that is last in chat order,
+ * not in inbox order, because a channel notice may overtake earlier chat entries. */
 static bool inbox_says_present(const sim_client *c)
 {
     const Client__Message *last = NULL;
@@ -231,8 +231,8 @@ static void check_counts(const channel_model *m, sim_client *c, const Client__Su
         due += m->log.entries[seq].post && !m->log.entries[seq].deleted;
     }
     /* A subscriber's device learns of deleted posts only in the next round of channel notifications, so wait for that
-     * round. unread_on_device starts from the post count at the channel's latest entry. A device that knows only an
-     * earlier count would compute a lower bound. */
+     * round. unread_on_device assumes that the device knows the channel's latest post count. A device that knows only
+     * an earlier count would compute a lower bound of the unread count. */
     if (m->channel && listed->role == CLIENT__ROLE__ROLE_MEMBER) {
         (void)SIM_WAIT(m->s, PASS_MS, unread_on_device(m, c) <= due);
     }
@@ -265,9 +265,9 @@ static void check_user_shard(const channel_model *m, sim_client *c, const Client
         }
         sim_check_totals(m->s, c, sums);
     }
-    /* The unread count from the chat's shard may be too high for a full member, because only the user's shard knows
-     * which messages the member has sent and which deletions the member has received. Require equal counts only if the
-     * inbox holds nothing but channel notices. */
+    /* For a user who receives chat entries in the inbox, the unread count from the chat's shard may be too high. Only
+     * the user's shard knows which messages the user has sent and which deletions the user has received. Require equal
+     * counts only if the inbox holds nothing but channel notices. */
     bool exact = true;
     for (size_t i = 0; i < c->n_got; i++) {
         exact = exact && c->got[i].message->notice != NULL;
@@ -322,8 +322,9 @@ static void check_next_post(const channel_model *m)
 
 void channel_check(channel_model *m)
 {
-    /* The requests below use the owner's client. Stop that device from observing their responses, or the history pages
-     * would fill gaps in its copy of the chat and hide them. */
+    /* The checks below send requests through the owner's client. Stop the owner's viewer from observing the responses.
+     * Otherwise the history pages would fill any gaps in the viewer's copy of the chat, and hide those gaps from the
+     * check. */
     m->viewers[0].client->observe = NULL;
     sim_check_replicas_wait(m->s);
     sim_check_replicas(m->s);
@@ -342,9 +343,8 @@ void channel_check(channel_model *m)
         check_absence(m, &m->absences[i]);
     }
     for (size_t user = 0; user < CHANNEL_USERS; user++) {
-        /* Check the device's copy of the chat if it has the chat open or its user is a full member. A user who joins a
-         * group or a channel's staff receives an entry for that change, which lets the device detect any gap in its
-         * copy. */
+        /* Check the device's copy of the chat if the device has the chat open, or if its user is a group member or
+         * channel staff. Such a user receives an entry on joining, which lets the device detect any gap in its copy. */
         if (m->role[user] != CLIENT__ROLE__ROLE_NONE && (m->viewers[user].focused || !is_subscriber(m, user))) {
             check_viewer(m, &m->viewers[user]);
         }

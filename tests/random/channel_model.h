@@ -1,8 +1,9 @@
-/* The reference model of one chat that changes between a channel and a group. It shares no code with the server.
+/* The reference model of one chat that is converted back and forth between a channel and a group. The model shares no
+ * code with the server.
  *
- * Joining and leaving a channel create no entries, so the log does not show their order. The workload therefore has at
- * most one membership change in flight, and applies it to the model when it is acknowledged. All other requests are
- * concurrent. User 0 is the owner. */
+ * Joining and leaving a channel create no entries, so the chat's log does not show their order. The workload therefore
+ * has at most one membership change in flight, and applies it to the model when it is acknowledged. All other requests
+ * are concurrent. User 0 is the owner. */
 #ifndef TESTS_RANDOM_CHANNEL_MODEL_H
 #define TESTS_RANDOM_CHANNEL_MODEL_H
 
@@ -24,7 +25,8 @@ typedef struct channel_log {
     uint64_t head;
 } channel_log;
 
-/* A device that displays the chat. It follows `posts` events and its inbox, and fetches gaps with `history`. */
+/* A device that displays the chat. It builds a copy of the chat from `posts` events and its inbox, and fills gaps with
+ * `history` requests. */
 typedef struct channel_viewer {
     sim_client *client;
     const char *chat;
@@ -33,7 +35,8 @@ typedef struct channel_viewer {
     uint64_t wanted;   /* the highest seq that the device knows to exist */
     uint64_t streamed; /* last_seq of the last `posts` event */
     const sim_op *fetch;
-    mesh_ms first_heard[CHANNEL_ENTRIES]; /* by seq: when the device first received that entry or its seq, or 0 */
+    /* indexed by seq: when the device first learned that the entry exists, or 0 */
+    mesh_ms first_heard[CHANNEL_ENTRIES];
 } channel_viewer;
 
 typedef struct channel_absence {

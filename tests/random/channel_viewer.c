@@ -1,4 +1,5 @@
-/* A device that keeps a copy of a channel's log, as docs/reference/channel-posts.md asks clients to. */
+/* A simulated device that keeps a copy of a channel's log, following the rules for clients in
+ * docs/reference/channel-posts.md. */
 #include "tests/random/channel_model.h"
 
 #include <assert.h>

@@ -53,8 +53,8 @@ static void finish_change(workload *w)
                       op->by->name, op->code);
         return;
     }
-    /* The seq in the ack marks where the user's access ended. That does not hold for a repeated chat.leave, so no
-     * absence is recorded for it. */
+    /* If the change removes the user, the seq in the ack marks where the user's access ended. The ack of a duplicate
+     * chat.leave does not mark that point, so no absence is recorded for it. */
     bool repeated_leave = op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE && sim_sent(op)->dup;
     if (w->m.role[user] != CLIENT__ROLE__ROLE_NONE && w->change.role == CLIENT__ROLE__ROLE_NONE && !repeated_leave) {
         begin_absence(&w->m, user, sim_sent(op)->seq);

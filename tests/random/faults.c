@@ -1,13 +1,14 @@
-/* Random fault injection. Each fault type has a weight. If the chosen fault is impossible at the moment (no row to
- * corrupt, no other replica), another one is drawn. */
+/* Random fault injection. Fault types are drawn by weight. If the drawn fault is impossible at the moment, for example
+ * because there is no row to corrupt or no other replica, another one is drawn. */
 #include "tests/random/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define DRAWS 4       /* attempts to find a possible fault */
-#define EVEN_TRIES 20 /* attempts to find all replicas in sync */
+#define DRAWS 4 /* attempts to find a possible fault */
+/* attempts to find a moment at which an old disk image can be restored, such as when all replicas are in sync */
+#define EVEN_TRIES 20
 
 static void any_node(plan *p, char out[32])
 {
@@ -214,8 +215,9 @@ static bool better_disk(plan *p)
     return true;
 }
 
-/* Picks a store and returns true if a fault may damage its data. Only a minority of a shard may be damaged at a time.
- * No damage is allowed while a store of the shard is out of the Raft group or still empty after a restore. */
+/* Picks a store and returns true if a fault may damage its data. Only a minority of a shard's replicas may be damaged
+ * at a time. No damage is allowed while any store of the shard is out of the Raft group, or is still empty after a
+ * restore. */
 static bool may_corrupt(plan *p, char store[32])
 {
     any_store(p, store);
@@ -257,7 +259,8 @@ static bool old_disk(plan *p)
     if (!may_corrupt(p, store)) {
         return false;
     }
-    sim_noise_set(p->s, (sim_noise){ 0 }); /* message loss could make the store detect the stale image too late */
+    /* turn off message loss, which could make the store detect the stale image too late */
+    sim_noise_set(p->s, (sim_noise){ 0 });
     bool done = sim_disk_old_at(p->s, store);
     for (unsigned i = 0; i < EVEN_TRIES && !done; i++) {
         sim_run(p->s, 1 + plan_pick(p, 20));

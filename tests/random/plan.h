@@ -12,8 +12,8 @@ typedef struct plan {
     sim *s;
     unsigned edges, routers, shards, replicas, pushes, users, devices;
     sim_client *client[USERS_MAX * DEVICES_MAX + 1];
-    bool late_came; /* whether the one user who starts without a device has connected yet */
-    unsigned rough; /* number of faults per thousand steps */
+    bool late_came; /* true once the user who starts the run without a device has connected one */
+    unsigned rough; /* fault rate: faults per thousand workload steps */
     unsigned texts;
     bool keeps;                   /* messages expire after a day; see run_retention_phase */
     unsigned aged, erased;        /* number of retention phases and of erased users */

@@ -4,12 +4,12 @@
  *   random [--seeds N] [--first S] [--seconds T]   run seeds S, S+1 ... until N are done or T seconds have passed
  *   random --seed S [--trace]                      run one seed and optionally print its trace
  *
- * Both forms accept [--shards N] [--replicas N]. By default the seed picks one of the shapes below, one to three edges
- * and routers, and a short or long log trail.
+ * Both forms accept [--shards N] [--replicas N]. By default the seed picks these two numbers from `shapes` below. It
+ * also picks one to three edges and routers, and whether the stores keep little or much of their applied Raft log.
  *
- * Users act at random (use.c) while faults occur between any two steps of any node (faults.c, whose `kinds` table has
- * the weights). One run in 8 has no faults. In the others, `rough` is the number of faults per thousand steps, up to
- * 150, and a burst of sends adds up to 3 more. With several shards, slots move in every run.
+ * Users act at random (use.c), and a fault can hit any node at any point of its work. One run in 8 has no faults. The
+ * others have up to 150 faults per thousand workload steps (`rough`), plus up to 3 for each burst of sends. With
+ * several shards, slots move in every run. The `kinds` table in faults.c has the weights of these faults:
  *
  *   crash        kill, restart: kill -9 of any node; a store loses a random tail of its unsynced writes
  *   pause        stop: no turn for up to 300 ms or up to 5 s; drain: SIGTERM to an edge or a router
@@ -46,7 +46,7 @@
  * - all required push notifications were sent, and none for messages that were read (check_push.c)
  *
  * One run in MODEL_ONE_IN, and every run with --model, has a different workload (changes.c) and a different checker.
- * It compares a reference model with three devices per user and with all rows (tests/simulator/model.h).
+ * That checker compares each user's three devices, and all rows, against a reference model (tests/simulator/model.h).
  * One run in CHANNELS_ONE_IN, and every run with --channels, tests channels (channels.c) against a model of its own.
  *
  * Throughout the run, invariants.c checks that a term has one leader, that committed entries never change, and that
@@ -87,7 +87,7 @@ static const shape shapes[] = {
     { 1, 3 }, { 1, 1 }, { 2, 3 }, { 3, 1 }, { 3, 3 }, { 1, 3 }, { 2, 1 }, { 2, 5 },
 };
 #define SHAPES (sizeof shapes / sizeof *shapes)
-#define COUNTED_MAX 9 /* the summary counts larger numbers of shards or replicas as this value */
+#define COUNTED_MAX 9 /* in the summary, a run with more shards or replicas than this is counted under this value */
 
 static bool again; /* set while a seed is being rerun, so that it is not counted twice */
 static struct {
@@ -97,8 +97,8 @@ static struct {
     uint64_t seeds[COUNTED_MAX + 1][COUNTED_MAX + 1]; /* number of seeds run, by shard count and replica count */
 } total;
 
-/* Short stack traces and a small ASan quarantine run more seeds in the same time. To debug a failing seed, override
- * them with ASAN_OPTIONS. */
+/* Short stack traces and a small ASan quarantine make each seed run faster. To debug a failing seed, override these
+ * options with ASAN_OPTIONS. */
 const char *__asan_default_options(void);
 const char *__asan_default_options(void)
 {
@@ -240,7 +240,9 @@ static void run_retention_phase(plan *p)
     char qid[96];
     sim_age(p->s, 2);
     for (unsigned i = 0; i < steps; i++) {
-        if (i == steps / 2) { /* the messages sent so far will expire, but later replies and edits to them will not */
+        /* Advance the clock halfway through. The messages sent so far will have expired at the end, but later replies
+         * and edits to them will not. */
+        if (i == steps / 2) {
             sim_settle(p->s);
             sim_pass_hours(p->s, 13);
             sim_age(p->s, 0);
@@ -305,8 +307,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     plan p = { 0 };
     uint64_t mixed = seed * 0x9e3779b97f4a7c15u >> 32; /* decorrelates consecutive seeds */
     shape chosen = shapes[mixed % SHAPES];
-    /* Users have few chats in these runs. The limits are lowered so that the stores still keep, load and reopen unread
-     * totals for these users. */
+    /* Stores maintain unread totals only for users with many chats, and users in these runs have few. Lower the limits
+     * so that the runs still exercise that code. */
     store_fsm_totals_limits =
         (store_totals_limits){ .min_chats = 1 + seed % 4, .open_chats = 1 + seed / 4 % 2, .load_chats = 1 + seed % 3 };
     p.edges = 1 + (unsigned)(mixed / SHAPES % 3);
@@ -317,7 +319,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     bool channels = asked_channels || (!asked_keep && !asked_model && seed % CHANNELS_ONE_IN == 0);
     bool modelled = channels || asked_model || (!asked_keep && seed % MODEL_ONE_IN == 0);
     p.keeps = asked_keep && !modelled;
-    /* Half of the runs purge deleted texts from the Raft log after 6 s, so they truncate the log constantly. */
+    /* Half of the runs purge deleted texts from the Raft log after 6 s, which makes the stores truncate the log
+     * constantly. */
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0;
     current_seed = seed;
     p.s = sim_new((sim_conf){ .edges = p.edges,

@@ -281,8 +281,8 @@ static void act_state(plan *p)
     }
 }
 
-/* Blocks a user, reports a message or changes the message request setting. Blocks and absences from a chat are kept
- * short, so that most messages are still delivered. */
+/* Blocks or unblocks a user, reports a message, leaves a direct chat, answers a message request, or changes the message
+ * request setting. Blocks and absences from a chat are kept short, so that most messages are still delivered. */
 static void act_people(plan *p)
 {
     sim_client *c = plan_client(p);

@@ -1,4 +1,5 @@
-// Tests scripts/bench with a stub benchmark and on copies of the pages. The results here are invented.
+// Tests scripts/bench with a stub benchmark, on copies of the documentation pages that the scripts update. The
+// benchmark results here are invented.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

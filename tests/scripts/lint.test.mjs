@@ -23,7 +23,8 @@ const inEach = (folders, ...names) => folders.flatMap((folder) => names.map((nam
 
 const copy = mkdtempSync(join(tmpdir(), 'parley-lint-'));
 after(() => rmSync(copy, { recursive: true, force: true }));
-// The copy shares the installed packages. Preserving the timestamps keeps npm-install.sh from reinstalling them.
+// The copy shares the original tree's node_modules. Preserving the timestamps keeps npm-install.sh from reinstalling
+// the packages.
 for (const file of files) cpSync(join(root, file), join(copy, file), { preserveTimestamps: true });
 for (const folder of ['scripts/lint', 'tests/client']) {
   execFileSync('scripts/npm-install.sh', [folder], { cwd: root });
@@ -39,8 +40,8 @@ const run = (command, args, input) =>
     env: { PATH: process.env.PATH, LINT_JOBS: process.env.LINT_JOBS },
   });
 
-// Runs these steps of lint.sh with only the files in `tracked` in the Git index, which keeps the run fast. All other
-// files remain available as includes.
+// Runs the given steps of lint.sh. To keep the run fast, the Git index holds only the files in `tracked`, so only those
+// are checked. All other files remain available as includes.
 function lint(steps, tracked) {
   rmSync(join(copy, '.git'), { recursive: true, force: true });
   assert.equal(run('git', ['init', '-q']).status, 0);
@@ -65,7 +66,8 @@ const layeredFolders = productFolders.filter((folder) => !/^examples(\/|$)/.test
 const javaScriptFolders = foldersOf(matching(/^(?!tests\/data\/).*\.(js|mjs|cjs|ts)$/));
 const docsFolders = foldersOf(matching(/^docs\/.*\.md$/));
 
-// The source with the most project includes is the most likely one to contain something that cppcheck cannot parse.
+// Sort the C sources by their number of project includes, highest first. A source with more includes is more likely to
+// contain something that cppcheck cannot parse.
 const sources = matching(/\.c$/)
   .map((file) => [file, read(file).split('#include "').length])
   .sort((a, b) => b[1] - a[1])
@@ -111,7 +113,7 @@ const checks = [
   {
     name: "Biome's linter",
     targets: inEach(javaScriptFolders, 'planted_lint.js'),
-    bug: () => 'const planted = 1;\n', // Biome reports this only as a warning
+    bug: () => 'const planted = 1;\n', // Biome reports this only as a warning, but the step must still fail
     report: '^FILE:.*noUnusedVariables',
     step: 'biome',
   },

@@ -1,4 +1,5 @@
-// Tests scripts/peers/report.mjs on copies of the pages that it updates. The results here are invented.
+// Tests scripts/peers/report.mjs on copies of the documentation pages that it updates. The benchmark results here are
+// invented.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

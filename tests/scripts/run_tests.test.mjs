@@ -83,7 +83,8 @@ test('a failed random run is not rerun', (t) => {
     '#!/bin/sh\nprintf x >>random.runs\ncase "$*" in *--keep*) exit 1 ;; esac\n',
   );
   const { status, summary } = tree.run('random');
-  assert.deepEqual([status, summary, tree.runs('random')], [1, '1 passed, 1 failed', 2]); // the stage starts two processes
+  // two runs, because the `random` stage starts the program twice; a rerun would add a third
+  assert.deepEqual([status, summary, tree.runs('random')], [1, '1 passed, 1 failed', 2]);
 });
 
 test('a program that is killed or runs no test counts as a failure', (t) => {

@@ -31,7 +31,8 @@ static void send_messages(sim *s, sim_client *from, const char *to, int n)
     }
 }
 
-/* Corrupts a row of a running store. Retries, because rows that are still queued cannot be corrupted. */
+/* Corrupts a row of a running store. Retries if necessary, because only a row that has reached the disk can be
+ * corrupted. */
 static void flip(sim *s, const char *store)
 {
     bool done = false;
@@ -98,7 +99,7 @@ TEST(replica_is_rebuilt_after_corruption_found_on_read)
         bool seen = false;
         for (unsigned flips = 0; flips < 6 && !seen; flips++) {
             leader_of(s, store);
-            sim_kill(s, store); /* empties its caches, so that it must read from disk */
+            sim_kill(s, store); /* a restart empties the store's caches, so it must read from disk */
             sim_start(s, store);
             if (seed % 2) {
                 leader_of(s, store);
@@ -113,7 +114,7 @@ TEST(replica_is_rebuilt_after_corruption_found_on_read)
                 sim_run(s, 1000);
                 seen = sim_disk_quarantines_at(s, store) > 0;
             }
-            if (!seen) { /* the corrupt row was never read */
+            if (!seen) { /* the store never read the corrupt row; wipe the disk to get rid of it */
                 sim_kill(s, store);
                 sim_disk_wipe_at(s, store);
                 sim_start(s, store);
@@ -212,8 +213,8 @@ TEST(shard_does_not_bootstrap_after_all_replicas_lose_their_data)
             char store[32];
             snprintf(store, sizeof store, "store%u", i);
             sim_kill(s, store);
-            /* Only store1 is ever wiped. As the first store in the config, it is the one that would bootstrap a new
-             * Raft group. */
+            /* Wipe store1 in the second round only, and corrupt the other disks. store1 is the first store in the
+             * config, so it is the one that would bootstrap a new Raft group. */
             if (i <= wiped) {
                 sim_disk_wipe_at(s, store);
             } else {

@@ -72,7 +72,8 @@ TEST(leaders_spread_evenly_and_return_to_a_zone_that_recovers)
     }
     sim_run(s, 1000 * WAIT_S - 100);
     assert_int_equal(leaders_in(s, 0), 0);
-    for (int i = 0; i < 100; i++) { /* the handover delays no message by an election timeout */
+    /* each send must be acked in less than an election timeout, even during the handover */
+    for (int i = 0; i < 100; i++) {
         scenario_acked(s, sim_send(ann, "bob", "hello"), 250);
         sim_run(s, 20);
     }

@@ -1,5 +1,6 @@
-/* Blocking, message requests, reports and display names. Chats and users are spread over three shards. Some changes
- * therefore take one log entry, while others need an update (a notice) from one shard to another. */
+/* Blocking, message requests, reports and display names. Chats and users are spread over three shards. A change within
+ * one shard takes one log entry, while a change across shards also needs a notice (an update from one shard to
+ * another). */
 #include "scenario.h"
 
 #include "store/apply/chat/reports.h"
@@ -42,7 +43,7 @@ TEST(block_stops_messages_typing_and_receipts)
         sim_client *laptop = scenario_connect(s, pairs[i][0], "laptop", "edge2");
         sim_client *bob = scenario_connect(s, pairs[i][1], "phone", "edge2");
         sim_client *bot = sim_client_new(s, pairs[i][1], "bot");
-        bot->plain = true; /* does not subscribe to per-user state, which includes blocks */
+        bot->plain = true; /* a legacy client, which does not receive per-user state such as blocks */
         sim_hello(bot, "edge1");
         WITHIN(s, 1000, sim_live(bot));
         const char *chat = first_words(s, ann, bob->user);
@@ -134,8 +135,8 @@ TEST(message_request_hides_receipts_until_accepted)
     scenario_end(&s);
 }
 
-/* After declining a message request, the user receives nothing from that chat until they write in it. The sender is not
- * told that the request was declined. */
+/* After declining a message request, a user receives nothing from that chat until the user writes in it. The sender
+ * does not learn that the request was declined. */
 TEST(declined_message_request_stops_delivery_until_the_user_writes)
 {
     sim *s = three_shards(504);
@@ -178,8 +179,8 @@ TEST(group_invitation_from_a_non_contact_is_a_message_request)
     scenario_end(&s);
 }
 
-/* The limit on groups that others can add a user to counts groups on all shards. A user at that limit can still create
- * chats and receive direct messages. */
+/* Others can add a user to only a limited number of groups, counted across all shards. A user at that limit can still
+ * create chats and receive direct messages. */
 TEST(invitations_cannot_exhaust_a_users_chat_limit)
 {
     sim *s = three_shards(508);
@@ -213,7 +214,7 @@ TEST(invitations_cannot_exhaust_a_users_chat_limit)
     scenario_acked(s, sim_send(bots[2], "bob", "but I can write"), 5000);
     sim_op *add = sim_add(bob, own, "bot3"); /* a user below the limit can be added */
     scenario_acked(s, add, 5000);
-    sim_settle(s); /* skips the checker, which would read 4,000 histories */
+    sim_settle(s); /* instead of scenario_end, whose checker would read 4,000 histories */
     assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }

@@ -65,16 +65,17 @@ TEST(restore_keeps_subscribers_bans_and_invites_and_notifies_again)
         WITHIN(s, 20000, !c->channels || (sim_live(c) && c->resyncs == 2));
     }
     sim_run(s, 12000);
-    assert_int_equal(notices_sent(s), 2); /* each of the two subscribers is told of their membership once */
+    /* after the restore, each of the two subscribers gets one notice of its membership */
+    assert_int_equal(notices_sent(s), 2);
     assert_true(lists(waiting, chat) && lists(notified, chat) && !lists(late, chat));
 
-    /* Both subscribers must be notified of the first post after the restore, although only one of them had read the
-     * channel before the backup. */
+    /* A notified subscriber normally gets no further `news` notice until its next read, and only one of these two read
+     * before the backup. After the restore, both must be notified of the first post anyway. */
     assert_int_equal(scenario_acked(s, sim_post(ann, chat, "after"), 10000)->seq, seq + 1);
     WITHIN(s, 12000, has_notice(waiting, news, seq + 1) && has_notice(notified, news, seq + 1));
     assert_false(has_notice(late, news, seq + 1) || has_notice(banned, news, seq + 1));
     finished(sim_join(banned, invite), OP_REFUSED);
-    finished(sim_join(late, invite), OP_DONE); /* the restore undid the single use that the invite link allows */
+    finished(sim_join(late, invite), OP_DONE); /* the invite link allows one use, and the restore undid that use */
     finished(sim_join(connect_user(s, "fay"), invite), OP_REFUSED);
     assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);

@@ -39,7 +39,8 @@ TEST(first_ring_of_a_new_cluster_has_the_level)
 {
     sim *s =
         sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .replicas = 3, .seed = 62, .warm_later = true });
-    /* A store that has not started delays the first ring, but must not lower the cluster level in that ring. */
+    /* A store that has not started delays the cluster's first ring (the assignment of slots to routers and shards). It
+     * must not lower the cluster level that this ring carries. */
     sim_kill(s, "store6");
     WITHIN(s, 10000, sim_epoch(s, "edge1") > 0);
     assert_int_equal(scenario_edge_metric(s, "edge1", "parley_edge_cluster_level"), STORE_GROUP_LEVEL);

@@ -8,7 +8,7 @@
 
 static const char *const names[PEOPLE] = { "ann", "bob", "cat", "dan" };
 
-/* Returns the permissions that the store would report to a router. */
+/* Returns what the store would allow `watcher` to see of the presence of `user`, as reported to a router. */
 static unsigned permitted(sim *s, const char *user, const char *watcher)
 {
     char t[100], w[100];
@@ -63,7 +63,8 @@ TEST(checker_detects_leaked_presence)
     assert_non_null(strstr(sim_violations(s), "invalid last-seen time of ann: 60001"));
     op = sim_status(ann, CLIENT__STATUS_SHOW__STATUS_SHOW_INVISIBLE, "", 0);
     WITHIN(s, 1000, op->state == OP_DONE);
-    /* not a violation, because this update could have been sent before ann became invisible */
+    /* Showing ann as online is not yet a violation, because the update could have been sent before she became
+     * invisible. */
     sim_check_presence(bob, "ann", true, 0);
     assert_null(strstr(sim_violations(s), "invisible"));
     sim_run(s, 1000);

@@ -9,7 +9,8 @@
 #define USERS 20
 #define INTERVAL_MS 2
 #define DRAIN_MS 1500 /* long enough for all acks and background flushes */
-#define MARGIN 1.06   /* ratio of a new budget to the measured count; unrelated changes shift the simulated timing */
+/* a suggested new budget is the measured count times this, because unrelated changes shift the simulated timing */
+#define MARGIN 1.06
 /* A budget that exceeds the measured count by more than this factor is too loose to catch regressions. */
 #define STALE 1.25
 
@@ -64,7 +65,8 @@ typedef struct chat_load {
     const char *group; /* NULL for direct chats, in which user 2i writes to user 2i + 1 */
 } chat_load;
 
-/* With two shards, the users of a pair are on different shards. One inbox is then always remote from the chat. */
+/* Connects the users. With two shards, the two users of a direct chat are on different shards, so one of their inboxes
+ * is never on the chat's shard. */
 static void connect_users(chat_load *l, unsigned shards)
 {
     for (unsigned i = 0, number = 100; i < USERS; i++) {
@@ -143,7 +145,8 @@ static void measure(workload w, double per_message[COUNTS])
     }
     (void)send_messages(&l, USERS); /* creates the chats and fills the caches */
     uint64_t before[COUNTS], after[COUNTS];
-    json_set_alloc_funcs(__wrap_malloc, free); /* --wrap does not reach into shared libraries */
+    /* count Jansson's allocations too; --wrap does not apply inside shared libraries */
+    json_set_alloc_funcs(__wrap_malloc, free);
     counted = l.s;
     read_counts(l.s, before);
     size_t received = send_messages(&l, MESSAGES);

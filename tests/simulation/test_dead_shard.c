@@ -5,9 +5,10 @@
 #include "mesh/id.h"
 
 #define OUTAGE_MS 60000
-#define TALK_MS 250        /* interval between messages */
-#define LATENCY_MS 300     /* time allowed for an ack and a delivery, with three replicas and two shards involved */
-#define WELCOME_MS 3000    /* time allowed to connect a new device, which waits 1.5 s for the unavailable shard */
+#define TALK_MS 250    /* interval between messages */
+#define LATENCY_MS 300 /* time allowed for an ack and a delivery, with three replicas and two shards involved */
+/* time allowed to connect a new device; its chat list waits 1.5 s for the unavailable shard */
+#define WELCOME_MS 3000
 #define RECOVERED_MS 20000 /* time allowed for recovery after the stores have restarted */
 
 static sim *three_by_three(uint64_t seed)

@@ -23,7 +23,7 @@ TEST(offline_device_converges_after_edits_and_deletes)
     old->plain = true;
     sim_hello(old, "edge2");
     WITHIN(s, 1000, sim_live(old));
-    /* one round has the chat on the shard of bob's inbox, and the other does not */
+    /* run once per shard, so that the chat is once on the same shard as bob's inbox and once on the other */
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *g = scenario_group_at(s, ann, "bob cyd", shard);
         WITHIN(s, 2000, sim_find(away, g, 1));
@@ -69,7 +69,8 @@ TEST(removed_member_does_not_see_later_edits)
     assert_int_equal(asked->answer->page->n_messages, 3);
     assert_string_equal(asked->answer->page->messages[1]->body, "");
     assert_false(has_received(bob, "bob is a bore"));
-    sim_op *forward = sim_forward(bob, "ann", g, seq); /* must not store an empty message */
+    /* bob sees the edited message as empty, so forwarding it must fail instead of storing an empty message */
+    sim_op *forward = sim_forward(bob, "ann", g, seq);
     WITHIN(s, 500, forward->state == OP_REFUSED);
     assert_int_equal(forward->code, FAULT_NOT_FOUND);
     scenario_end(&s);
@@ -150,8 +151,8 @@ TEST(reply_quote_follows_edits_and_deletes)
     scenario_end(&s);
 }
 
-/* A user counts once per reaction and may add three reactions. Deleting a message for oneself does not affect
- * others. */
+/* A user may add up to three different reactions to a message, and repeating one does not count again. Deleting a
+ * message for oneself does not affect other users. */
 TEST(reactions_and_private_deletes_apply_per_user)
 {
     static const char *const kinds[] = { "+1", "ha", "no", "oh" };

@@ -159,7 +159,8 @@ TEST(deposed_router_is_fenced_off)
     user_of(s, "router1", bob_id);
     sim_client *bob = scenario_connect(s, bob_id, "phone", "edge1");
     uint64_t epoch = sim_epoch(s, "edge1");
-    /* router1 and edge2 miss the new ring, and the store misses router1's lease renewals. */
+    /* Drop router1's lease renewals, so that the store removes router1 from the ring. Keep the new ring from reaching
+     * router1 and edge2. */
     sim_lose(s, "store1", "router1", MESH__MSG__BODY_LEASE, UINT32_MAX);
     sim_lose(s, "router1", NULL, MESH__MSG__BODY_RING, UINT32_MAX);
     sim_lose(s, "edge2", NULL, MESH__MSG__BODY_RING, UINT32_MAX);
@@ -173,7 +174,7 @@ TEST(deposed_router_is_fenced_off)
     other->sticky = true;
     sim_hello(other, "edge2");
     sim_run(s, 3000);
-    assert_false(sim_live(other)); /* the deposed router cannot attach the laptop */
+    assert_false(sim_live(other)); /* edge2 still routes to router1, whose attach the store rejects */
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     scenario_acked(s, sim_send(ann, bob_id, "hi"), 1000);
     WITHIN(s, 12000, bob->n_got == 1);

@@ -140,7 +140,8 @@ TEST(repeated_create_returns_the_same_group)
     scenario_end(&s);
 }
 
-/* A request that was acked as a no-op must not take effect when it is retried later. */
+/* An add that was acked as a no-op, because the user was already a member, must not take effect when it is retried
+ * later. */
 TEST(retried_no_op_add_does_not_restore_a_removed_member)
 {
     sim *s = scenario_new(2, 2, 57);

@@ -30,7 +30,8 @@ static room open_room(sim *s)
     return r;
 }
 
-/* Returns true if `c` received this line since the last sim_saw, without consuming it. */
+/* Returns true if the event log of `c` has gained this line since the last sim_saw. Unlike sim_saw, it does not consume
+ * the log. */
 static bool saw(sim_client *c, const char *line)
 {
     size_t seen = c->n_seen;
@@ -41,7 +42,7 @@ static bool saw(sim_client *c, const char *line)
     return found;
 }
 
-/* Expects `c` to receive this line within `ms`, and consumes all events up to then. */
+/* Expects this line in the event log of `c` within `ms`, and then consumes the whole log. */
 #define EXPECT_EVENT(s, ms, c, line)                                                                                   \
     do {                                                                                                               \
         WITHIN(s, ms, saw(c, line));                                                                                   \
@@ -130,7 +131,8 @@ TEST(removed_member_gets_no_hints)
 TEST(non_member_gets_no_hints)
 {
     room r = open_room(scenario_new(2, 2, 306));
-    sim_client *eve = scenario_connect(r.s, "eve", "phone", "edge2"); /* on bob's edge, which receives the hints */
+    /* eve is not a member, but she connects to bob's edge, which receives the chat's hints */
+    sim_client *eve = scenario_connect(r.s, "eve", "phone", "edge2");
     sim_saw(eve);
     sim_focus(eve, r.chat, true);
     sim_typing(eve, r.chat, true);
@@ -173,7 +175,8 @@ TEST(lost_hint_frame_is_detected_and_repaired)
     sim_typing(r.ann, r.chat, true);
     EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_lose(r.s, "edge2", NULL, MESH__MSG__BODY_HINTS, 1);
-    sim_typing(r.ann, r.chat, false); /* this update is lost, and the next frame reveals the gap */
+    /* this update is lost; the edge detects the loss when the router's next hint frame arrives */
+    sim_typing(r.ann, r.chat, false);
     EXPECT_EVENT(r.s, ROUTER_HINTS_BEAT_MS + EDGE_HINTS_RESUBSCRIBE_MS + 1000, r.bob, r.nobody_types);
     assert_int_equal(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total"), 1);
     scenario_end(&r.s);
@@ -209,7 +212,8 @@ TEST(router_crash_clears_typing_indicators)
     EXPECT_EVENT(r.s, 5000, r.bob, r.nobody_types);
     WITHIN(r.s, 5000, strcmp(sim_owner(r.s, qid), owner) != 0);
     sim_run(r.s, 500);
-    sim_typing(r.ann, r.chat, true); /* the chat's new router learns who has it open without client action */
+    /* the chat's new router must learn which devices have the chat open, although the clients do not resend `focus` */
+    sim_typing(r.ann, r.chat, true);
     EXPECT_EVENT(r.s, 1000, r.bob, r.ann_types);
     sim_typing(r.ann, r.chat, false);
     EXPECT_EVENT(r.s, 1000, r.bob, r.nobody_types);

@@ -63,7 +63,7 @@ async function add(role, name, shard) {
   cluster.nodes[name] = { role, child: null, shard };
 }
 
-// Waits until the cluster is green and every user has sent another message.
+// Waits until the cluster status is green and every user has sent another message.
 async function healthy() {
   let last;
   await until(

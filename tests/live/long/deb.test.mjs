@@ -25,7 +25,8 @@ test("the Debian packages have shlibs, a changelog and llhttp's license", (t) =>
     const changelog = gunzipSync(readFileSync(join(docs, 'changelog.gz')));
     assert.equal(output('dpkg-parsechangelog', ['-l', '-', '-S', 'Version'], changelog), version);
     const hasLicense = readFileSync(join(docs, 'copyright'), 'utf8').includes('Fedor Indutny');
-    assert.equal(hasLicense, existsSync('/usr/share/llhttp/llhttp.c')); // otherwise llhttp is a shared library
+    // The package needs llhttp's license only if llhttp is compiled in from source, not linked as a shared library.
+    assert.equal(hasLicense, existsSync('/usr/share/llhttp/llhttp.c'));
     assert.equal(readFileSync(join(docs, 'copyright'), 'utf8').includes('The LevelDB Authors'), name === 'parley');
     if (name === 'libparley0')
       assert.equal(readFileSync(join(root, 'DEBIAN/shlibs'), 'utf8'), `libparley 0 libparley0 (>= ${version})\n`);

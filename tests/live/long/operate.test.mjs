@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { Cluster, parley, run, sleep, until } from '../../lib/cluster.mjs';
 
 const log = 'tests/data/ubuntu-irc/2004-12-25.train-c.txt';
-const SPEED = 12; // lines per second, so that the replay outlasts the commands
+const SPEED = 12; // chat log lines replayed per second; slow enough that the replay outlasts the commands
 const DRAIN_MS = 2000; // edge.drain_ms; the default is 20,000
 let cluster, replay, over;
 
@@ -104,14 +104,15 @@ test('a removed store stays removed after a restart, and can be added again', as
   const {
     shards: [{ leader }],
   } = await status();
-  // the leader transfers its leadership first
+  // removing the leader makes it transfer its leadership first
   assert.match(await done('remove-store', leader), /was removed from shard 0, which now has 2 voters/);
   const { code, out } = await operate('status');
   assert.equal(code, 1);
   assert.match(out, new RegExp(`^! ${leader} was removed from shard 0`, 'm'));
   await cluster.term(leader); // the supervisor restarts it
   await until('the store is running', async () => (await status()).nodes.find(({ name }) => name === leader).up);
-  // A store that is allowed to rejoin would ask every STORE_GROUP_SEND_MS, so wait for six such intervals.
+  // If the store were allowed to rejoin, it would ask to do so every STORE_GROUP_SEND_MS. Wait for six such intervals,
+  // and check that it has not rejoined.
   await sleep(6 * 250);
   const {
     shards: [{ members, voters }],
@@ -159,7 +160,8 @@ test('a new router and shard reach all nodes through a rolling restart', async (
   );
   const out = await done('roll');
   playing();
-  assert.match(out, /rolling restart complete: 7 nodes/); // the two new nodes already have the new config
+  // the two new nodes already have the new config, so they are not restarted
+  assert.match(out, /rolling restart complete: 7 nodes/);
   const after = await status();
   assert.ok(after.green, after.problems.join('\n'));
   for (const { name, started_ms, live } of after.nodes) {

@@ -1,5 +1,6 @@
-// Rebuilds a replica under a write load that makes the other stores trim their logs far past the start of the rebuild.
-// Checks that the rebuilt replica then becomes the leader again. No message may be lost, duplicated or reordered.
+// Rebuilds a replica under a write load. During the rebuild, the other stores trim their logs far past the index at
+// which the rebuild began. Checks that the rebuilt replica then becomes the leader again. No message may be lost,
+// duplicated or reordered.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +12,8 @@ import { Load } from '../../lib/load.mjs';
 
 const TEXT_BYTES = 12000;
 const TEXTS = 1200; // 14 MB, which take 14 s to copy at 1 MiB/s
-const BYTES_PER_MS = 400; // at this write rate, the retained log is long enough for a store that is down for 5 s
+// the write rate; low enough that the retained Raft log still covers a store that is down for 5 s
+const BYTES_PER_MS = 400;
 let cluster, load, ann;
 
 before(async () => {

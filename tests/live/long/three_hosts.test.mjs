@@ -1,6 +1,6 @@
-// Follows docs/operations/three-hosts.md. Each host has its own network namespace, /etc and /var/lib. The operator's
-// namespace holds the bridge between them. systemd does not run in the namespaces, so the test starts the units that
-// `parley install` asked for, with the user, group and command line of each unit file.
+// Follows docs/operations/three-hosts.md. Each host has its own network namespace, /etc and /var/lib. The bridge
+// between the hosts is in the operator's namespace. systemd does not run in the namespaces, so the test itself starts
+// the units that `parley install` tried to start. It takes the user, group and command line from each unit file.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,8 @@ import { enabledUnits, systemRoot, whyNoInstall } from '../../lib/system_root.mj
 const ADDRESSES = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
 const skip = whyNoInstall() || whyNoHosts() || false;
 
-// Installs the binary where every user can run it, next to a `systemctl` that records what it is asked to start.
+// Installs the parley binary where every user can run it, next to a fake `systemctl` that records which units it is
+// asked to start.
 function installPrograms() {
   const prefix = tempDir('prefix');
   mkdirSync(join(prefix, 'bin'));

@@ -23,7 +23,7 @@ const { binary: previous, skip } = version('previous');
 const higher = !skip && ['level', 'format'].some((number) => numbers()[number] > numbers(previousCommit())[number]);
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
-const SPEED = 12; // lines per second, so that one replay lasts for half of the steps
+const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
 const HOLD_MS = Number(process.env.HOLD_MS ?? 3000); // minimum duration of each mix of versions
 const begin = now();
 let cluster,
@@ -118,7 +118,8 @@ async function rebuild(name) {
 
 // ---- checks for every mix of versions ----
 
-// Checks that the operator commands of both versions see every node with its installed version, and that acks continue.
+// Checks that `cluster status`, run with either version, shows every node at its installed version. Also checks that
+// messages are still being acknowledged.
 async function mixed(what, installed) {
   await green(what);
   const { acks } = load.recorder;
@@ -205,7 +206,8 @@ async function verifyMessages(what) {
   log(`${what}: ${last}; ${messages} background messages, ${load.recorder.acks} acked, each stored once and in order`);
 }
 
-// Sends requests with values that need cluster level 6. Returns the error message of each, or 'accepted'.
+// Sends requests with values that are allowed only from cluster level 6, such as the user ID `auth0|123`. Returns the
+// error message of each request, or 'accepted'.
 async function tryWideValues() {
   const post = async (user, type, fields) => {
     const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
@@ -336,8 +338,8 @@ step('replicas of both versions hold the same rows', async () => {
   await compareReplicas('mixed');
   load.talk();
   play(talks[1]);
-  // Wait for the cluster to be green, which the next step's roll requires. The logins of a new replay can briefly
-  // overload a busy machine.
+  // The new replay's logins can briefly overload a busy machine. Wait until the cluster status is green again, because
+  // `cluster roll` in the next step requires that.
   await mixed('another talk', asInstalled);
 });
 
@@ -361,7 +363,8 @@ step('the levels rise and the conversion of inboxes finishes', async () => {
   for (const name of cluster.names()) await reports(`${cluster.nodes[name].role}_cluster_level`, name);
   for (const shard of [0, 1]) {
     await reports('store_level', await leader(shard));
-    // A replica that catches up from a snapshot logs nothing. compareReplicas() shows that it has the same rows.
+    // Two of the three replicas are enough, because a replica that catches up from a snapshot does not log the
+    // conversion. compareReplicas() checks that it has the same rows.
     const state = (name) => [...cluster.log(name).matchAll(/event=inbox_conversion .*state=(\w+)/g)].at(-1)?.[1];
     const finished = () => stores(shard).filter((name) => state(name) === 'finished').length >= 2;
     await until(`shard ${shard} has converted its inboxes`, finished, 60000, details);
@@ -378,8 +381,8 @@ step('devices that were offline during the upgrade receive only current text', a
   log(`offline devices received ${await changes.checkCatchUp('after-roll')} entries`);
 });
 
-// Downgrades all nodes. Unless this version raised the cluster level, it writes nothing that the previous version
-// cannot read.
+// Downgrades all nodes. This works only if the current version did not raise the cluster level, because it has then
+// written nothing that the previous version cannot read.
 async function downgrade() {
   install(previous);
   await done(previous, 'cluster', 'roll');
@@ -387,7 +390,7 @@ async function downgrade() {
   await kill(await leader(1));
 }
 
-// Checks that the raised cluster level also prevents the downgrade of a node that has no data.
+// Checks that the raised cluster level also prevents the downgrade of a router, although a router has no data.
 async function expectOldRouterRejected(name) {
   const refusals = () =>
     cluster.names('store').flatMap((store) => cluster.log(store).match(/event=hello_refused/g) ?? []);
@@ -400,8 +403,9 @@ async function expectOldRouterRejected(name) {
   await kill(name);
 }
 
-// Checks that a downgrade fails after STORE_GROUP_LEVEL was raised. The store needs unapplied log entries that
-// the previous version does not know. The test creates them by connecting new clients while the store is paused.
+// Checks that the downgrade of a store fails after STORE_GROUP_LEVEL was raised. To fail, the store must encounter log
+// entries that it has not yet applied and that the previous version does not know. The test creates such entries by
+// connecting new clients while the store is paused.
 async function expectDowngradeRejected() {
   const [name] = await others(0);
   const node = cluster.nodes[name];
@@ -422,12 +426,13 @@ async function expectDowngradeRejected() {
   log(`${name} refuses to start as the previous version and logs why`);
   install(parley, [name]);
   if (cluster.tail(name).includes('event=data_refused')) {
-    // The old version changed nothing, so the store continues with its data.
+    // The old version refused the data without changing it, so the store can continue with that data.
     node.held = false;
     cluster.start(name);
     supervise(name);
   } else {
-    // The store needs a rebuild: the old version applied the earlier entries and dropped row fields unknown to it.
+    // The store needs a rebuild. Before the old version stopped at the unknown entry, it applied the earlier entries,
+    // and dropped the row fields that it does not know.
     await rebuild(name);
   }
   await expectOldRouterRejected('router3');
