@@ -76,8 +76,9 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
         } else if (table == 'i') {
             store_inbox_row_release(fsm, &key);
         }
-        /* store_rows_remove hides the row from the rest of this log entry. Otherwise a second SlotGone in the same
-         * log entry would find the row and release its references twice. */
+        /* Deleting an inbox row releases its references to copies, which must happen only once. store_rows_remove hides
+         * the row from the rest of this log entry, so a second SlotGone in the same log entry cannot release them
+         * again. */
         bool counted = table == 'i' && fsm->has_copies;
         (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
         g->rows++;

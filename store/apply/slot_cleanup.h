@@ -7,10 +7,10 @@
 
 store_fsm_handler store_apply_slot_gone;
 
-/* Call when the history ID (era) of the source shard changes during a move. That shard has then lost log entries, for
- * example in a salvage. The rows received so far may differ from the source's rows in ways that its journal does not
- * list, so they must be discarded. Each call deletes one batch of them. Once none is left, the transfer starts again
- * with the rows of `era`. */
+/* Call when the history ID (era) of the source shard changes during a move. A new era means that the source has lost
+ * log entries, for example in a salvage. The rows received so far may differ from the source's rows in ways that the
+ * source's journal does not list, so they must be discarded. Each call deletes one batch of them. Once none is left,
+ * the transfer starts again, with `era` as the source's era. */
 void store_slot_cleanup_discard(store_fsm *fsm, mesh_slot slot, uint64_t era);
 
 /* After a slot has arrived, this shard's copies of the slot's chat entries are redundant. Each call removes the entry

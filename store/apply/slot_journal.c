@@ -15,7 +15,8 @@
 #include "store/kv/omap.h"
 
 #define JOURNAL_KEY_SIZE (STORE_KEY_SLOT + 16)
-/* maximum journal rows read for one part; needed because repeated keys do not count toward the part's size limit */
+/* Maximum journal rows read for one SlotRows message. The message's size limit is not enough, because a row that
+ * repeats an earlier key adds no bytes. */
 #define PART_RECORDS 8192
 
 static mesh_slice tagged(mesh_arena *arena, store_slot_change change, mesh_slice bytes)
@@ -87,8 +88,8 @@ void store_slot_journal_note_entry(store_fsm *fsm, const Mesh__Entry *entry)
         note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
     }
     if (entry->deleted) {
-        /* The delivered entry is itself deleted, so the new shard must update its copy too. For example, an expired
-         * last entry of a chat is kept as a tombstone, and expired_seq does not cover it. */
+        /* The delivered entry is itself marked as deleted, so the new shard must also update its copy of this entry.
+         * For example, a chat's last entry becomes a tombstone when it expires, and expired_seq does not include it. */
         bare.seq = entry->seq;
         note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
     }

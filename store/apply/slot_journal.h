@@ -1,13 +1,15 @@
-/* The journal of a slot that is copied to another shard while it is served (store/apply/model/slot_move_state.h).
+/* The journal lists what changes in a slot while the slot is being copied to another shard, and this shard still serves
+ * it (store/apply/model/slot_move_state.h).
  *
  * Each log entry adds one journal row for each of the slot's keys that it writes or deletes. The journal's table sorts
- * after the slot's rows, and its keys ascend with the log index. One key therefore describes the progress of the whole
- * copy, and any leader can resume from it. The journal holds no message text: the leader reads the current value of a
- * key when it sends the change. The journal is deleted together with the slot's rows.
+ * after the slot's rows, and its keys ascend with the log index. The last key sent therefore describes the progress of
+ * the whole transfer, and any leader can resume from it. The journal holds no message text: the leader reads the
+ * current value of a key when it sends the change. The journal is deleted together with the slot's rows.
  *
  * Sending an inbox row creates a copy of its chat entry on the new shard (store/apply/common/copy.h). That entry can
  * later change without a write to the slot, for example if its chat is in another slot and the user has left that chat.
- * The journal therefore also lists all edits, deletions, erasures and expiries that reach the old shard. */
+ * The new shard's copy would then be outdated, so the journal also lists all edits, deletions, erasures and expiries
+ * that reach the old shard. */
 #ifndef STORE_SLOT_JOURNAL_H
 #define STORE_SLOT_JOURNAL_H
 

@@ -1,5 +1,5 @@
-/* Tracks the slots that move between shards: persists their state, finalizes them at the end of a log entry, and splits
- * their rows into parts for the new shard. store/slot_move.c sends the parts. */
+/* Tracks the slots that move between shards. Persists their state, completes their state changes at the end of a log
+ * entry, and splits their rows into parts for the new shard. store/slot_move.c sends the parts. */
 #include "store/apply/slot_rows.h"
 
 #include <stdlib.h>
@@ -234,9 +234,9 @@ void store_slot_evict(store_fsm *fsm)
 
 /* ---- batches of rows for the new shard ---- */
 
-/* Replaces an inbox row, which only references a chat entry, with the whole entry, because the new shard may not
- * have that entry. Below STORE_GROUP_LEVEL_REFERENCES the new shard serves the row unfiltered, so text that the user
- * may not see is removed here. */
+/* Replaces an inbox row, which only references a chat entry, with the whole entry, because the new shard may not have
+ * that entry. Below the feature level STORE_GROUP_LEVEL_REFERENCES, the new shard passes the row to the user as it is.
+ * This function then removes any text that the user may not see. */
 static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
 {
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;
@@ -254,8 +254,9 @@ static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *
     return err == MESH_OK && legacy ? store_entry_resolve_inbox(fsm, arena, user, *entry_p) : err;
 }
 
-/* Builds a self-contained copy of a row for transfer to the new shard. The entry is sanitized, because an entry that
- * was committed without content checks may be too large to send. `id` is the user or chat that owns the row. */
+/* Builds a self-contained copy of a row for transfer to the new shard. An entry that was committed without content
+ * checks may be too large to send, so mesh_content_repair is applied to it. `id` is the user or chat that owns the
+ * row. */
 static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
 {
     ProtobufCMessage *message;

@@ -13,8 +13,8 @@ void store_slot_set_after(store_slot *s, mesh_slice key);
 
 /* Returns true if the slot is being copied to another shard while this shard still serves it. */
 bool store_slot_is_copying(const store_slot *s);
-/* Each slot numbers its moves between shards. Returns the number of the move that is taking the slot away from this
- * shard. */
+/* The moves of a slot between shards are numbered. Returns the number of the move that is taking the slot away from
+ * this shard. */
 uint64_t store_slot_outgoing_move(const store_slot *s);
 
 /* Returns the slot that is being copied or is leaving, or MESH_SLOTS if none is. Only one slot leaves at a time. */

@@ -14,7 +14,8 @@
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
 #define FILTER_SCAN 1000 /* maximum chats that one filtered page examines */
-/* Limits on the rows read to load one user's chat list. An application user can have any number of chats. */
+/* Limits on the rows read to load one user's chat list. They are needed because the user of an API key can have any
+ * number of chats. */
 #define NEWEST 2000u    /* newest inbox entries searched for recently active chats */
 #define ROWS_MAX 100000 /* chat rows, including chats that the user has left */
 
@@ -188,8 +189,8 @@ static mesh_err has_tag(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats
     return err;
 }
 
-/* Sets *may to whether the chat may match the request's filter, judging by the user's own rows. A chat whose unread
- * count is uncertain passes the `unread` filter. */
+/* Checks the chat against the request's filter, using only the rows on the user's shard. Sets *may to false if those
+ * rows rule out a match. A chat whose unread count is uncertain passes the `unread` filter. */
 static mesh_err may_match(store_fsm *fsm, mesh_arena *arena, const Mesh__UserChats *ask, const char *chat, bool *may)
 {
     const Mesh__ChatFilter *filter = ask->filter;

@@ -1,8 +1,8 @@
 /* Serves directory_scan: one bounded step of listing or searching a tenant's users or chats.
  *
- * Rows are sorted by slot and then by qualified ID, so a tenant has one contiguous range in each slot. A step visits
- * these ranges in order, and ends at the first slot of another shard. The position does not depend on the slot map, so
- * a scan neither skips nor repeats an item when a slot moves. */
+ * Rows are sorted by slot and then by qualified ID, which starts with the tenant. A tenant therefore has one contiguous
+ * range in each slot. A step visits these ranges in order, and ends at the first slot of another shard. The scan's
+ * position is a slot and an ID, not a shard, so a scan neither skips nor repeats an item when a slot moves. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -127,8 +127,9 @@ static store_kv_iter *advance(scanner *s)
         store_key_slot_rows(&key, tables[s->scan->target][i], (mesh_slot)s->scan->slot);
         append_text(&key, s->scan->tenant);
         append_text(&key, s->scan->after);
-        /* Append the byte 1 to skip all rows of the current ID. Their keys end after the ID or continue with a NUL,
-         * so they sort below this key. Any longer ID sorts above it. */
+        /* Append the byte 1 to skip all rows of the current ID. The key of such a row ends after the ID or continues
+         * with a NUL, so it sorts below this key. A longer ID that starts with the current one sorts above this key,
+         * and is not skipped. */
         key.data[key.size++] = 1;
         if (is_before(it, &key)) {
             store_kv_iter_next(it); /* try one step first: it usually suffices, and is much cheaper than a seek */
@@ -206,8 +207,8 @@ void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *ms
     scanner s = { fsm, arena, scan, mesh_text_fold(scan->prefix), strlen(tables[scan->target]), { NULL } };
     mesh_err err = MESH_OK;
     if (scan->target == MESH__SCAN_TARGET__SCAN_NAMES && s.prefix[0] == '\0') {
-        /* End the scan. The prefix is empty after folding, for example because it had only accents, so it matches no
-         * name. */
+        /* The search prefix is empty after normalization, for example because it consisted only of accents. It matches
+         * no name, so end the scan. */
         scan->slot = MESH_SLOTS;
     }
     for (size_t i = 0; i < s.n_tables; i++) {

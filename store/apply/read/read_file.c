@@ -32,8 +32,8 @@ static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t 
     return err;
 }
 
-/* Responds whether the message references the file. A deleted or missing message references no files. Treating a
- * missing message this way is safe, because the edge waits for days before it deletes an unreferenced file
+/* Responds with whether the message references the file. A deleted or missing message references no files. That answer
+ * is safe even for a missing message, because the edge waits for days before it deletes an unreferenced file
  * (edge/media/media_usage.h). */
 void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {

@@ -1,11 +1,12 @@
 /* Serves history: a page of the chat entries that the user may see, in ascending order. Visibility depends on the
  * chat's history rule:
- * - `all`: a current member sees everything, and a former member sees everything up to the last removal.
- * - `from_join`, and direct chats: members see the entries within their spans (store/apply/model/chat.h).
+ * - `all`: a current member sees everything, and a former member sees everything up to their last removal.
+ * - `from_join`, and direct chats: members see the entries from their periods of membership (spans; see
+ *   store/apply/model/chat.h).
  *
- * A limit of UINT32_MAX marks an export (edge/api/export.h). An export page has as many entries as fit. If an entry
- * records that another user changed or reacted to one of this user's messages, the export adds a quote without text,
- * which identifies that message. */
+ * A limit of UINT32_MAX marks an export (edge/api/export.h). An export page has as many entries as fit. Some entries
+ * record that another user changed or reacted to one of this user's messages. The export adds a quote without text to
+ * each of them, to identify that message. */
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
@@ -32,11 +33,11 @@ typedef struct view { /* the part of a chat that one user may see */
     const store_chat *chat;
     const char *user;
     uint64_t left; /* the last entry that a former member received; 0 for a current member */
-    /* Set for exports. An entry in which another user changes or reacts to this user's message then gets a quote that
-     * identifies the message. */
+    /* Set for exports. If an entry records that another user changed or reacted to this user's message, the export adds
+     * a quote that identifies the message. */
     bool names;
     uint64_t thread; /* only this message and its replies; 0 for all entries */
-    /* skips edits, reactions and other changes; NULL unless the request has messages_only */
+    /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
     unsigned n_ranges;
@@ -104,8 +105,8 @@ static uint64_t reply_at(const view *v, uint64_t seq, bool up)
     return found;
 }
 
-/* Returns the first seq at or above `seq` that may match the request's `thread` and `messages_only` filters, or 0 if
- * there is none. A thread's ID is the seq of its first message. */
+/* Returns the next seq to try, at or above `seq`, for the request's `thread` and `messages_only` filters. No entry
+ * before it matches. Returns 0 if no match is left. v->thread is the seq of the thread's first message. */
 static uint64_t wanted_from(const view *v, uint64_t seq)
 {
     uint64_t next = v->thread == 0 ? seq : seq <= v->thread ? v->thread : reply_at(v, seq, true);
@@ -332,8 +333,9 @@ static bool is_match(view *v, store_search_text *search, const Mesh__Entry *entr
     return store_search_text_matches(search);
 }
 
-/* Adds the row's entry to the page if it matches. The stored text is tested first, which is cheap. A match is tested
- * again in the form that this user sees, where the message may be deleted or its text withheld. */
+/* Adds the row's entry to the page if it matches the search. The stored text is tested first, which is cheap. If that
+ * text matches, the entry is tested again as this user sees it, because the message may be deleted for this user or its
+ * text withheld. */
 static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mesh_slice value, Mesh__Page *page)
 {
     ProtobufCMessage *row;
@@ -377,8 +379,8 @@ static mesh_err search_entries(view *v, store_search_text *search, const Mesh__H
         if (at == seq) {
             err = search_row(v, search, seq, store_kv_iter_value(it), page);
         }
-        /* Continue below seq. If that entry is missing, which means damaged data, continue at the entry that the
-         * iterator found. */
+        /* Continue with the entry before seq. If the data is damaged and the entry with this seq is missing, the
+         * iterator has found an earlier entry, so continue with that one. */
         seq = shown_upto(v, at == seq ? seq - 1 : at);
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
@@ -423,9 +425,9 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    /* An export may read the whole chat if it is or was a channel from which users were removed. A former subscriber
-     * has no membership record, so their posts could not be found otherwise. The entries are filtered before the
-     * user gets the export. */
+    /* If the chat is or was a channel from which users were removed, an export may read all of its entries. The user
+     * may be a former subscriber, and then has no member record that would give access to their own posts. The entries
+     * are filtered before the user gets the export. */
     bool exports_all = err == MESH_OK && history->limit == UINT32_MAX && chat->removals > 0;
     if (member == NULL && !exports_all) {
         store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);

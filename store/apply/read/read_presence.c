@@ -1,5 +1,5 @@
-/* Serves permit, which evaluates presence visibility for a list of watchers, and contacts, which returns a page of a
- * user's contacts. The user's router caches the permits. */
+/* Serves two requests. `permit` decides which parts of a user's presence each watcher in a list may see, and the user's
+ * router caches the result. `contacts` returns a page of a user's contacts. */
 #include "store/apply/user/presence.h"
 
 #include <stdio.h>
@@ -190,9 +190,9 @@ static mesh_err complete_presence(store_fsm *fsm, mesh_arena *arena, Mesh__Perso
     return err;
 }
 
-/* Completes the presence of the requested users who are on this shard, and lists the others in `rest`. The first
- * user (msg->key) is always on this shard, so every response makes progress. The response borrows from the request,
- * which outlives it. */
+/* The router has supplied each requested user's connection state. For the users on this shard, adds the stored status
+ * and last seen time. Lists the other users in `rest`. The first user (msg->key) is always on this shard, so every
+ * response makes progress. The response borrows from the request, which outlives it. */
 void store_read_presence_query(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__PresenceQuery *ask = msg->presence_query;

@@ -36,7 +36,8 @@ typedef struct builder {
     uint64_t now_ms;
     bool previews;
     size_t n_unseen, n_chats;
-    size_t named; /* long messages read so far to check for deletion; limited to STORE_PUSH_REFERENCED */
+    /* The number of long messages read so far to check whether they were deleted. At most STORE_PUSH_REFERENCED. */
+    size_t named;
     unseen_message *unseen;
     unseen_chat *chats; /* ordered by their newest message */
 } builder;
@@ -103,7 +104,8 @@ static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
 static mesh_err is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p, size_t *size_p)
 {
     Mesh__Entry copy = *row, *entry = &copy;
-    /* Drop the quote. It is not needed here, and expanding the row would modify the quote, which `row` shares. */
+    /* Drop the quote from the copy. It is not needed here, and store_inbox_row_expand would modify it, which would also
+     * change `row`. */
     copy.quote = NULL;
     mesh_arena_reset(fsm->row_arena);
     mesh_err err = row->deleted ? MESH_OK : store_inbox_row_expand(fsm, fsm->row_arena, &entry);
@@ -177,8 +179,8 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     return err;
 }
 
-/* Returns the lowest notified_upto among the registered devices. No device needs a notification for entries up to
- * it. */
+/* Returns the inbox position up to which no device needs a push notification. This is the lowest notified_upto among
+ * the devices that are registered for push notifications. */
 static uint64_t notified_all(const store_user *user)
 {
     uint64_t upto = user->head;
@@ -397,7 +399,9 @@ static mesh_err put_shown(const builder *m, Mesh__PushJob *job)
             err = put_device(m, &m->user->devices[i], true, job);
             bool web =
                 err == MESH_OK && job->devices[job->n_devices - 1]->target->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
-            job->n_devices -= web; /* skip Web Push: browsers revoke the permission after silent pushes */
+            /* Remove the device again if it uses Web Push. A push that clears a notification is silent, and browsers
+             * revoke the permission after silent pushes. */
+            job->n_devices -= web;
         }
     }
     job->clear = true;

@@ -5,16 +5,16 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL. *later_ms is then the
- * time at which a deferred notification becomes due, or 0 if there is none. Sets *saw_earlier if the user has seen
- * all messages that earlier notifications announced. With `test`, the job covers all registered devices, even if
- * nothing is pending. Errors: MESH_CORRUPT. */
+/* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL, and *later_ms is the time at
+ * which a deferred notification becomes due (0 if there is none). Sets *saw_earlier if the user has seen all messages
+ * that earlier notifications announced. If `test` is set, the job covers all registered devices, even if nothing is
+ * pending. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
                                        Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier);
 
-/* Call after store_read_push_job found nothing to send. If a device's notified_upto is far behind the inbox head, fills
- * `log` with a message that the caller must write to the Raft log. Applying that message advances notified_upto, so
- * that the next check reads fewer rows. Returns false if no device is that far behind. */
+/* Call after store_read_push_job found nothing to send. Each such check may have to read the inbox back to a device's
+ * notified_upto. If that position is far behind the inbox head, this function fills `log` with a message that advances
+ * it. The caller must write the message to the Raft log. Returns false if no device is that far behind. */
 bool store_read_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, Mesh__PushFates *log);
 
 /* A quick check for pending notifications. It may give false positives, but never false negatives. Errors:

@@ -19,7 +19,7 @@ typedef struct query {
 
 /* ---- notification log ---- */
 
-/* Reads the log lines that cover inbox_seq `upto` or later, newest first. */
+/* Reads the lines of the notification log that cover the inbox position `upto` or a later one, newest first. */
 static mesh_err read_lines(query *q, uint64_t upto)
 {
     store_key prefix;

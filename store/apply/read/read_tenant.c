@@ -60,7 +60,7 @@ static mesh_err add_row(scan *s, mesh_slice value)
     return MESH_OK;
 }
 
-/* Adds the tenant's rows of the current slot. Sets page->full if a row remains. */
+/* Adds the tenant's rows in the current slot to the page. Sets page->full if a row did not fit. */
 static mesh_err scan_slot(scan *s)
 {
     store_key prefix, from;

@@ -1,4 +1,5 @@
-/* Serves unread_ask from the user's stored sums (store/apply/user/totals.h), or from all chats if there are none. */
+/* Serves unread_ask from the user's stored unread totals (store/apply/user/totals.h). If no totals are stored, adds up
+ * the counts of all of the user's chats. */
 #include "store/apply/read/read.h"
 #include "mesh/msg/chat_list.h"
 #include "store/apply/common/entry.h"

@@ -34,8 +34,8 @@ static bool fits(const builder *m, size_t bytes, size_t elements)
                       m->elements + elements <= STORE_PAGE_ELEMENTS);
 }
 
-/* Adds the author and the start of the text of message seq to the job, so that the backend does not have to fetch
- * them. *of_p is that message, or NULL if it no longer exists. */
+/* Adds the author and the first part of the text of message seq to the job, so that the backend does not have to fetch
+ * them. Sets *of_p to that message, or to NULL if it no longer exists. */
 static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
@@ -124,8 +124,8 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
         store_kv_iter_next(it);
     }
     *whole = !store_kv_iter_valid(it);
-    /* If the job reached the end of the chat's rows, mark everything up to the chat's last seq as done. This also skips
-     * any last entries whose rows are missing. */
+    /* If the job has reached the end of the chat's rows, mark everything up to the chat's last seq as done. If the rows
+     * of the last entries are missing, this skips those entries. */
     m->done->upto = *whole ? head : m->done->upto;
     if (err == MESH_OK) {
         err = store_kv_iter_status(it);
@@ -184,8 +184,8 @@ static void add_chat(builder *m)
     }
 }
 
-/* Returns true if the iterator is at the webhook's cursor row or an event row. The bookkeeping rows of
- * store/apply/chat/webhook_undelivered.c sort after both and are excluded. */
+/* Returns true if the iterator is at an event row, or at the cursor row that marks the webhook's position in the chat's
+ * entries. The bookkeeping rows of store/apply/chat/webhook_undelivered.c sort after both kinds and are excluded. */
 static bool is_event(const store_kv_iter *it, const store_key *prefix)
 {
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };

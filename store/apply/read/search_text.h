@@ -1,6 +1,6 @@
-/* Matches texts against a search query, by the rules of web/client/search.js. Every word of the query must begin a
- * word of the text. In scripts without spaces between words, it may occur anywhere. Case, accents and character width
- * are ignored.
+/* Matches texts against a search query, by the rules of web/client/search.js. Every word of the query must be a prefix
+ * of a word of the text. In writing systems without spaces between words, a query word may occur anywhere. Case,
+ * accents and character width are ignored.
  *
  * Danger: use this module only to serve reads. Its results depend on the version of utf8proc, so replicas would diverge
  * if it affected how a log entry is applied. */

@@ -64,8 +64,8 @@ mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_us
 /* ---- users without a device ---- */
 
 /* Returns true if the user's rows show any activity by the user. Even an unregistered user can have such activity, from
- * imported messages or from HTTP requests made while accounts were disabled. Received messages do not count. Revoked
- * tokens do not count either, because an operator may have revoked them for a mistyped ID. */
+ * imported messages or from HTTP requests made while accounts were disabled. Received messages do not count. Token
+ * revocations do not count either, because an operator may have entered this user ID by mistake. */
 static bool has_activity(store_fsm *fsm, const store_user *user)
 {
     store_key key;

@@ -1,19 +1,19 @@
 /* Registered users, their password hashes, profiles and daily quotas. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
  * With `cluster.users = known`, only registered users can be sent messages or added to groups (store_chat_quota_check).
- * Most users register by attaching a device, and the device row is the record of that. A separate row (table 'z')
+ * Most users register by attaching a device, and the device row is the record of that. The account row (table 'z')
  * records users who registered without a device: through the token of an HTTP request, by being added by the
  * application, or by creating an account.
  *
- * The same row tracks daily quotas, such as uploaded bytes and directory lookups. The quotas are therefore shared by
- * all edges, and restarting an edge does not reset them.
+ * The account row also tracks daily quotas, such as uploaded bytes and directory lookups. The quotas are therefore
+ * shared by all edges, and restarting an edge does not reset them.
  *
- * The row also holds the password hash. The edge fetches the hash and verifies the password, because verification would
+ * The password hash is in the same row. The edge fetches the hash and verifies the password, because verification would
  * take too much CPU time on a store. The application's backend may set an initial password for any user with user_put,
  * which requires STORE_GROUP_LEVEL_APPS.
  *
- * A user who deletes their account is unregistered until they return with a new token. No account can be created for
- * that ID, or for any other ID that has ever been active here. */
+ * A user who deletes their account is unregistered until they return with a new token. Signing up for an account fails
+ * for that ID, and for any other ID that has ever been active. */
 #ifndef STORE_ACCOUNT_H
 #define STORE_ACCOUNT_H
 

@@ -21,9 +21,10 @@
 #include "store/apply/user/receipts_user.h"
 #include "store/apply/user/user_ban.h"
 
-/* For this long after a device's last use, an attach with a lower connection attempt number is rejected as outdated.
- * The value matches how long an edge keeps an idle socket. Danger: this value affects how log entries are applied. To
- * change it, follow rule 6 in proto/README.md. */
+/* A device numbers its connection attempts (Hello.attempt). For this long after the device's last use, an attach with a
+ * lower number than that of the current session is rejected as outdated. The value matches how long an edge keeps an
+ * idle socket. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
+ * proto/README.md. */
 #define ATTEMPT_MS 60000
 
 /* Loads the user, and the user's devices if `devices` is set. If a row is unreadable, fills in `answer` and returns
@@ -93,18 +94,19 @@ static bool raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t epoch, Mesh__Ms
     return true;
 }
 
-/* Returns true if the attach has a lower connection attempt number than the device's current session. Danger: a device
- * that lost its counter and had its clock set back sends lower numbers from then on. To avoid rejecting it forever, the
- * numbers are compared only within ATTEMPT_MS of the device's last use. */
+/* Returns true if the attach has a lower connection attempt number than the device's current session. Danger: a
+ * device's counter starts from its clock. If the device loses the counter and its clock is set back, it sends lower
+ * numbers from then on. To avoid rejecting such a device forever, the numbers are compared only within ATTEMPT_MS of
+ * its last use. */
 static bool is_outdated(const store_fsm *fsm, const store_device *device, const Mesh__Attach *attach)
 {
     bool recent = fsm->stamp < device->used_ms + ATTEMPT_MS && device->used_ms < fsm->stamp + ATTEMPT_MS;
     return recent && attach->attempt > 0 && attach->attempt < device->attempt;
 }
 
-/* Assigns the device to this session and updates the device's generation, a counter that orders its sessions.
- * Returns NULL if a newer session holds the device. If `once` is set, a retry of the same session's first attach
- * keeps the generation of the original. */
+/* Assigns the device to this session and updates the device's generation, a counter that orders its sessions. Returns
+ * NULL if a newer session holds the device. A new session's first attach increments the generation. If `once` is set, a
+ * retry of that attach does not increment it again. */
 static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__Attach *attach, bool once)
 {
     store_device *device = store_user_device(user, attach->device);
@@ -118,8 +120,8 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
         bool again = once && attach->session != 0 && attach->session == device->session;
         device->generation += again ? 0 : 1;
     } else if (attach->attempt > device->attempt && device->attempt > 0) {
-        /* This session reattaches and finds the device held by an older session, whose hello arrived late through
-         * another router. Give the device back to this newer session. */
+        /* This session is reattaching, but an older session now holds the device, because the older session's hello
+         * arrived late through another router. Give the device back to this newer session. */
         device->generation = attach->generation > device->generation ? attach->generation : device->generation + 1;
     } else if (attach->generation < device->generation) {
         return NULL;
@@ -173,8 +175,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     }
     store_placeholder_user_wake(user, fsm->rows);
     /* The log entry can contain fields that some voters do not support, because a leader on an older release logs a
-     * newer router's request unchanged. Older replicas ignore those fields. To write the same rows, this replica also
-     * ignores the fields until all voters support them. */
+     * newer router's request unchanged. Replicas on the older release ignore those fields. All replicas must write the
+     * same rows, so this replica also ignores the fields until all voters support them. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
@@ -201,8 +203,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (attach->marks) {
         send_delivery_receipts(fsm, user, had, cursor, resync);
     } else if (first && all_know) {
-        /* Before the first attach, the user had no state feed. A scan of the user's chats copies each chat's unread
-         * mentions into the new feed. The Sweep is empty because the scan has nothing to send to the chats. */
+        /* Before the first attach, the user had no state feed. Start a scan of the user's chats, which copies each
+         * chat's unread mentions into the new feed. A Sweep describes what a scan sends to the chats, and this scan
+         * sends nothing. */
         Mesh__Sweep mentions = MESH__SWEEP__INIT;
         store_receipts_scan(fsm, user, &mentions);
     }
@@ -346,8 +349,8 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         }
         if (fsm->level < STORE_GROUP_LEVEL_ATTACH_ONCE) {
             /* At this feature level, device rows do not record the session. device->session can still be set if the
-             * slot came from a shard at a higher level. A replica running the previous version would drop that
-             * field, so clear it to keep the replicas identical. */
+             * slot came from a shard at a higher feature level. A replica on the previous release would write the row
+             * without that field, so clear it here too, to keep the replicas identical. */
             device->session = 0;
         }
         store_user_save_device(user, device, fsm->rows);

@@ -31,8 +31,8 @@
 
 /* ---- trimming ---- */
 
-/* Returns true if the row is older than `before`. A row that is not found was written by this log entry, so it is
- * new. */
+/* Returns true if the inbox row is older than `before`. If the row is not found, the current log entry has just written
+ * it, so it is not older. */
 static bool row_expired(store_fsm *fsm, const store_user *user, uint64_t inbox_seq, uint64_t before)
 {
     store_key key;
@@ -56,8 +56,8 @@ static uint64_t expiry_cutoff(const store_fsm *fsm)
     return now > keep ? now - keep : 0;
 }
 
-/* Deletes inbox rows up to inbox_seq `acked` and rows older than the time `before`, at most `rows` in total. The
- * last row is kept, because its key records the inbox's position (the head). */
+/* Deletes the inbox rows up to inbox_seq `acked`, and any further rows that are older than the time `before`. Deletes
+ * at most `rows` rows in total. The last row is kept, because its key records the inbox's position (the head). */
 static void trim(store_fsm *fsm, store_user *user, uint64_t acked, uint64_t before, uint64_t rows)
 {
     uint64_t last = user->trimmed + rows;
@@ -200,7 +200,8 @@ static void end_delivery(store_fsm *fsm, const delivery *d)
     }
 }
 
-/* Updates the user's row before an append. Returns true if the user remains a placeholder, who gets no inbox row. */
+/* Updates the user's row before an append. Returns true if the user remains a placeholder (a user who has never
+ * attached a device). No inbox row is written for such a user. */
 static bool prepare_user(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, const Store__UserChatRow *position)
 {
     bool many = fsm->level >= STORE_GROUP_LEVEL_APPS && user->chats >= STORE_PLACEHOLDER_USER_CHATS_MAX;
@@ -227,9 +228,9 @@ static void trim_after_append(store_fsm *fsm, store_user *user)
     }
 }
 
-/* Appends the entry to one inbox. `prev` is the seq of the chat's previous entry that the user was entitled to. The
- * append succeeds only if `prev` is the chat's last entry in this inbox. That check alone guarantees ordered,
- * exactly-once delivery:
+/* Appends the entry to one inbox. `prev` is the seq of the chat's previous entry that the user should receive. The
+ * append succeeds only if `prev` is the last entry that this inbox has from the chat. That check alone guarantees
+ * ordered, exactly-once delivery:
  * - If the inbox already has the entry, the result is DUP.
  * - If the last entry is not `prev`, the result is GAP, and the outbox sends the missing entries. */
 static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64_t prev, Mesh__AppendResult *result)
@@ -293,9 +294,10 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
     return fsm->error;
 }
 
-/* Accepts an edit or deletion for a former member, who gets no inbox row. The inbox must first have all entries that
- * the member is entitled to. Otherwise one of them could arrive later and create a copy with the old text. Success is
- * reported as DUP, so that the router does not look for a new inbox entry. */
+/* Accepts an edit or deletion for a former member. It adds no inbox row, and only updates this shard's copy of the
+ * message. The inbox must first have all entries from the time of the membership. Otherwise the original message could
+ * arrive later and create a copy with the old text. Success is reported as DUP, so that the router does not look for a
+ * new inbox entry. */
 static mesh_err update_one(store_fsm *fsm, delivery *d, const store_user *user, uint64_t span_end,
                            Mesh__AppendResult *result)
 {
@@ -368,12 +370,12 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
     return user->head;
 }
 
-/* Applies the notices in an append, which has one recipient per notice. Success is reported as DUP, so that the router
- * does not forward the append's entry to sessions.
+/* Applies an append that carries notices instead of a chat entry, one notice per recipient. Success is reported as DUP,
+ * so that the router does not forward the append's entry to sessions.
  *
- * The result for a channel notice also contains the inbox's head, which tells the router that the user's sessions must
- * read the inbox. Only the user's current router can act on that, so a channel notice from an outdated router is
- * refused. Other notices are accepted from any router. */
+ * A channel notice can add an inbox row. Its result therefore contains the inbox's head, so that the router makes the
+ * user's sessions read the inbox. Only the user's current router can do that, so a channel notice from an outdated
+ * router is rejected. Other notices are accepted from any router. */
 static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t epoch, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {

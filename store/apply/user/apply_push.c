@@ -150,7 +150,7 @@ static void send_claim(store_fsm *fsm, const store_user *user, const store_devic
     store_notice_send(fsm, &marks);
 }
 
-/* Notifies the token's previous device that another registration has claimed the token. */
+/* Notifies a device that it has lost its push token to a newer registration by another device. */
 static void notify_displaced(store_fsm *fsm, char *user, char *device, uint64_t number)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -364,9 +364,9 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- push_fates ---- */
 
-/* Returns true if the result belongs to an earlier registration and must not be applied to the current one. A SENT or
- * DROPPED result still applies if the device registered again with the same target. A REMOVED result applies only to
- * the registration that it names. */
+/* Returns true if this result of a push belongs to an earlier registration of the device, and must not be applied to
+ * the current one. A SENT or DROPPED result still applies if the device registered again with the same push target. A
+ * REMOVED result applies only to the registration for which the push was sent. */
 static bool is_outdated(const store_push *push, const Mesh__PushFate *result)
 {
     switch (result->verdict) {

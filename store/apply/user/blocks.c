@@ -23,8 +23,8 @@ static bool is_odd(uint32_t number)
 
 /* ---- standings: whether a chat is asked, answered or left (see blocks.h) ---- */
 
-/* Rows from older releases (STORE_STANDING_OLD) have no `wrote` flag. For them, a nonzero own_count shows that the user
- * has written a message. */
+/* Rows from older releases (STORE_STANDING_OLD) have no `wrote` flag. In such a row, own_count (the position of the
+ * user's last message in the chat) is nonzero if the user has written a message. */
 bool store_blocks_has_written(const Store__UserChatRow *position)
 {
     return position->wrote || (position->standing == STORE_STANDING_OLD && position->own_count > 0);
@@ -81,8 +81,9 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
     if (is_odd(position->request)) {
         notify_request(fsm, user, chat, ++position->request);
         if (!mesh_id_is_direct(chat) && store_presence_is_shared_in_groups(fsm, chat)) {
-            /* The user has answered the group's message request, so its members may now see the user's presence. The
-             * condition above may depend on this replica's config, because notifying the router changes no row. */
+            /* The user has answered the group's message request, so the group's members may now see the user's
+             * presence. The condition above depends on this replica's config, which may differ from that of other
+             * replicas. That is safe, because notifying the router changes no row. */
             store_presence_notify_router(fsm, user->id, true);
         }
     }
@@ -162,9 +163,9 @@ static bool names(const Mesh__Entry *entry, const char *user)
     return i < entry->n_users;
 }
 
-/* Returns true if the chat's next entry starts a new membership for the user: either the user has never been in the
- * chat, or the user has left the channel. A subscriber who is promoted to member does not count as new, so the chat
- * stays answered or unanswered as before. */
+/* Returns true if the chat's next entry starts a new membership for the user. That is the case if the user has never
+ * been in the chat, or if the chat is a channel that the user has left. A subscriber who is promoted to member does not
+ * count as new, so the chat stays answered or unanswered as before. */
 static bool is_new_member(const Store__UserChatRow *position)
 {
     return position->roster_version > 0 ? position->standing == STORE_STANDING_LEFT : position->last_seq == 0;
@@ -215,9 +216,9 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
     if (notice->own) {
         answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
     } else if (joins) {
-        /* Another user has added this user to the channel. adder_chat is the direct chat of the two users, and only the
-         * first notice carries it. If a later notice arrives first, adder_chat is empty, and the user who did the
-         * adding counts as a stranger. */
+        /* Another user has added this user to the channel. adder_chat is the direct chat of the two users, which shows
+         * whether the adding user is a stranger. Only the first notice carries it. If a later notice arrives first,
+         * adder_chat is empty, and the adding user counts as a stranger. */
         ask(fsm, user, chat, notice->adder_chat, notice->assigned, position);
     }
     if (joins) {
@@ -290,9 +291,9 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
     item->changed = true;
 }
 
-/* The direct chat and the blocked user are notified even if the block is unchanged, because their shards may have been
- * restored from an older backup. The notice to the blocked user is always queued, even within one shard, so that it
- * passes through that user's router (store/apply/user/presence.h). */
+/* Notices go to the direct chat and to the blocked user even if the block is unchanged, because their shards may have
+ * been restored from an older backup. The notice to the blocked user is always queued, even within one shard. It thus
+ * passes through that user's router, which caches presence visibility (store/apply/user/presence.h). */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on)
 {
     mesh_qid chat;
@@ -327,7 +328,8 @@ void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name
 {
     bool notify_chats = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (notify_chats) {
-        /* A name that was set before name_version was introduced counts as version 1. */
+        /* A name that was set before name_version was introduced is stored with version 0, but counts as version 1. The
+         * next version is therefore 2. */
         user->name_version += user->name_version == 0 && user->name[0] != '\0' ? 2 : 1;
     }
     store_user_rename(user, name);

@@ -1,10 +1,10 @@
 /* Blocking, message requests, leaving direct chats, and name changes. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
  * On the chat's shard (store/apply/chat/direct_chat.h), the member's row is authoritative:
- * - A member who blocks the peer of a direct chat, or leaves it, is "away". The member's span ends. A new span starts
- *   once the member has unblocked the peer and rejoined the chat, as applicable. Inboxes, history, unread counts and
- *   receipts therefore need no special handling. The peer is not notified and still sees two members. The peer's
- *   messages are stored as usual and reach the peer's own devices.
+ * - A member who blocks the peer of a direct chat, or leaves the chat, is "away". The member's span (period of
+ *   membership) ends, as it does on leaving a group. Inboxes, history, unread counts and receipts therefore need no
+ *   special handling. A new span starts once the member is back in the chat and does not block the peer. The peer is
+ *   not notified and still sees two members. The peer's messages are stored as usual and reach the peer's own devices.
  * - A member who has not answered a message request receives everything, but sends no delivery or read receipts.
  *
  * On the user's shard, the row for each chat has a "standing" that determines which limit the chat counts toward:
@@ -13,10 +13,11 @@
  *   answered   the user created it, wrote in it or accepted it (STORE_USER_CHATS_MAX)
  *   left       it counts toward no limit
  *
- * With the `requests` setting on, a new chat is a message request unless the user has an answered direct chat with its
- * sender.
+ * If the user's `requests` setting is on, a chat that another user adds them to is a message request. The exception is
+ * when the user has an answered direct chat with that other user.
  *
- * The two shards update each other with notices (store/apply/common/notice.h), whose counters only increase. */
+ * The two shards update each other with notices (store/apply/common/notice.h). A notice carries a counter that only
+ * increases, so an outdated notice is ignored. */
 #ifndef STORE_BLOCKS_H
 #define STORE_BLOCKS_H
 
@@ -38,7 +39,8 @@ bool store_blocks_has_written(const Store__UserChatRow *position);
 bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks);
 /* Applies a notice that the user has left a direct chat. */
 void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
-/* Blocks or unblocks `person`. Returns FAULT_INVALID beyond STORE_USER_BLOCKS_MAX. */
+/* Blocks or unblocks `person`. Returns FAULT_INVALID if the user has already blocked STORE_USER_BLOCKS_MAX other users,
+ * including those who were later unblocked. */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on);
 /* Accepts a message request. Errors: FAULT_NOT_FOUND, FAULT_TOO_MANY_CHATS, FAULT_UNAVAILABLE. */
 mesh_fault store_blocks_accept_request(store_fsm *fsm, store_user *user, const char *chat);

@@ -24,8 +24,8 @@ static char *limit_reached(const store_fsm *fsm, const store_user *user, const M
     return ask->group ? invited : asked;
 }
 
-/* Checks whether a user on this shard may be added to the chat. Returns NULL, or the error, which names the user. The
- * error is FAULT_UNAVAILABLE if a row is unreadable. */
+/* Checks whether a user on this shard may be added to the chat. Returns NULL if so, and otherwise an error that names
+ * the user. The error is FAULT_UNAVAILABLE if a row is unreadable. */
 static Mesh__Fault *check_user(store_fsm *fsm, mesh_arena *arena, const char *id, const Mesh__Room *ask)
 {
     store_user *user;
@@ -73,8 +73,8 @@ static void list_remote_users(store_fsm *fsm, const char *const *users, size_t n
 }
 
 /* Charges the daily quotas of `by`. The quotas are charged before the users are checked, so that failed attempts count
- * too. Otherwise a client could probe without limit which users exist. If any user is on another shard, the router
- * charges the quotas instead. */
+ * too. Otherwise a client could make unlimited attempts to find out which users exist. If any user is on another shard,
+ * the router charges the quotas instead. */
 static mesh_fault charge_quotas(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group,
                                 bool asks)
 {

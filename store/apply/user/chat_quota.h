@@ -16,8 +16,8 @@
  * - FAULT_UNAVAILABLE: a row is unreadable; see fsm->error. */
 mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
 
-/* Returns true if the current message marks this user as belonging to an API key. Such users have no chat limit,
- * because an application's backend writes to all of its users. */
+/* Returns true if the message being applied marks this user as belonging to an API key. Such a user has no chat limit,
+ * because an application's backend may need a chat with every user of the application. */
 bool store_chat_quota_is_app(const store_fsm *fsm, const char *user);
 
 /* Serves room_ask: checks the chat limits and registration of users on this shard, on behalf of a chat on another

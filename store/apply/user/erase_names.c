@@ -10,7 +10,8 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
 
-static char expiry[] = "*"; /* a job that removes expired text has this value, which is not a valid ID, as its `user` */
+/* A job that removes expired text has this value as its `user`. It is not a valid user ID. */
+static char expiry[] = "*";
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_job(store_fsm *fsm, const store_key *key, Store__EraseNameRow *job)
@@ -40,7 +41,8 @@ static void put_job(store_fsm *fsm, char *chat, char *user, uint64_t upto)
     job.upto = mesh_max(job.upto, upto);
     store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
     fsm->sweep.has_name_jobs = true;
-    /* Request a purge from disk. Even a copy that is already deleted may still be in a LevelDB file, with the name. */
+    /* Request a purge from disk. Even if a copy is already deleted, a LevelDB file may still contain it, including the
+     * name. */
     fsm->needs_purge = true;
 }
 
@@ -137,9 +139,9 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
     }
     if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
         bool waits = awaits_entries(fsm, job, slot);
-        /* The deleted chat is on this shard, so wait until its entry rows are deleted. From
-         * STORE_GROUP_LEVEL_OPERATIONS on, then clean the copies too: an inbox that moves here after the rows were
-         * deleted creates new copies of the entries. */
+        /* The deleted chat is on this shard, so wait until its entry rows are deleted. From the feature level
+         * STORE_GROUP_LEVEL_OPERATIONS on, the job then continues with the copies. Copies can exist here because an
+         * inbox that moves to this shard after the rows were deleted brings its entries as copies. */
         if (waits || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
             return !waits;
         }

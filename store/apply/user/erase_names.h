@@ -1,10 +1,8 @@
 /* Removes an erased user's display name and mentions from this shard's copies of a chat's entries
- * (store/apply/common/copy.h).
+ * (store/apply/common/copy.h). The name can be in any copy, so this is a background job. Similar jobs remove the
+ * content of a deleted chat, and the text of expired messages.
  *
- * Jobs of the same kind remove the content of a deleted chat, and the text of expired messages.
- *
- * The name can be in any copy, so this is a background job. Table 'E' has one row per unfinished job.
- * store/apply/user/inbox_sweep.h runs the steps. */
+ * Table 'E' has one row per unfinished job. store/apply/user/inbox_sweep.h runs the steps. */
 #ifndef STORE_ERASE_NAMES_H
 #define STORE_ERASE_NAMES_H
 

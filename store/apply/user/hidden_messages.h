@@ -1,7 +1,8 @@
-/* Reports a former member's "delete for me" to that user's devices.
+/* Notifies a former member's devices when that user deletes a message for themselves ("delete for me").
  *
- * A former member receives no entries. The chat therefore sends a notice to the user, whose state feed lists the seqs
- * of the messages (ChatState.hidden). Both functions do nothing below STORE_GROUP_LEVEL_CHANNELS. */
+ * A former member receives no chat entries. The chat therefore sends a notice to the user's shard, and the user's state
+ * feed lists the seqs of the deleted messages (ChatState.hidden). Both functions do nothing below
+ * STORE_GROUP_LEVEL_CHANNELS. */
 #ifndef STORE_HIDDEN_MESSAGES_H
 #define STORE_HIDDEN_MESSAGES_H
 

@@ -12,8 +12,8 @@ void store_import_order_on_entry(const store_fsm *fsm, store_user *user, const M
         position->import_ms = entry->ts_ms;
     }
     if (store_import_order_ms(position) != 0) {
-        /* Drop the cached chat list, so that the next request rebuilds it. A chat with only imported messages changes
-         * the numbers by which the list is sorted. */
+        /* This chat has only imported messages. Such a chat shifts the sort numbers of other chats in the list
+         * (store/apply/model/recent_chats.h). Drop the cached list, so that the next request rebuilds it. */
         store_recent_drop(&user->recent);
     }
 }

@@ -1,4 +1,5 @@
-/* Writes inbox rows that contain text, and searches for them when a message changes. */
+/* Writes inbox rows in the legacy format, in which a row can contain the message's text. Finds and rewrites those rows
+ * when a message changes. */
 #include "store/apply/user/inbox_legacy.h"
 
 #include <string.h>
@@ -76,7 +77,8 @@ void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t in
         row.quote = NULL;
         row.body_elsewhere = true;
     }
-    /* nonzero, so that the field is packed and store_inbox_row_link can overwrite it */
+    /* Use a nonzero placeholder. Protobuf omits a field that is 0, and store_inbox_row_link must overwrite this one in
+     * the serialized row. */
     row.before = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? 1 : 0;
     mesh_buf_clear(out);
     mesh_wire_pack(&row, out);

@@ -1,9 +1,12 @@
-/* How log entries write inbox rows below STORE_GROUP_LEVEL_REFERENCES. Danger: old logs must always produce the same
- * rows, so this behavior must not change. store/apply/user/inbox_row.h describes the current rows.
+/* How log entries write inbox rows below the feature level STORE_GROUP_LEVEL_REFERENCES. Danger: old logs must always
+ * produce the same rows, so this behavior must not change. store/apply/user/inbox_row.h describes the current rows.
  *
- * A legacy row contains the whole entry, unless the entry is long or shared. In that case the row has no body
- * (body_elsewhere), and the entry is read from the chat's row or from a legacy copy (table 'x'). When a message is
- * edited or deleted, a bounded search follows the `before` links in each inbox and rewrites the rows that it finds. */
+ * A legacy row contains the whole entry, unless the entry is long or marked `shared` (its chat has many members). In
+ * that case the row has no body (body_elsewhere), and the entry is read from the chat's row or from a legacy copy
+ * (table 'x').
+ *
+ * Each row's `before` field links to the same chat's previous row in the inbox. When a message is edited or deleted, a
+ * bounded search follows these links in each inbox and rewrites the rows that it finds. */
 #ifndef STORE_INBOX_LEGACY_H
 #define STORE_INBOX_LEGACY_H
 

@@ -1,9 +1,9 @@
 /* Channel notices on the subscriber's shard. store/apply/channel/notices.h sends them, and
  * store/apply/user/apply_inbox.c appends them to the inbox.
  *
- * Notices arrive at least once and in any order. The user's row for the chat (`position`) records the highest roster
- * version and seq that were accepted. A notice never changes position->last_seq, so it does not affect the order of
- * chat entries. */
+ * Notices arrive at least once and in any order. Each carries a seq and the version of the channel's subscriber list
+ * (roster_version). The user's row for the chat (`position`) records the highest values that were accepted. A notice
+ * never changes position->last_seq, so it does not affect the order of chat entries. */
 #ifndef STORE_INBOX_NOTICE_H
 #define STORE_INBOX_NOTICE_H
 

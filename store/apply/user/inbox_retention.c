@@ -10,9 +10,9 @@
 #define DAY_MS (24 * HOUR_MS)
 #define KEEP_DAYS ((uint32_t)(STORE_INBOX_KEEP_MS / (int64_t)DAY_MS))
 
-/* Returns the time of the oldest inbox row that has content. An expired row can remain without content because it was
- * once the inbox's last row (store/apply/chat/message_retention.h); such a row is skipped. Rows written by the current
- * log entry are not readable yet, and count as written now. */
+/* Returns the time of the oldest inbox row. If that row has no content, uses the next one: an expired row can remain
+ * without content because it was once the inbox's last row (store/apply/chat/message_retention.h). Rows written by the
+ * current log entry are not readable yet, and count as written now. */
 static uint64_t first_row_ms(store_fsm *fsm, const store_user *user)
 {
     for (uint64_t seq = user->trimmed + 1;; seq++) {
@@ -78,9 +78,9 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* Records the entry's retention period as covering all inbox rows until the end of the day, so that the user's row
- * is not rewritten for every message. An hour is added before rounding up, because the entry's timestamp may come
- * from a shard whose clock is ahead. */
+/* Makes the entry's retention period apply to all inbox rows that are written up to the end of the day. Rounding up to
+ * a day avoids rewriting the user's row for every message. An hour is added before rounding, because the entry's
+ * timestamp may come from a shard whose clock is ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;

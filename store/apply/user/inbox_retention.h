@@ -1,8 +1,8 @@
-/* Retention of inbox rows. Group and direct chats may each have a retention period
- * (store/apply/chat/message_retention.h), but an inbox can only be trimmed from the front. A chat's retention period (a
- * "rule") therefore applies to every inbox row up to that chat's last row, including the rows of other chats. Where
- * rules overlap, the shortest period applies. Later rows are not affected. Another user can thus shorten a user's inbox
- * retention by adding them to a chat, but retention returns to normal soon after the user leaves that chat.
+/* Retention of inbox rows. Each chat may have its own retention period (store/apply/chat/message_retention.h), called a
+ * rule here. But an inbox mixes the rows of all chats, and can only be trimmed from its oldest row. A chat's rule
+ * therefore applies to every inbox row up to that chat's last row, including the rows of other chats. Later rows are
+ * not affected. Where rules overlap, the shortest period applies. For example, if Bob adds Ann to a chat with a short
+ * period, her whole inbox gets that period until soon after she leaves the chat.
  *
  * A shorter period takes effect in the inbox at the same time as in its chat. If the chat later reverts to a longer
  * period, the shorter period still applies to the inbox rows written until then. Those rows are deleted, and a device
@@ -21,12 +21,13 @@ typedef struct store_inbox_retention {
     size_t n;
     const uint32_t *days;
     const uint64_t *until_ms;
-    const uint64_t *from_ms; /* when each rule takes effect; NULL (older rows) if all are in effect */
+    /* When each rule takes effect. NULL if all rules are in effect, as in rows from older releases. */
+    const uint64_t *from_ms;
 } store_inbox_retention;
 
 /* Returns the time before which inbox rows have expired, or 0 if none have. keep_days is the configured server-wide
- * retention period, or 0 for unlimited. If the retention period of any chat applies to the inbox (`rules`), no row is
- * kept longer than STORE_INBOX_KEEP_MS. */
+ * retention period, or 0 for unlimited. `rules` are the periods of the inbox's chats. Any of these periods that is set
+ * is capped at STORE_INBOX_KEEP_MS. */
 uint64_t store_inbox_retention_cutoff(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules);
 
 #endif

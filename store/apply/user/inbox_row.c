@@ -31,7 +31,9 @@ static Mesh__Entry reference_to(store_fsm *fsm, const Mesh__Entry *entry)
 bool store_inbox_row_pack(store_fsm *fsm, const Mesh__Entry *entry, mesh_buf *out)
 {
     Mesh__Entry row = reference_to(fsm, entry);
-    row.before = 1; /* nonzero, so that the field is packed and store_inbox_row_link can overwrite it */
+    /* Use a nonzero placeholder. Protobuf omits a field that is 0, and store_inbox_row_link must overwrite this one in
+     * the serialized row. */
+    row.before = 1;
     mesh_buf_clear(out);
     mesh_wire_pack(&row, out);
     return row.counted;
@@ -78,8 +80,8 @@ bool store_inbox_row_is_blank(const Mesh__Entry *row)
            (!row->reference && row->sender_name[0] == '\0' && (row->deleted || is_bare_event(row)));
 }
 
-/* A row without content is stored as it is and is not merged into the shard's copy. It can look like a deleted
- * message, so merging it would delete the message for every inbox on this shard. */
+/* A blank row (store_inbox_row_is_blank) is stored as it is, and is not merged into the shard's copy of the entry. Such
+ * a row can look like a deleted message, so merging it would delete the message for every inbox on this shard. */
 void store_inbox_row_put(store_fsm *fsm, const store_key *key, const Mesh__Entry *entry)
 {
     Mesh__Entry row = *entry;
@@ -119,8 +121,8 @@ void store_inbox_row_release(store_fsm *fsm, const store_key *key)
 
 /* ---- reading ---- */
 
-/* Reads the entry that a row references. An entry with another ID is a different message, which reuses the seq after a
- * restore or salvage. */
+/* Reads the entry that a row references. If the entry with that seq has a different ID than the row, returns
+ * MESH_NOT_FOUND. It is then a different message, which reuses the seq after a restore or salvage. */
 static mesh_err read_entry(store_fsm *fsm, mesh_arena *arena, const Mesh__Entry *row, Mesh__Entry **entry_p)
 {
     mesh_err err = store_copy_read(fsm, arena, row->chat, row->seq, entry_p);
@@ -204,9 +206,9 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
     }
     entry->ref_seq = entry->reference && !store_copy_merge_is_change(entry) ? 0 : entry->ref_seq;
     entry->reference = entry->counted = entry->body_elsewhere = false;
-    /* The entry is missing, so turn the row into a tombstone, unless it is a message that has not expired. Without
-     * its content, a change or a membership entry would be misread. For example, a deletion for one member would
-     * look like a deletion for all. */
+    /* The entry is missing, so only the inbox row can be returned. Turn the row into a tombstone, unless it is a
+     * message that has not expired. Without its content, a change or a membership entry would be misread. For example,
+     * a deletion for one member would look like a deletion for all. */
     if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || expired) {
         store_retention_rules_tombstone(entry);
     }

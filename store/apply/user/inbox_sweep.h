@@ -1,11 +1,11 @@
-/* Background work on inboxes and copies, from STORE_GROUP_LEVEL_REFERENCES on. It runs in bounded steps at the start of
- * log entries, so every replica does the same work, and a restart or a new leader continues it. While work remains, the
- * leader makes sure that the log gets entries.
+/* Background work on inboxes and copies, from the feature level STORE_GROUP_LEVEL_REFERENCES on. It runs in bounded
+ * steps at the start of log entries, so every replica does the same work, and a restart or a new leader continues it.
+ * While work remains, the leader keeps writing log entries, even if there are no requests.
  *
  * There are two kinds of work. One is the removal of erased users' names (store/apply/user/erase_names.h). The other is
  * a one-time conversion in three phases:
- *   1. Legacy inbox rows (store/apply/user/inbox_legacy.h) become references. Their text is merged by version, so an
- *      edit or deletion in any inbox corrects the rows that the legacy search missed.
+ *   1. Legacy inbox rows (store/apply/user/inbox_legacy.h) become references, and their text is merged into one copy
+ *      per message. The newest version wins, which corrects any rows that an earlier edit or deletion missed.
  *   2. The legacy copies (table 'x') are deleted.
  *   3. The copies that only legacy rows needed are deleted (store/apply/common/copy.h).
  *

@@ -12,7 +12,8 @@ typedef struct store_inbox_tail {
     uint64_t rewrites;   /* fsm->inbox_rewrites when the tail began */
     /* fsm->applied when the last row was appended; identifies the log entry that appended it */
     uint64_t applied;
-    uint64_t committed; /* value of `upto` before that log entry; the rows up to it are committed */
+    /* The value of `upto` before the log entry `applied`. The rows up to this value are committed. */
+    uint64_t committed;
     /* one bit per row, indexed by inbox_seq: the row is a message from another user */
     uint8_t received[STORE_INBOX_TAIL_ROWS / 8];
     char chat[];

@@ -1,9 +1,9 @@
-/* Remembers the newest rows of an inbox, as long as they are consecutive entries of one chat. Most acks cover only such
- * rows, and then need not read them to send delivery receipts.
+/* Remembers the newest rows of an inbox (the tail), as long as they are consecutive entries of one chat. Most acks
+ * cover only such rows, so their delivery receipts can be sent without reading the database.
  *
- * Danger: replicas have different caches, for example after a restart. An answer from the tail must therefore be
- * exactly the answer from the committed rows. Code that changes an existing inbox row must increment
- * fsm->inbox_rewrites, which invalidates all tails. */
+ * Danger: replicas have different caches, for example after a restart. The tail must therefore give exactly the same
+ * result as reading the committed rows. Code that changes an existing inbox row must increment fsm->inbox_rewrites,
+ * which invalidates all tails. */
 #ifndef STORE_INBOX_TAIL_H
 #define STORE_INBOX_TAIL_H
 

@@ -1,21 +1,23 @@
 /* The stored part of presence: who may see a user's presence, the user's status, and the last seen time. Only the
  * router knows whether the user is online now. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
- * Visibility of a target T to a watcher W (the Permit request, served from the rows):
+ * The Permit request asks whether a watcher W may see the presence of a target user T. It is served from the rows:
  * - W sees T if T has W as a contact, or if T has written to W in their direct chat. It is not enough that W writes
- *   to T, or that T reacts to W's messages or accepts W's message request.
+ *   to T, or that T reacts to W's messages or accepts W's message request. With the tenant policy `group_presence`,
+ *   sharing a small group also counts (store/apply/chat/group_presence.h).
  * - T can restrict `online` and `last seen` separately to known users (the rule above), contacts or no one, and can
  *   list exceptions.
  * - If either user blocks the other, neither sees anything.
  * - For a watcher who may not see T, the store does the same reads and sends the same response whether or not T
  *   exists. The only difference is that T's own row may have to be loaded first.
  *
- * T's router caches visibility, so it must learn of every change. T's own requests pass through that router. When
- * another user blocks T, the blocker's shard queues a notice for T, even if both users are on one shard. The outbox
- * retries the notice through T's router until that router confirms it. T's store sends the router an unsolicited Permit
- * before it responds to the notice, so the router cannot confirm a block without learning of it. The store also sends a
- * Permit when T first writes to a user, so that this user can see T immediately. If that Permit is lost, the user sees
- * T within a minute of the next watch request, because cached denials expire.
+ * T's router caches visibility, so it must learn of every change:
+ * - T's own requests pass through that router.
+ * - When another user blocks T, the blocker's shard queues a notice for T, even if both users are on one shard. The
+ *   outbox retries the notice through T's router until that router confirms it. T's store sends the router an
+ *   unsolicited Permit before it responds to the notice, so the router cannot confirm a block without learning of it.
+ * - When T first writes to W, T's store also sends a Permit, so that W can see T immediately. If that Permit is lost, W
+ *   sees T within a minute of the next watch request, because cached denials expire.
  *
  * T's rows:
  * - Contacts, audience and status are items of the state feed (store/apply/common/state_feed.h), so all devices have
@@ -61,8 +63,8 @@ void store_presence_notify_router(store_fsm *fsm, const char *user, bool more);
 /* Returns true unless the user was invisible at that time. */
 bool store_presence_visible(const store_user *user, uint64_t ms);
 /* Returns true if the user was erased and has not attached a device since. Presence is neither recorded nor shown for
- * such a user, because a late offline report from a router could expose activity that the user had hidden before the
- * erasure. The devices must be loaded. */
+ * such a user. Otherwise a router's late report that the user went offline could expose activity that the user had
+ * hidden before the erasure. The devices must be loaded. */
 bool store_presence_erased(const store_user *user);
 /* Records that the user was online at that time. Writes the user's row only if the time falls in a later minute than
  * the stored one. */
@@ -76,8 +78,8 @@ MESH_MUST mesh_err store_last_seen_get(store_fsm *fsm, store_user *user, uint64_
 store_fsm_handler store_apply_last_seen;
 
 /* ---- lookups (presence_set.c) ---- */
-/* Reads the block counter for a key from store_key_blocker. It is odd while that person blocks the user. Errors:
- * MESH_CORRUPT. */
+/* Reads a block counter. `key` comes from store_key_blocker, and identifies the user and another person. The counter is
+ * odd while that person blocks the user. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_presence_blocker(store_fsm *fsm, mesh_arena *arena, const store_key *key, uint32_t *block_p);
 /* Returns true if `group_presence` is enabled in this node's config for the tenant of the ID. Configs can differ
  * between replicas, so the result must not affect any row. */

@@ -3,20 +3,20 @@
  * A registered device keeps its notification positions in its device row ('v', store_push in store/apply/model/user.h)
  * and its push target in a 'y' row. An inbox entry needs a notification on a device if all of these hold:
  * - It is another user's message, above the device's notified_upto.
- * - It is unseen. This means that the user has not read it, has not written in its chat since it arrived, and was not
- *   viewing any device when that device acked it (store_device.seen).
+ * - The user has not seen it. A message counts as seen once the user reads it or writes in its chat. It also counts as
+ *   seen if a device acks it while the user is active on that device (store_device.seen).
  * - The chat is not a message request, and is not muted. Mentions override muting.
  *
- * An ack alone only means that the message is stored. An unattended laptop acks everything, and the phone must still be
- * notified.
+ * An ack alone only means that a device has stored the message. For example, an unattended laptop acks everything, and
+ * the user's phone must still be notified.
  *
  * A log entry only records which users received a message (fsm->push_candidates). The leader checks them a few seconds
  * later (store/push/pusher.h), and the push node's delivery results are logged as PushFates.
  *
- * A push token belongs to one device only, because phones change owners and apps fail to log out. Each token has an 'a'
- * row, stored in the slot that the token's own ID hashes to. The row records the token's latest registration. When
- * another device registers the token, the previous device is unregistered. These updates travel as notices
- * (store/apply/common/notice.h).
+ * A push token may belong to only one device, because a phone can change owners without the app having logged out. Each
+ * token has an 'a' row, stored in the slot that the token's own ID hashes to. The row records the token's latest
+ * registration. When another device registers the token, the previous device is unregistered. These updates travel as
+ * notices (store/apply/common/notice.h).
  *
  * A phone keeps showing its notification after the user has read everything on another device, until the next
  * notification replaces it or the app is opened. Phones are therefore also sent a silent push to clear it, at most

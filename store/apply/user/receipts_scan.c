@@ -32,8 +32,8 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
     marks->hide = sweep->hide;
     marks->name = sweep->name;
     marks->named = sweep->named;
-    /* Send a delivery receipt if the chat's last entry is in the acked range. A chat with a later entry gets its
-     * receipt when that entry is acked. */
+    /* Send a delivery receipt if the chat's last entry is in the acked range of the inbox. If that entry is beyond the
+     * range, the chat gets its receipt when the entry is acked. */
     if (sweep->from < position->inbox_seq && position->inbox_seq <= sweep->upto) {
         marks->delivered_seq = position->last_seq;
         marks->request = fsm->level >= STORE_GROUP_LEVEL_APPS ? position->request : 0;
@@ -42,9 +42,9 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
         const store_state_item *item = store_state_feed_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
         if (position->news_seq > 0 && position->news_seq >= position->last_seq) {
-            /* The user is a channel subscriber. This shard knows the channel only up to its last notice, so also
-             * send the time of the request. The channel then marks later posts as read too, if none is newer than
-             * that time. */
+            /* The user is a channel subscriber, and this shard knows the channel only up to its last notice. There may
+             * be later posts, so also send the time of the request. The channel marks those posts as read too, unless
+             * one of them is newer than that time. */
             marks->read_seq = position->news_seq;
             marks->read_ms = fsm->stamp;
         }

@@ -156,8 +156,8 @@ static void apply_correction(store_fsm *fsm, const store_user *user, const Mesh_
     }
     if (!store_entry_user_has_chat(&position)) {
         if (item != NULL && marks->recount_deleted > 0 && !item->row.chat->early_recount) {
-            /* The recount arrived before the user's row for the chat exists. Record that, so that
-             * store_unread_on_arrival asks for it again. */
+            /* The recount has arrived before the user's row for the chat exists, so it is discarded. Set a flag, so
+             * that store_unread_on_arrival requests a new recount. */
             item->row.chat->early_recount = item->changed = true;
         }
         return;
@@ -197,7 +197,8 @@ static void wake_for_notice(store_fsm *fsm, store_user *user, const Mesh__Marks 
         store_placeholder_user_wake(user, fsm->rows);
     } else if (recount && !store_entry_user_has_chat(&position)) {
         store_placeholder_user_wake(user, fsm->rows);
-        store_user_save(user, fsm->rows); /* a user without any chat would otherwise load as a placeholder again */
+        /* Save the user's row. Otherwise a user without any chat would be loaded as a placeholder again. */
+        store_user_save(user, fsm->rows);
     }
 }
 
@@ -429,9 +430,9 @@ static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from,
     return err;
 }
 
-/* Returns the chat's message request counter, which is odd while the user has not accepted the request. Each delivery
- * receipt includes the counter, because a receipt can overtake the notice that marks the chat as a message request.
- * Without the counter, the sender would then learn that the message was delivered. */
+/* Returns the chat's message request counter, which is odd while the user has not accepted the request. The chat's
+ * shard must not pass on delivery receipts during that time. A receipt can overtake the notice that marks the chat as a
+ * message request, so each receipt includes the counter too. */
 static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *chat)
 {
     Store__UserChatRow row;
