@@ -1,11 +1,12 @@
 // A minimal browser client for pages that manage their own storage. It uses the WebSocket subprotocol parley.v1.json
 // (docs/reference/protocol.md).
 //
-// Guarantees: each inbox entry is delivered once and in order as a "message" event, each send() is stored once however
-// often the connection fails, and a "resync" event is emitted if the session cannot be resumed. The cursor is (era,
-// inbox_seq), and only entries that were delivered to the application are acknowledged.
+// Each inbox entry is delivered once and in order, as a "message" event. The server stores each send() once, even if
+// the connection fails repeatedly. The client acknowledges only entries that it has delivered to the application, and
+// resumes from the cursor (era, inbox_seq). If the session cannot be resumed, the client emits a "resync" event.
 //
-// It stores no messages. For offline storage, use @parley/client (client/), whose connection code this file shares.
+// The client stores no messages. For offline storage, use @parley/client (client/), whose connection code this file
+// shares.
 import { toWireNames } from './client/codec.js';
 import { newId } from './client/id.js';
 import { ConnectionDriver } from './client/connection.js';
@@ -57,8 +58,8 @@ export { newId as randomId };
 
 /**
  * Applies an entry of kind edited, deleted or reacted to `messages`, a Map from seq to message for one chat. `me` is
- * the user's ID. Returns the changed message. Returns null if nothing changes, or if the new text must be fetched with
- * history() (entry.off).
+ * the user's ID. Returns the changed message, or null if nothing changes. Also returns null for an edit with `off` set,
+ * whose new text the caller must fetch with history().
  * @param {Map<number, WireObject>} messages
  * @param {WireObject} entry
  * @param {string} me
@@ -95,7 +96,7 @@ export function change(messages, entry, me) {
 /** @param {Map<number, WireObject>} messages @param {WireObject} entry */
 function changeQuotes(messages, entry) {
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
-  if (entry.users?.length) return; // a deletion for this user only does not affect quotes
+  if (entry.users?.length) return; // a message that was deleted only for this user remains visible in quotes
   for (const { quote } of messages.values()) {
     if (quote?.seq === entry.ref_seq && quote.sender)
       Object.assign(quote, { deleted, body: deleted ? '' : quoteBody(entry.body || '') });
@@ -255,7 +256,8 @@ export class Parley extends EventTarget {
     return this.#change('chat.role', { chat, user, role });
   }
   /**
-   * Sets the minimum role (owner, admin or member) for add, rename, pin and post. Omitted rules are unchanged.
+   * Sets the minimum role (owner, admin or member) that each action requires: `add`, `rename`, `pin` and `post`.
+   * Omitted rules are unchanged.
    * @param {string} chat
    * @param {ChatRules} rules
    */
@@ -453,10 +455,10 @@ export class Parley extends EventTarget {
     return this.#request({ type: 'contact.remove', user });
   }
   /**
-   * Registers this browser for push notifications. Call it on every start, with the result of PushSubscription.toJSON()
-   * and the `push_key` from "welcome" that the subscription was created with. Without arguments, unregisters it.
-   * @param {PushSubscriptionJSON} [subscription]
-   * @param {string} [key]
+   * Registers this browser for push notifications, or unregisters it if called without arguments. Call it on every
+   * start.
+   * @param {PushSubscriptionJSON} [subscription] The result of PushSubscription.toJSON().
+   * @param {string} [key] The `push_key` from "welcome" that was used to create the subscription.
    */
   registerPush({ endpoint, keys } = {}, key) {
     return this.#request({ type: 'device.push', endpoint, ...keys, key });

@@ -23,7 +23,7 @@ import { Search } from './search.js';
  * @typedef {import('./protocol.js').Page} Page
  */
 
-const SLACK = 1.25; // a chat is trimmed when it exceeds its `keep` limit by this factor
+const SLACK = 1.25; // a chat is trimmed to #keep entries when it grows to SLACK times that number
 const INDEX_BATCH = 5000; // rows indexed per batch while a search is waiting
 const IDLE_INDEX_BATCH = 500; // rows indexed per batch in idle time; this takes a few ms
 
@@ -93,7 +93,7 @@ export class Messages {
   #cache;
   #me;
   #keep;
-  #lastErased = ''; // the user whose name was last removed from all chats
+  #lastErased = ''; // the last erased user whose name #erase() removed from all chats
   /**
    * The search index. It covers the rows before the key `next`, or all rows if `next` is ''.
    * @type {{texts: Search, next: string} | null}
@@ -147,9 +147,9 @@ export class Messages {
     const before = chat.head;
     applyEntry(chat, entry, this.#me);
     if (before > 0 && (entry.seq > before + 1 || (entry.seq > before && addsUser(entry, this.#me)))) {
-      // This device has missed entries of the chat, or the user has rejoined it and received none in between. The
-      // missed entries may have changed stored messages (text, deletion, reactions, reply counts), so discard the
-      // chat's older rows.
+      // This device has missed entries of the chat, or the user has rejoined and received no entries while not a
+      // member. The missed entries may have changed stored messages (text, deletion, reactions, reply counts), so
+      // discard the chat's older rows.
       await this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
@@ -197,9 +197,10 @@ export class Messages {
   }
 
   /**
-   * Replaces the reaction counts of a channel's posts. The counts do not say which reactions are the user's own.
+   * Replaces the reaction counts of a channel's posts. The new counts do not say which reactions are the user's own,
+   * so the stored `mine` flags are kept.
    * @param {string} chat
-   * @param {Map<number, import('./protocol.js').Reaction[]>} counts By seq.
+   * @param {Map<number, import('./protocol.js').Reaction[]>} counts The new counts, by the seq of the post.
    * @returns {Promise<Message[]>} The messages that changed.
    */
   setReactions(chat, counts) {
@@ -222,7 +223,8 @@ export class Messages {
   }
 
   /**
-   * Deletes the messages that the user deleted for themselves while not a member, and persists the changed chats.
+   * Marks the messages listed in each state's `hidden` field as deleted, and persists the changed chats. The field
+   * lists the messages that the user deleted for themselves after leaving the chat.
    * @param {import('./protocol.js').ChatState[]} states
    * @returns {Promise<Message[]>} The messages that changed.
    */
@@ -244,9 +246,9 @@ export class Messages {
   }
 
   /**
-   * Removes an erased user's name from the messages of the entry's chat. The first entry for that user triggers the
-   * removal in all chats. This is needed because the server sends no entry for a chat that the user had left without
-   * writing in it.
+   * Handles an entry that reports the erasure of a user: removes the user's name from the messages of the entry's
+   * chat. The first such entry for a user removes the name from all chats, because the server sends no entry for a
+   * chat that the erased user had left without writing in it.
    * @param {StoredMessage} entry
    * @param {Changes} changes
    */
@@ -271,8 +273,8 @@ export class Messages {
   async #drop(chat, seq, changes) {
     changes.drop(`m/${chat}/`, rowOf(chat, seq));
     changes.drop(`q/${chat}/`, quoteOf(chat, seq, 0));
-    // Rebuild the quote index for remaining replies that quote a dropped message. Their quotes must still be updated
-    // when that message is edited or deleted.
+    // A remaining reply may quote a deleted row. Restore its row in the quote index (`q/`), because its quote must
+    // still be updated if the quoted message is later edited or deleted.
     for (const row of await changes.range(rowOf(chat, seq), `m/${chat}0`, (one) => rowOf(chat, one.seq)))
       if (row.quote?.seq < seq) changes.put.set(quoteOf(chat, row.quote.seq, row.seq), row.seq);
   }
@@ -357,11 +359,11 @@ export class Messages {
   }
 
   /**
-   * Reads messages from the stored range of a chat, which has no gaps.
+   * Reads messages from the stored range of a chat (`from` to `head`), which has no gaps.
    * @param {string} id
    * @param {{before?: number, after?: number, limit: number}} where
-   * @returns {Promise<{messages: Message[], hasMore: boolean, isComplete: boolean}>} `isComplete` is true if the server
-   *   could not add anything to the result.
+   * @returns {Promise<{messages: Message[], hasMore: boolean, isComplete: boolean}>} `isComplete` is true if asking
+   *   the server would add nothing to the result.
    */
   async read(id, { before, after, limit }) {
     const chat = this.#cache.get(id);

@@ -22,8 +22,10 @@ const DRAFT_MAX = 4000;
 // Outbox size above which `pending` events are throttled, because each event carries the whole outbox.
 const THROTTLE_ABOVE = 100;
 const THROTTLE_MS = 100; // interval between throttled `pending` events
-const LOOKUP_RETRY_MS = 1000; // Delay before retrying to load a message whose mentions are needed to send an edit.
-const RESYNC_WAIT_MS = 10000; // how long a confirmed message stays pending after a resync
+// If loading a message's mentions for an edit fails because the client is offline, retry after this delay.
+const LOOKUP_RETRY_MS = 1000;
+// After a resync, a confirmed message waits in the outbox at most this long for its inbox entry.
+const RESYNC_WAIT_MS = 10000;
 // close() waits for a mutation that is due for a retry only if the retry delay is shorter than this.
 const SOON_MS = 5000;
 
@@ -92,8 +94,8 @@ export class Mutations {
     return this.#results.size > 0;
   }
   /**
-   * True if every mutation has a final result, including those left by an earlier run. Mutations with a long retry
-   * delay are ignored.
+   * True if every mutation has a final result, including mutations stored by an earlier run of the client. Mutations
+   * with a retry delay of SOON_MS or more are ignored.
    */
   get isSettled() {
     const isSoon = (/** @type {string} */ id) => (this.#delays.get(id)?.afterMs ?? 0) < SOON_MS;
@@ -173,8 +175,8 @@ export class Mutations {
     if (item.type === 'read.all') item.order = this.#options.cache.newestOrder;
     if (item.type === 'read') item.count = await this.#countAt(item);
     const chat = item.type === 'read' ? this.#options.cache.get(item.fields.chat) : undefined;
-    // For a channel, report the newest post that the client has seen in `known`. The server sends its next notice
-    // only for a later post.
+    // For a channel, set `known` to the seq of the newest post that the client has loaded. The server then notifies the
+    // client only of posts after that seq.
     if (chat?.channel) item.fields = { ...item.fields, known: Math.max(item.fields.seq, chat.last?.seq ?? 0) };
     await this.#options.keep({ put: [rowOf(item, item)] });
     const replaced = this.#outbox.put(item);
@@ -204,8 +206,8 @@ export class Mutations {
   async #countAt({ fields: { chat, seq } }) {
     const { cache, messages } = this.#options;
     const record = cache.get(chat);
-    // For a channel's last cached post, use the post's own count. The channel's `count` may be higher, because a
-    // notice raises it without delivering the new posts.
+    // For a channel's last cached post, use the post's own count. The channel's `count` may be higher, because the
+    // server's notice of new posts raises `count` without delivering the posts.
     if (record?.channel && record.last && seq === record.last.seq) return record.last.count ?? 0;
     if (!record || seq >= (record.last?.seq ?? 0)) return record?.count ?? 0;
     return (await messages.get([{ chat, seq }]))[0]?.count ?? 0;
@@ -235,8 +237,8 @@ export class Mutations {
   }
 
   /**
-   * Adds the message's current mentions to an edit and sends it. An edit without them would remove the mentions on
-   * the server. The request is persisted with the mentions first, so that a retry after a restart is identical.
+   * Copies the edited message's current mentions into the edit request, and sends the request. Otherwise the server
+   * would remove the mentions. The completed request is persisted first, so that a retry after a restart is identical.
    * @param {OutboxItem} item
    */
   async #sendWithMentions(item) {
@@ -275,8 +277,8 @@ export class Mutations {
   }
 
   /**
-   * Records that the inbox entry for a message that the user sent is being stored. The cache has the entry before the
-   * application receives it, so the message stays in `pending` until arrived() is called.
+   * Called while the inbox entry for one of the user's own messages is being stored. The entry reaches the cache before
+   * it reaches the application, so this keeps the message in `pending` until arrived() is called.
    * @param {Message} entry
    */
   arriving({ clientMsgId }) {
@@ -299,9 +301,9 @@ export class Mutations {
   }
 
   /**
-   * Handles a resync. Removes from the outbox the confirmed messages that the new chat list includes. The other
-   * confirmed messages stay pending until their inbox entries arrive, for at most RESYNC_WAIT_MS. Such an entry may
-   * never arrive, because the resync skipped it or a restore from backup lost it.
+   * Handles a resync. A confirmed message leaves the outbox at once if the new chat list already covers its seq.
+   * Other confirmed messages wait for their inbox entries, but for at most RESYNC_WAIT_MS. The limit is needed
+   * because the resync may have skipped an entry, or a restore from backup may have lost it.
    */
   reset() {
     const { cache, clock } = this.#options;
@@ -329,7 +331,7 @@ export class Mutations {
     if (type === 'error') return this.#reject(item, errorData(/** @type {any} */ (frame)));
     const isHere = item.type !== 'send' || (cache.has(answer.chat, answer.seq) && !this.#arriving.has(item.fields));
     if (isHere) this.#outbox.remove(item);
-    // The item stays in `pending` until its inbox entry arrives.
+    // Otherwise the sent message stays in `pending` until its inbox entry arrives.
     else this.#outbox.confirm(item, /** @type {any} */ (answer));
     keep({ put: [rowOf(item)] });
     const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;

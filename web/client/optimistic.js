@@ -38,8 +38,8 @@ export class OptimisticUpdates {
   #confirmed = [];
 
   /**
-   * Records an item that the server has confirmed. Its change stays applied to messages until its inbox entry
-   * arrives.
+   * Records an item that the server has confirmed. show() keeps applying the item's change until the item's inbox
+   * entry arrives.
    * @param {OutboxItem} item The item, with the server's response in `sent`.
    */
   confirm(item) {

@@ -104,8 +104,8 @@ export class Outbox {
   }
 
   /**
-   * Returns the item's ordering key. Items with the same key are sent one at a time. A message to a new direct chat
-   * is keyed by user, because the chat's ID is unknown until the server responds to the first message.
+   * Returns the item's ordering key. Items with the same key are sent one at a time. The key of a message to a new
+   * direct chat is the recipient, because the chat's ID is unknown until the server responds to the first message.
    * @param {OutboxItem} item
    */
   #lane(item) {

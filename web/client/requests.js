@@ -15,7 +15,8 @@ const WINDOW = 64; // maximum requests in flight; the server allows 128
 // A `busy` or `rate_limited` error pauses all requests if its retry delay is at most this long. A longer delay means
 // that a daily quota is exhausted, and applies only to the rejected request.
 const PAUSE_MS = 60000;
-// The rate limit counts every COST_BYTES bytes of a request as one additional message (docs/guides/rate-limits.md).
+// The rate limit counts a request as one message, plus one for every COST_BYTES bytes beyond the first COST_BYTES
+// (docs/guides/rate-limits.md).
 const COST_BYTES = 4096;
 const RATE_SHARE = 0.9; // share of the rate limit used for requests; the rest is for acks and pings
 const COST_USERS = 10; // looking up or inviting this many users costs as much as one message
@@ -26,7 +27,7 @@ export class Requests {
   #act;
   #backoff;
   #pausedUntil = 0;
-  frameBytes = 512 * 1024; // maximum frame size, until `welcome` reports the actual limit
+  frameBytes = 512 * 1024; // maximum frame size; the server's `welcome` frame replaces this default
   #rate = Infinity; // allowed rate, in ordinary messages per millisecond
   #burst = 0;
   #refilledAt = 0; // time at which the server's token bucket is full again
@@ -127,8 +128,8 @@ export class Requests {
   }
 
   /**
-   * Fails the largest request in flight, after the server or a proxy closed the connection because a message was too
-   * large. Resending it would close the next connection too.
+   * Fails the largest request in flight. Called when the server or a proxy has closed the connection because a
+   * WebSocket message was too large. Resending that request would close the next connection too.
    */
   failLargest() {
     const [largest] = [...this.#all.values()].filter((request) => request.sent).sort((a, b) => b.bytes - a.bytes);

@@ -20,7 +20,7 @@ export class Screens {
     this.#tabs.delete(tab);
   }
 
-  /** The highest activity of any tab. */
+  /** The highest activity level of any tab, where active > away > inactive. */
   get activity() {
     const all = [...this.#tabs.values()].map((screen) => screen.activity);
     return ORDER.find((one) => all.includes(one)) ?? 'inactive';

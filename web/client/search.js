@@ -77,7 +77,8 @@ export class Search {
   }
 
   /**
-   * Adds a message or replaces its text, which includes its file names. A message without text is removed.
+   * Adds a message to the index, or replaces its text. The names of attachments count as part of the text. A message
+   * without any text is removed from the index.
    * @param {{chat: string, seq: number, tsMs?: number, body?: string, attachments?: {name?: string}[]}} message
    */
   put({ chat, seq, tsMs = 0, body = '', attachments = [] }) {
@@ -150,7 +151,7 @@ function withWord(block, word) {
 }
 
 /**
- * Returns the first offset from `at` on where a word starts with `word`, or -1.
+ * Searches `text`, from the offset `at`, for a word that has the prefix `word`. Returns its offset, or -1.
  * @param {string} text
  * @param {string} word
  * @param {number} at

@@ -19,7 +19,7 @@ import { Requests } from './requests.js';
  * @typedef {'closed' | 'token' | 'opening' | 'greeting' | 'online' | 'waiting'} Phase
  */
 
-// The fallback reason for a failed connection. Browsers hide the actual reason from scripts; Node reports it.
+// The default error message for a failed connection. Browsers hide the actual reason from scripts; Node reports it.
 const NO_REASON = 'cannot connect to the server; see the browser console for the reason';
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
@@ -34,7 +34,7 @@ const REFRESH_MS = 60000; // a token is refreshed this long before it expires
 // while the user is active, and within 30 s otherwise.
 const HEARTBEAT_ACTIVE = { quiet: 3000, answer: 5000 };
 const HEARTBEAT_IDLE = { quiet: 15000, answer: 10000 };
-// On a slow network, the pong timeout is extended to this multiple of the time that `welcome` took to arrive.
+// The pong timeout is at least SLOW times as long as `welcome` took to arrive. This allows for slow networks.
 const SLOW = 2;
 
 /** @type {Record<Phase, Phase[]>} */
@@ -81,7 +81,8 @@ export class Session {
   #pingedAt = 0; // when the outstanding ping was sent; 0 if there is none
   #isSending = false; // the transport still has unsent data
   #welcomeTook = 0;
-  #missingSeq = 0; // inbox_seq of the next expected entry, if the last pong showed that it exists; otherwise 0.
+  // The inbox_seq of the next expected entry, if the last pong showed that the server has this entry. Otherwise 0.
+  #missingSeq = 0;
   #nextId = 1;
   #requests = new Requests(
     (action) => this.#actions.push(action),
@@ -319,7 +320,7 @@ export class Session {
   /**
    * Handles all timers that are due.
    * @param {number} now
-   * @param {number} [buffered] Bytes not sent yet. While there are any, a pong may take longer.
+   * @param {number} [buffered] Bytes that the transport has not sent yet. If there are any, the pong timeout triples.
    */
   tick(now, buffered = 0) {
     if (now >= this.#dueAt) {
@@ -414,7 +415,8 @@ export class Session {
    * Drops the connection and schedules a reconnect.
    * @param {number} now
    * @param {import('./index.js').ErrorData} [error]
-   * @param {boolean} [elsewhere] Another edge is ready, so the first attempt is not delayed.
+   * @param {boolean} [elsewhere] True if the server asked the client to move to another edge. The first attempt then
+   *   skips the backoff.
    */
   #retry(now, error, elsewhere = false) {
     this.#resetBackoff(now);
@@ -446,8 +448,8 @@ export class Session {
     this.#planRefresh(now);
     this.#reportState();
     this.#actions.push({ do: 'welcome', frame });
-    // `hello` already reported the activity. Send it again, because the server suppresses push notifications only in
-    // response to a `state` frame.
+    // Send the user's activity level, although `hello` already included it. The server suppresses push notifications
+    // only in response to a `state` frame.
     this.sendFrame({ type: 'state', state: this.#activity });
     this.#requests.send(now);
   }
@@ -518,9 +520,9 @@ export class Session {
   }
 
   /**
-   * Detects lost inbox entries. `head` is the server's newest inbox_seq, taken from a pong. If it is ahead of the
-   * received entries, the missing ones may still be in flight. If none of them has arrived by the next pong, the
-   * session reconnects to have them resent.
+   * Detects lost inbox entries. `head` is the server's newest inbox_seq, taken from a pong. If the client has not
+   * received all entries up to `head`, the missing ones may still be in flight. If none of them has arrived by the next
+   * pong, the session reconnects so that the server resends them.
    * @param {number} head
    * @param {number} now
    */
@@ -561,7 +563,8 @@ export class Session {
   }
 
   /**
-   * Handles an error that belongs to no request: the reason why `hello` failed or the connection is about to close.
+   * Handles an error that belongs to no request. Such an error explains why `hello` failed, or why the server is about
+   * to close the connection.
    * @param {Frame} frame
    * @param {number} now
    */

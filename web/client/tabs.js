@@ -1,6 +1,6 @@
-// Shares one engine between all tabs of a browser, with leader election. The tab that holds a lock runs the engine. The
-// other tabs call it and receive its events over a BroadcastChannel. When the leader is closed or frozen, another tab
-// takes over. Unanswered calls are then repeated there, which is safe because they are idempotent.
+// Shares one engine between all tabs of a browser. The tab that holds a lock is the leader and runs the engine. The
+// other tabs call the engine and receive its events over a BroadcastChannel. When the leader is closed or frozen,
+// another tab takes over. Unanswered calls are repeated on the new leader, which is safe because they are idempotent.
 import { ParleyError } from './errors.js';
 import { locks } from './storage/locks.js';
 
@@ -11,8 +11,8 @@ import { locks } from './storage/locks.js';
  * @typedef {import('./internal.js').Resolve} Resolve
  */
 
-// Interval at which visible tabs run the engine's timers. The leader tab may be hidden, and browsers throttle timers in
-// hidden tabs.
+// Interval at which each visible tab asks the leader to run the engine's timers. The leader tab may be hidden, and
+// browsers throttle timers in hidden tabs.
 const TICK_MS = 1000;
 const PAUSE_MS = 100;
 const sleep = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
@@ -32,7 +32,7 @@ export class LocalEngine {
   /** @type {Resolve} */
   #begun = () => {};
   /**
-   * Resolves when an engine has started, either initially or after a storage failure. Also resolves if no engine
+   * Resolves when the first engine has started, or its replacement after a storage failure. Also resolves if no engine
    * will be started.
    * @type {Promise<void>}
    */
@@ -126,8 +126,8 @@ export class SharedEngine {
   /** @type {Resolve} */
   #arrive = () => {};
   /**
-   * Resolves once this tab holds its per-tab lock. The leader detects that the tab has closed when that lock is
-   * released.
+   * Resolves once this tab holds the lock that is named after it. The leader waits for the release of that lock to
+   * detect that the tab has closed.
    * @type {Promise<void>}
    */
   #hasOwnLock = new Promise((done) => (this.#arrive = done));
@@ -149,8 +149,8 @@ export class SharedEngine {
   start() {
     const begun = new Promise((/** @type {Resolve} */ done) => (this.#begun = done));
     this.#ready = begun;
-    // Start listening only now. When the constructor runs, this page's previous Client may still be closing and
-    // sending messages.
+    // Start listening here and not in the constructor. When the constructor runs, this page's previous Client may still
+    // be closing and sending messages.
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const stays = new Promise((/** @type {Resolve} */ done) => (this.#leave = done));
     const stay = () => {
@@ -182,8 +182,8 @@ export class SharedEngine {
   }
 
   /**
-   * Sends pending mutations, then stops. Until then the engine keeps serving the other tabs.
-   * @param {boolean} isErased All tabs are stopping, so none of them must take over.
+   * Sends pending mutations, then stops. While the mutations are being sent, the engine keeps serving the other tabs.
+   * @param {boolean} isErased True if the storage is being erased. All tabs are then stopping, and none may take over.
    */
   async stop(isErased) {
     if (!isErased && this.#calls.size > 0) await Promise.race([this.#ready, sleep(LEADER_TIMEOUT_MS)]);

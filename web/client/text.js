@@ -24,8 +24,8 @@ export function charactersOf(text) {
 const codePointStart = (text, at) => ((text.codePointAt(at - 1) ?? 0) > 0xffff ? at - 1 : at);
 
 /**
- * Returns the start of the text, at most `max` UTF-16 code units long. If the first character alone is longer, it is
- * cut between two code points.
+ * Returns the longest run of whole characters from the start of the text that fits in `max` UTF-16 code units. If even
+ * the first character does not fit, it is cut between two code points.
  * @param {string} text
  * @param {number} max
  */

@@ -11,8 +11,8 @@
  */
 
 /**
- * Returns the overall state of the cluster. The cluster is down if some users cannot send messages because a tier or a
- * shard is missing. A new shard does not count, because it owns no slots (hash partitions of the users) yet.
+ * Returns the overall state of the cluster. The state is 'down' if some users cannot send messages: no edge is up, no
+ * router is up, or a shard has no leader. A new shard is ignored until it owns slots (hash partitions of the users).
  * @param {Cluster} cluster
  */
 export function verdictOf({ nodes, shards, problems }) {
@@ -61,7 +61,8 @@ export function sumByNode(samples = []) {
 export const max = (samples = []) => (samples.length > 0 ? Math.max(...samples.map(({ value }) => value)) : NaN);
 
 /**
- * Returns the increase of each counter that is present in both polls. The counters of a restarted node start from 0.
+ * Returns the increase of each counter that is present in both polls. If a counter has decreased, its node has
+ * restarted, so the increase is counted from 0.
  * @param {Metrics} now
  * @param {Metrics} before
  * @param {string} name

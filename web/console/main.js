@@ -1,4 +1,4 @@
-// The page of `parley console`: polls the command's local server and shows the results.
+// The web page of `parley console`. It polls the local HTTP server that this command runs, and shows the results.
 import { showCharts } from './charts.js';
 import { $, element, setText, update } from './dom.js';
 import { buildOf, parseMetrics, verdictOf } from './figures.js';

@@ -34,7 +34,8 @@ function fill(id, heads, rows) {
 }
 
 /**
- * Computes the percentage as `df` does. Older stores report only their free space.
+ * Shows a store's disk usage, with the percentage computed as `df` does. Stores of older releases report only their
+ * free space, so they get no percentage.
  * @param {NodeMetric} metric
  */
 function diskOf(metric) {

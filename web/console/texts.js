@@ -170,7 +170,7 @@ export const language =
   navigator.languages.map((tag) => tag.split('-')[0]).find((code) => code === 'en' || code === 'ar') ?? 'en';
 export const t = language === 'ar' ? ar : en;
 
-const locale = `${language}-u-nu-latn`; // the same digits as in node names, versions and commands
+const locale = `${language}-u-nu-latn`; // always use Latin digits, to match node names, versions and commands
 const whole = new Intl.NumberFormat(locale, { maximumFractionDigits: 0 });
 const tenths = new Intl.NumberFormat(locale, { maximumFractionDigits: 1 });
 
@@ -185,7 +185,8 @@ export function formatBytes(bytes) {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
   const text = `${formatNumber(bytes / 1024 ** power)} ${units[power]}`;
-  return language === 'ar' ? `\u2066${text}\u2069` : text; // keeps the number before its Latin unit
+  // In right-to-left text, these Unicode isolate marks keep the number to the left of its Latin unit.
+  return language === 'ar' ? `\u2066${text}\u2069` : text;
 }
 
 /** @param {number} seconds */

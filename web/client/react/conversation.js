@@ -1,4 +1,5 @@
-// The messages of one chat as an external store for React: pages of history, updated by the client's events.
+// An external store for React's useSyncExternalStore() that holds the messages of one chat. It loads pages of history
+// and updates them from the client's events.
 
 /**
  * @typedef {import('../protocol.js').Message} Message
@@ -89,7 +90,8 @@ export class Conversation {
   }
 
   /**
-   * Prepends the page before `before`, or replaces the list with the newest page. Supersedes a running load.
+   * Loads the page before the seq `before` and prepends it to the list. Without `before`, replaces the list with the
+   * newest page. The result of any load that is still running is discarded.
    * @param {number} [before]
    */
   async #load(before) {

@@ -21,7 +21,7 @@ export function useClient() {
 const useStore = ({ subscribe, snapshot }) => useSyncExternalStore(subscribe, snapshot, snapshot);
 
 /**
- * Returns `read(client)`, and renders again if it has changed after one of the events.
+ * Returns `read(client)`. When the client emits one of `events` and that value has changed, the component re-renders.
  * @template T
  * @param {(keyof import('../index.js').Events)[]} events Must be the same array in every render.
  * @param {(client: Client) => T} read

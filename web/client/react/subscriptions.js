@@ -1,5 +1,5 @@
-// Typing indicators and presence as external stores for React. A Client has one list of open chats and one of watched
-// users, so this module counts the components that need each entry.
+// Typing indicators and presence as external stores for React. All components share the Client's list of open chats and
+// its list of watched users, so this module tracks how many components need each chat and user.
 
 /** @typedef {import('../index.js').Client} Client */
 /** @template T @typedef {{snapshot: () => T, subscribe: (changed: () => void) => () => void}} Store */
@@ -41,7 +41,7 @@ export function watchUsers(client, users) {
   const { watchers } = stateOf(client);
   const own = [...users];
   const watch = (/** @type {string[][]} */ lists) => client.watch([...new Set(lists.flat())]);
-  // This throws if a user ID is invalid, so it must run before `own` is added to `watchers`.
+  // watch() throws if a user ID is invalid. Call it first, so that an invalid list is never added to `watchers`.
   watch([...watchers, own]);
   watchers.add(own);
   return () => {

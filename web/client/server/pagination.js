@@ -16,7 +16,7 @@ const NUMERIC_CURSORS = {
 };
 
 /**
- * Returns the items of a page: its list of objects, which is omitted if it is empty.
+ * Returns the items of a page, which are in its first array of objects. The server omits that array if it is empty.
  * @param {Fields} page
  * @returns {Fields[]}
  */
@@ -24,7 +24,7 @@ const listOf = (page) =>
   Object.values(page).find((value) => Array.isArray(value) && typeof value[0] === 'object') ?? [];
 
 /**
- * Returns the items of a page in the direction of the pagination.
+ * Returns the items of a page in pagination order. For example, `history` that pages backward yields the newest first.
  * @param {string} type
  * @param {Fields} fields
  * @param {Fields} page

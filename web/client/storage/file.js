@@ -1,5 +1,6 @@
 // File storage for Node: an append-only log with one line of JSON per write. All rows are also held in memory, at about
-// 2 KB per message. A line truncated by a crash was never confirmed, and is dropped on the next start.
+// 2 KB per message. If a crash truncates the last line, the next start drops that line. This is safe because its write
+// was never reported as complete.
 import { open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { MemoryRows } from './memory.js';

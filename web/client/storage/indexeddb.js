@@ -1,7 +1,7 @@
 // IndexedDB storage for browsers, with all rows in one object store.
 //
-// Only one tab writes at a time (tabs.js). A frozen tab may resume without knowing that another tab has taken over.
-// Each open therefore stores a fencing token, and a write with any other token fails.
+// Only one tab writes at a time (tabs.js), but a frozen tab may resume without knowing that another tab has taken over.
+// Each call of open() therefore stores a new fencing token in the database. A write with an older token fails.
 
 /** @typedef {import('../internal.js').Rows} Rows */
 
@@ -57,8 +57,8 @@ export class IndexedRows {
 
   /** @param {import('../internal.js').Batch} batch @returns {Promise<void>} */
   write({ clear = [], put = [] }) {
-    // By default, a browser may report success before the data is on disk. The server can resend everything except the
-    // outbox (the keys under "o/"), so only those writes wait for the disk.
+    // By default, a browser may report success before the data is on disk. The server can resend all data except the
+    // outbox (the keys under "o/"), so only outbox writes wait for the disk.
     const durability = put.some(([key]) => key.startsWith('o/')) ? 'strict' : 'default';
     const transaction = this.#db.transaction(STORE, 'readwrite', { durability });
     const store = transaction.objectStore(STORE);

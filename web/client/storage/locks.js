@@ -1,17 +1,17 @@
-// Locks shared by the tabs of a browser. Uses the Web Locks API, or an IndexedDB fallback where that is unavailable, as
-// on plain HTTP.
+// Locks shared by the tabs of a browser. Uses the Web Locks API, or an IndexedDB fallback where that API is
+// unavailable, such as on plain HTTP.
 //
-// In the fallback, a lock is an empty database. The tab that creates the database holds the lock while it stays open. A
-// database can be deleted only when no tab has it open, and the browser closes the databases of a tab that exits or
-// crashes. To acquire the lock, a tab requests the deletion, which may block for days, and then races the other tabs to
-// create the database.
+// In the fallback, a lock is an empty database. The tab that creates the database holds the lock as long as it keeps
+// the database open. To acquire the lock, a tab asks to delete the database. The deletion blocks, possibly for days,
+// until the holder closes the database. The browser also closes it if the holder exits or crashes. The waiting tabs
+// then race to create the database again.
 import { resultOf } from './indexeddb.js';
 
 const PREFIX = 'lock ';
 
 /** @typedef {{signal?: AbortSignal, steal?: boolean}} Options The same as for navigator.locks. */
 
-/** Deletes the lock databases left by tabs that crashed. Those still in use are deleted when their tab closes them. */
+/** Deletes the lock databases left by crashed tabs. A database that is in use is deleted only after it is closed. */
 async function sweep() {
   for (const { name } of await indexedDB.databases()) if (name?.startsWith(PREFIX)) indexedDB.deleteDatabase(name);
 }
@@ -20,8 +20,8 @@ class Databases {
   #isSwept = false;
 
   /**
-   * Acquires a lock. With `steal`, it does not wait, and the previous holder is not notified; the fencing token in
-   * storage/indexeddb.js rejects that holder's writes.
+   * Acquires a lock. With `steal`, the call does not wait, and the previous holder is not notified. That holder can no
+   * longer write, because storage/indexeddb.js rejects its outdated fencing token.
    * @param {string} name
    * @param {Options} options
    * @param {() => Promise<void>} hold The lock is held until the returned promise settles.

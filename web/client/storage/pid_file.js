@@ -1,6 +1,7 @@
-// A lock file that gives one Node process at a time access to a file. FILE.lock names the owner. Node has no locks that
-// are released when a process exits, so a contender checks whether the owner is still alive: by its PID, or by its
-// heartbeat if it runs on another host or in another container.
+// A lock that gives one Node process at a time access to a file. The lock file, FILE.lock, names the owner. Node has no
+// locks that are released when a process exits, so a waiting process checks by PID whether the owner is still alive.
+// For an owner on another host or in another container, it checks the heartbeat instead: the owner regularly touches
+// the lock file.
 import { readFile, readlink, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { hostname, uptime } from 'node:os';
 
@@ -15,8 +16,8 @@ const BLANK_MAX = 20; // a lock file that still names no owner after this many c
 const pidNamespace = async () => `${hostname()} ${await readlink('/proc/self/ns/pid').catch(() => '')}`;
 
 /**
- * Returns the start time of a process, to detect PID reuse. The unit is clock ticks. Without /proc, it returns the boot
- * time of the machine in minutes instead.
+ * Returns the start time of a process in clock ticks, which is used to detect PID reuse. On a system without /proc,
+ * returns the boot time of the machine in minutes instead.
  * @param {number} pid
  * @returns {Promise<number>} NaN if the process does not exist.
  */

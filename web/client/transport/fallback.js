@@ -1,8 +1,9 @@
 // Falls back from WebSocket to long polling, for networks that block WebSockets.
 //
-// After two WebSockets in a row deliver no data, the next connection uses long polling. A short server outage has the
-// same effect, so WebSockets are probed in the background while polling. When a probe receives data, it replaces the
-// polling transport: the owner gets a second `opened` event and sends `hello` again, and nothing is lost.
+// After two WebSockets in a row deliver no data, the next connection uses long polling. A short server outage can also
+// trigger this fallback, so the client keeps opening probe WebSockets while it polls. When a probe receives data, the
+// probe replaces the polling transport. The caller gets a second `opened` event and sends `hello` again, and nothing
+// is lost.
 import { backoff } from '../backoff.js';
 
 /** @typedef {import('../internal.js').OpenTransport} OpenTransport */

@@ -1,6 +1,7 @@
 // Adapts the WebSocket that is built into Node 22.5 and later. That class does not report why a connection failed, and
-// after close() it keeps the process alive until the server responds. Node publishes both the error and the TCP socket
-// on its diagnostics channels, where this module recognizes a handshake by its X-Request-Id header.
+// after close() it keeps the process alive until the server responds. To work around both problems, this module gets
+// the error and the TCP socket from Node's diagnostics channels. It identifies each handshake there by its X-Request-Id
+// header.
 import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import http from 'node:http';
@@ -41,7 +42,7 @@ function unwatch(id) {
     for (const [name, listener] of LISTENERS) unsubscribe(name, listener);
 }
 
-// Unlike the global, this property is never a polyfill that the application has installed.
+// Use http.WebSocket, because the application may have replaced the global WebSocket with a polyfill.
 const builtIn = () => /** @type {any} */ (http).WebSocket;
 
 class BuiltInWebSocket {
@@ -62,13 +63,14 @@ class BuiltInWebSocket {
       unwatch(this.#id); // the URL or a protocol is invalid
       throw error;
     }
-    // Node 22 emits no `close` event after a failed handshake.
+    // Node 22 emits no `close` event after a failed handshake, so report the close from the error handler.
     this.#socket.onerror = (/** @type {{message?: string}} */ { message = '' }) => {
       const isHandshake = handshakes.has(this.#id);
       const { isCreated, failure = message } = this.#handshake;
       this.#socket.onerror = this.#socket.onclose = null;
       unwatch(this.#id);
-      // Node rejects the ports that browsers block, such as 6000, before it creates a request.
+      // Node's WebSocket rejects the ports that browsers block, such as 6000, before it creates a request. In that
+      // case, use this package's own WebSocket class instead.
       if (isHandshake && !isCreated) return this.#use(new NodeWebSocket(url, protocols));
       this.#handshake.tcp?.destroy();
       this.onclose?.({ code: 1006, reason: isHandshake ? failure : message });

@@ -1,14 +1,14 @@
-// HTTP long polling transport, for networks that block WebSockets. Each request carries the queued frames, and the
-// server responds when it has something to deliver.
+// HTTP long polling transport, for networks that block WebSockets. Each HTTP request (poll) carries the queued frames,
+// and the server responds when it has something to deliver.
 //
-// Every request includes the session's `hello`. The server discards all entries up to the cursor in that `hello`, so
-// the cursor must not pass what the device has persisted. After a response with entries, the next request therefore
-// waits for the session's `ack`.
+// Every poll includes the session's `hello`. The server discards all entries up to the cursor in that `hello`, so the
+// cursor must not pass what the device has persisted. After a response with entries, the next poll therefore waits for
+// the session's `ack`.
 //
-// There is one exception: while a request of the session is unanswered, polling continues without the `ack`. Waiting
-// could deadlock, because a message listener may be awaiting that response, and the `ack` is sent only after the
-// listener finishes. In this case `hello.last` tells the server which entries have arrived, so that it does not
-// resend them. An edge of an older release starts a new session and resends them anyway; the session ignores the
+// There is one exception: while a frame that the session sent still awaits its response, polling continues without the
+// `ack`. Waiting could deadlock, because a message listener may be awaiting that response, and the `ack` is sent only
+// after the listener finishes. In this case `hello.last` tells the server which entries have arrived, so that it does
+// not resend them. An edge of an older release starts a new session and resends them anyway; the client ignores the
 // duplicates.
 
 // Minimum age of a pending HTTP request before a new one replaces it, so that the two reach the server in order.
@@ -16,9 +16,9 @@ const ARRIVED_MS = 300;
 // Delay between polls while received entries are unacknowledged, because the server may return them again at once.
 const AGAIN_MS = 100;
 // A load balancer may send each poll to a different edge, and each edge starts a new session. These delays limit the
-// polling rate in that case. If `hello` has the `patient` flag, the edge holds its response until it has something
-// new to deliver. An edge of an older release ignores the flag and responds at once with only GREETING frames. The
-// delay then grows linearly up to EMPTY_MAX_MS.
+// polling rate in that case. NEW_SESSION_MS is normally enough, because the `patient` flag in `hello` makes the edge
+// hold its response until there is something new. An edge of an older release ignores the flag and responds at once
+// with only GREETING frames. Each such response adds EMPTY_MS to the delay, up to EMPTY_MAX_MS.
 const NEW_SESSION_MS = 250;
 const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;
@@ -60,7 +60,7 @@ class Poll {
   /** @type {{at: number, isAsking: boolean} | null} The newest HTTP request. */
   #current = null;
   #welcomes = 0; // consecutive responses that started a new session
-  #empty = 0; // consecutive responses that started a new session and held nothing else
+  #empty = 0; // consecutive quick responses that started a new session and had only GREETING frames
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
 
@@ -118,9 +118,9 @@ class Poll {
   }
 
   async #request() {
-    // `patient` asks the server to hold its response until it has more to send than a `welcome`. It is set only if the
-    // previous response contained a `welcome`. The first `welcome` must arrive promptly, because it makes the session
-    // resend its unanswered frames. A later `welcome` can wait, because this request already carries those frames.
+    // `patient` asks the server to hold its response until it has more to send than a `welcome`. A `welcome` makes the
+    // session resend its unanswered frames, so the first one must arrive promptly. If the previous response contained a
+    // `welcome`, this poll already carries the resent frames, so another `welcome` can wait.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
