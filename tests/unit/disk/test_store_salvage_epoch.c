@@ -55,7 +55,7 @@ static void ring_of(store_kv *kv, uint64_t *epoch, size_t *routers, size_t *rang
     mesh_buf_fini(&value);
 }
 
-/* Writes a ring of epoch 7 with one router and a map, and a newer fence for slot 9. */
+/* Writes a ring of epoch 7 with one router and one slot range. Also writes a fence of epoch 8 for slot 9. */
 static void put_rows(store_kv *kv)
 {
     Mesh__RingNode router = MESH__RING_NODE__INIT;
@@ -119,7 +119,9 @@ TEST_WITH(salvage_raises_the_epoch_and_fences_per_shard, setup, teardown)
         assert_int_equal(store_salvage_raise_epoch(kv, shard, whole, &raised), MESH_OK);
         assert_int_equal(raised, shard == 0 ? 8 + STORE_SALVAGE_EPOCHS : 8);
         ring_of(kv, &epoch, &routers, &ranges);
-        assert_int_equal(epoch, shard == 0 ? raised : 7); /* other shards must still accept the current ring */
+        /* Only shard 0 owns the ring. Other shards keep their ring's epoch, so that they still accept the cluster's
+         * current ring. */
+        assert_int_equal(epoch, shard == 0 ? raised : 7);
         assert_int_equal(routers, shard == 0 && !whole ? 0 : 1);
         assert_int_equal(ranges, 1);
         assert_int_equal(fence_of(kv, 0), raised);
@@ -179,7 +181,7 @@ TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_leader(t) != 2; turn++) {
         trio_turn(t);
     }
-    /* The new epoch must exceed `lost`, which was used before the salvage. */
+    /* The new epoch must exceed `lost`, an epoch that the cluster used but that the salvaged replica never saw. */
     assert_int_equal(epoch_after_lease(t, 12), copied + STORE_SALVAGE_EPOCHS + 1);
     trio_start(t, 0);
     trio_start(t, 1);
@@ -192,8 +194,8 @@ TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
     trio_destroy(t);
 }
 
-/* A sole voter never trims its log. Even so, a replica that joins the salvaged store must get a snapshot instead of
- * replaying that log. */
+/* A sole voter never trims its log, so a joining replica could replay all of it. After a salvage, the replica must get
+ * a snapshot instead, because salvage changes the era and the epoch without log entries. */
 TEST_WITH(replica_joining_a_salvaged_sole_voter_gets_its_rows, setup, teardown)
 {
     char from[160], to[128];

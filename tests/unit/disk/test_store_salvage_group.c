@@ -213,8 +213,8 @@ static void stop_all(trio *t)
     }
 }
 
-/* Puts the salvaged data in place of one store and starts the others empty. Asserts that all three become voters with
- * the same rows. */
+/* Gives the salvaged data to the store with index `place`, and starts the other stores empty. Asserts that all three
+ * become voters with the same rows. */
 static void rejoin(trio *t, size_t place)
 {
     char *before = rows_of(salvage_fixture_at_root("to"));
@@ -297,8 +297,8 @@ TEST(unproven_entries_are_applied_or_cut_as_requested)
     trio_destroy(t);
 }
 
-/* The database contains only the Raft data, as if the machine had crashed before the state machine wrote any row. A
- * configuration entry later in the log proves that the entries before it are committed. */
+/* The database contains only the Raft data, as if the machine had crashed before the state machine wrote any row.
+ * Salvage can still tell that early entries are committed, because a configuration entry follows them in the log. */
 TEST(salvage_rebuilds_rows_from_the_log)
 {
     trio *t = make_trio();

@@ -126,7 +126,8 @@ TEST_WITH(a_full_edge_leaves_the_port_to_the_other, setup, teardown)
     fixture *f = *state;
     fill(f);
     f->other = listen_on(f, f->port, 1000);
-    for (int i = 0; i < CALLS; i++) { /* SO_REUSEPORT would send half of these to the full edge */
+    /* If the full edge still listened, SO_REUSEPORT would send it half of these connections. */
+    for (int i = 0; i < CALLS; i++) {
         assert_int_equal(ask(f, dial(f)), 200);
     }
     close(f->silent[0]);

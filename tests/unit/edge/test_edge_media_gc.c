@@ -186,7 +186,8 @@ EDGE_TEST(file_is_kept_if_the_store_does_not_respond)
     assert_int_equal(run_scan(w, p, now), 0); /* the file is not checked again until the next day */
 }
 
-/* Stalls the scan: each subdirectory gets a file whose usage record is a FIFO without a writer. */
+/* Stalls the garbage collection scan. Each subdirectory gets a file whose usage record is a FIFO without a writer, so
+ * reading the record blocks. */
 static void block(const edge_media_dir *dir)
 {
     for (unsigned subdir = 0; subdir < EDGE_MEDIA_SUBDIRS; subdir++) {

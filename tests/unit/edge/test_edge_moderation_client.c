@@ -115,7 +115,9 @@ EDGE_TEST(only_a_complete_response_allows_a_message)
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nContent-Length: 30\r\n\r\n{}"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n"));
-    assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n")); /* an empty body without a length may have been truncated */
+    /* An empty body with no Content-Length does not count as a verdict, because the response may have been
+     * truncated. */
+    assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n"));
     assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n{\"refu"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\n"));
 }

@@ -92,8 +92,8 @@ static const char *ask(const mesh_admin *admin, const char *path)
     return answer;
 }
 
-/* Like ask(), but tries up to three times if the response lacks `wanted` and took ADMIN_ANSWER_MS. A node whose thread
- * is paused for that long is correctly reported as not responding. */
+/* Like ask(), but tries up to three times if the response lacks `wanted` and took at least ADMIN_ANSWER_MS. If a node's
+ * thread happens to pause for that long, the admin port correctly reports the node as not responding. */
 static const char *ask_for(const mesh_admin *admin, const char *path, const char *wanted)
 {
     for (int tries = 1;; tries++) {

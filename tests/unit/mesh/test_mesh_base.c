@@ -112,8 +112,8 @@ TEST(group_id_is_the_same_for_a_retried_request)
 
 TEST(slots_are_the_top_bits_of_siphash)
 {
-    /* The SipHash-2-4 reference vector for the key 00..0f. The test uses the empty message, because the other reference
-     * messages contain a NUL. */
+    /* Checks the SipHash-2-4 reference vector for the key 00..0f and the empty message. The other reference messages
+     * contain a NUL, so they cannot be passed as C strings. */
     mesh_hash_key key;
     for (unsigned i = 0; i < sizeof key.bytes; i++) {
         key.bytes[i] = (uint8_t)i;
@@ -281,7 +281,8 @@ TEST(every_error_has_a_name)
 
 TEST(error_codes_are_distinct_and_complete)
 {
-    static const unsigned sections[] = { 0, 108, 208, 304, 405, 503 }; /* one past the last code of each hundred */
+    /* sections[i] is one past the last error code from i * 100 to i * 100 + 99. */
+    static const unsigned sections[] = { 0, 108, 208, 304, 405, 503 };
     unsigned rows = 0;
     const mesh_fault_info *row;
     for (; (row = mesh_fault_at(rows)) != NULL; rows++) {
@@ -364,7 +365,8 @@ TEST(repeated_log_event_is_rate_limited)
     static char text[60000];
     mesh_log_setup("n", MESH_INFO);
     capture_start(&c);
-    for (int i = 0; i < 1000; i++) { /* the loop may span two one-second windows */
+    /* The log allows 200 lines per event and second. The loop may span two such windows, so up to 400 lines appear. */
+    for (int i = 0; i < 1000; i++) {
         mesh_log(MESH_INFO, "test_flood", "i=%d", i);
     }
     mesh_log(MESH_INFO, "test_other", "i=%d", 1);

@@ -89,7 +89,7 @@ TEST(router_that_joined_the_ring_before_the_reload_gets_its_slots)
     ring.n_routers = 2;
     assert_int_equal(mesh_ring_set(late, &ring), MESH_OK);
     assert_int_equal(mesh_ring_set(informed, mesh_ring_message(late, arena)), MESH_OK);
-    /* A node forwards the whole ring, including routers that its config lacks. */
+    /* The config of `late` lacks r2, but the ring that `late` passed to `informed` still includes r2. */
     assert_int_equal(mesh_ring_boot(informed, 4), 7);
     assert_false(mesh_ring_nodes_added(late));
     assert_int_equal(grow(conf, "e1 r1 s0a operator r2"), MESH_OK);

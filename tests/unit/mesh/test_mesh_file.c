@@ -28,7 +28,7 @@ TEST(file_is_replaced_atomically_with_its_mode)
     struct stat st;
     const char *path = in_dir("key");
     assert_int_equal(mesh_file_write(path, 0644, text("first")), MESH_OK);
-    FILE *draft = fopen(in_dir("key.new"), "w"); /* a world-readable leftover from a crash */
+    FILE *draft = fopen(in_dir("key.new"), "w"); /* Simulate a world-readable temporary file left by a crash. */
     assert_non_null(draft);
     fclose(draft);
     path = in_dir("key");
@@ -61,7 +61,8 @@ TEST(file_is_open_only_if_every_account_can_reach_it)
     assert_true(mesh_file_is_world_accessible(in_dir("room/conf"), &mode));
     assert_int_equal(mode, 0644);
     assert_int_equal(chmod(in_dir("room/conf"), 0640), 0);
-    assert_false(mesh_file_is_world_accessible(in_dir("room/conf"), &mode)); /* group access is a deliberate choice */
+    /* group access is not reported; it is deliberate */
+    assert_false(mesh_file_is_world_accessible(in_dir("room/conf"), &mode));
     assert_int_equal(chmod(dir, 0700), 0);
     assert_false(mesh_file_is_world_accessible(in_dir("room"), &mode));
     assert_false(mesh_file_is_world_accessible(in_dir("nothing"), &mode));

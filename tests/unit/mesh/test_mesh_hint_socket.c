@@ -80,8 +80,8 @@ static uint64_t hints_stat(const mesh_hint_socket *hints, const char *row)
     return value;
 }
 
-/* Publishes until the edge receives a frame, and returns when no frame is in flight. Frames sent before the edge has
- * subscribed are lost. */
+/* Frames sent before the edge has subscribed are lost, so this function publishes until the edge receives one. It
+ * returns when no frame is in flight. */
 static void reach(listener *l, mesh_peer self)
 {
     mesh_ms give_up = mesh_clock_now().mono + WAIT_MS;
@@ -239,7 +239,8 @@ TEST(stalled_edge_does_not_affect_the_others)
     for (; hints_stat(router, dropped) < 10; n++) {
         assert_true(n < 1000);
         mesh_ms give_up = mesh_clock_now().mono + WAIT_MS;
-        publish(EDGE1, n, 500 * 1000); /* never read, so frames are dropped once the TCP and libzmq buffers are full */
+        /* edge1 never reads, so its frames are dropped once the TCP and libzmq buffers are full. */
+        publish(EDGE1, n, 500 * 1000);
         publish(EDGE10, n, 10);
         for (unsigned before = good.got; good.got == before;) { /* the other edge still receives every frame */
             assert_true(mesh_clock_now().mono < give_up);

@@ -85,7 +85,8 @@ EDGE_TEST(unknown_user_gets_the_same_error_as_a_wrong_password)
     edge_password_job *job = job_for(w, "");
     assert_string_equal(job->hash, EDGE_PASSWORD_DUMMY_HASH);
     assert_string_equal(job->password, "long enough");
-    finish_job(w, job, true); /* rejected even if the dummy hash matches */
+    /* An unknown user's password is checked against a dummy hash. The login must fail even if that check succeeds. */
+    finish_job(w, job, true);
     char *nobody = reply_of(w, 2, 401);
     assert_string_equal(wrong, nobody);
     free(wrong);
@@ -166,8 +167,8 @@ EDGE_TEST(existing_account_with_capitals_keeps_its_id)
     assert_string_equal(claims_of(w, 1).user, "Alice");
 }
 
-/* The store has revoked all tokens up to a time that is ahead of the edge's clock. A token stamped with the edge's own
- * time would be revoked from the start. */
+/* The store has revoked all tokens issued up to a time that is ahead of the edge's clock. If the edge used its own
+ * clock for the new token's issue time, the token would already be revoked. */
 EDGE_TEST(new_token_is_issued_after_the_revocation_time)
 {
     world *w = *state;
@@ -244,7 +245,8 @@ EDGE_TEST(login_is_unsupported_if_accounts_are_off)
     expect_reply(w, 2, 401, "no token");
 }
 
-/* Sends a request with an API key and responds as the store. `came` says whether the user is registered. */
+/* Sends a request with an API key, and responds as the store to the edge's user lookup. `came` says whether the user is
+ * registered. */
 static void by_key(world *w, uint64_t caller, const char *type, const char *body, bool came)
 {
     edge_api_keys keys = { .n = 1 };
@@ -407,7 +409,8 @@ EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
     expect_reply(w, 3, 200, "\"token\"");
 }
 
-/* Truncating the name instead could split a UTF-8 character, and the token could then not be encoded. */
+/* The edge omits the name instead of truncating it. Truncation could split a UTF-8 character, which would make the
+ * token impossible to encode. */
 EDGE_TEST(an_overlong_name_from_the_store_is_left_out_of_the_token)
 {
     world *w = *state;

@@ -131,7 +131,7 @@ TEST(permissions_are_parsed_and_printed)
     edge_permissions_print(rights, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal((char *)out.data, EDGE_PERMISSIONS_ALL);
-    assert_true(out.size <= 64 + 1); /* the output must fit in its column of the key file */
+    assert_true(out.size <= 64 + 1); /* the key file parser reads at most 64 bytes of permissions */
     mesh_buf_fini(&out);
 }
 

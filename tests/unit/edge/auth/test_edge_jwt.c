@@ -289,8 +289,8 @@ TEST(critical_extensions_are_rejected)
     }
 }
 
-/* An application that signs tokens may use the contents of token.key with or without the line ending, or decode them
- * from hex. The edge accepts all three forms. */
+/* An application may sign tokens with the key in token.key in three forms: with the line ending, without it, or decoded
+ * from hex. The edge accepts all three. */
 TEST(key_is_accepted_with_a_line_ending_or_hex_decoded)
 {
     static const struct {
@@ -355,7 +355,8 @@ TEST(forged_and_malformed_tokens_are_rejected)
         char was = token[i];
         token[i] = was == 'A' ? 'B' : 'A';
         if (check(token, NOW, &c) == FAULT_NONE) {
-            assert_string_equal(c.user, "alice"); /* only unused base64 bits changed */
+            /* The token can still be valid only if the change affected just unused base64 bits. */
+            assert_string_equal(c.user, "alice");
         }
         token[i] = was;
     }

@@ -130,8 +130,8 @@ TEST(each_algorithm_verifies_only_its_own_tokens)
     edge_jwt_keys_destroy(&all);
 }
 
-/* RFC 8725, section 2.1: a verifier that trusts the token's algorithm may use a public key as an HMAC secret, or accept
- * an unsigned token. */
+/* RFC 8725, section 2.1: a verifier that trusts the algorithm named in the token can be tricked into using a public key
+ * as an HMAC secret, or into accepting an unsigned token. */
 TEST(algorithm_confusion_is_rejected)
 {
     edge_jwt_keys *keys = read_set("{\"keys\":[" RSA "," P256 "," ED25519 "]}");
@@ -187,7 +187,8 @@ TEST(typ_must_be_a_login_token_type)
     edge_jwt_keys_destroy(&keys);
 }
 
-/* The issuer and user claim settings apply only to JWKS keys, so tokens signed with the server's own key stay valid. */
+/* The settings edge.token_issuer and edge.token_user_claim apply only to JWKS keys, so tokens signed with the server's
+ * own key stay valid. */
 TEST(issuer_and_user_claim_apply_only_to_jwks_keys)
 {
     edge_jwt_keys *set = read_set("{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "\"}]}");

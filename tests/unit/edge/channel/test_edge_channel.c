@@ -103,7 +103,7 @@ static void announce(world *w, uint64_t seq)
     feed_mesh(w, ROUTER1, &msg);
 }
 
-/* Returns a session that watches the channel, whose last seq is 5. */
+/* Returns a session that has the channel "room" in focus and receives its posts live. The channel's last seq is 5. */
 static edge_session_id watch(world *w)
 {
     edge_session_id id = login_with(w, "phone", "channels");
@@ -282,7 +282,8 @@ EDGE_TEST(channel_requests_wait_for_the_cluster_level)
     world *w = *state;
     edge_session_id id = login_with(w, "phone", "channels");
     mesh_ring_destroy(&w->core->ring);
-    w->core->ring = mesh_ring_new(w->conf); /* a new ring has cluster level 0 */
+    /* A new ring has cluster level 0, which means that some nodes may be too old to support channels. */
+    w->core->ring = mesh_ring_new(w->conf);
     static const char *const requests[] = {
         "\"chat.create\",\"client_msg_id\":\"a\",\"channel\":true",
         "\"chat.convert\",\"client_msg_id\":\"a\",\"chat\":\"room\"",

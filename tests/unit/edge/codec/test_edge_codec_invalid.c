@@ -223,8 +223,8 @@ TEST(malformed_protobuf_is_rejected)
                      MESH_AGAIN);
 }
 
-/* Truncates valid frames and flips bits in them. The reader may accept or reject each frame, but its return value must
- * agree with the error code. */
+/* Truncates valid frames and flips bits in them. The reader may accept or reject each frame, but it must return MESH_OK
+ * exactly when it sets `fault` to FAULT_NONE. */
 TEST(corrupted_frames_are_handled_safely)
 {
     mesh_rand r = { 99 };

@@ -173,7 +173,7 @@ EDGE_TEST(list_of_ignored_fields_is_bounded)
     mesh_buf want = { 0 };
     mesh_buf_puts(&body, "{\"x");
     mesh_buf_puts(&want, "[\"x");
-    for (int i = 0; i < 200; i++) { /* the limit falls inside a character */
+    for (int i = 0; i < 200; i++) { /* the length limit for a field name falls inside a 4-byte character */
         mesh_buf_puts(&body, "\xf0\x9f\x98\x80");
         mesh_buf_puts(&want, i < (EDGE_JSON_IGNORED_NAME - 1) / 4 ? "\xf0\x9f\x98\x80" : "");
     }
@@ -274,7 +274,7 @@ EDGE_TEST(message_has_the_current_name_of_its_sender)
     call(w, 6, "send", "{\"as\":\"eve\",\"as_name\":\"E\",\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}",
          key);
     expect_sent_as(w, "E");
-    call(w, 7, "chats", "{\"as\":\"zoe\"}", key); /* this request needs no name */
+    call(w, 7, "chats", "{\"as\":\"zoe\"}", key); /* `chats` needs no sender name, so the edge looks none up */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
@@ -295,7 +295,8 @@ EDGE_TEST(only_an_api_key_without_as_requests_admin_access)
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key);
 
     mesh_ring_destroy(&w->core->ring);
-    w->core->ring = mesh_ring_new(w->conf); /* a new ring has cluster level 0 */
+    /* A new ring has cluster level 0, which means that some nodes may be too old to support admin access. */
+    w->core->ring = mesh_ring_new(w->conf);
     call(w, 4, "history", "{\"chat\":\"c\"}", key);
     expect_reply(w, 4, 503, "once every node of the cluster is upgraded");
 }
@@ -431,8 +432,8 @@ EDGE_TEST(http_requests_count_against_the_user_rate_limit)
     assert_int_equal(count_limited(w, 600, "", w->token), 101);
 }
 
-/* An app may message all its users, so only the tenant's rate limit applies to it. A request with `as` is subject to
- * the rate limit of that user. */
+/* An API key's own user, "app", may send messages to all users, so only the tenant's rate limit applies to it. A
+ * request that names another user in `as` is subject to that user's rate limit. */
 EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
 {
     world *w = *state;
@@ -446,7 +447,8 @@ EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
     edge_core_set_limits(w->core, limits);
     advance_clock(w, 1000);
     edge_collect(w);
-    assert_int_equal(count_limited(w, 600, "", key), 580); /* one second of refill allows 20 */
+    /* One second has passed, so the tenant's rate limit allows 20 of the 600 requests. */
+    assert_int_equal(count_limited(w, 600, "", key), 580);
     edge_core_set_limits(w->core, w->conf);
     mesh_conf_destroy(&limits);
 }

@@ -15,7 +15,8 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
     assert_string_equal(ask->attach->device, "phone");
     assert_string_equal(ask->attach->edge, "edge1");
     assert_true(ask->attach->session == id && ask->attach->fresh && !ask->attach->has_cursor && ask->corr != 0);
-    assert_string_equal(read_output(w, id), ""); /* welcome is sent after the attach returns the name */
+    /* `welcome` waits for the attach response, which has the user's name */
+    assert_string_equal(read_output(w, id), "");
 
     Mesh__Entry last = MESH__ENTRY__INIT;
     last.chat = (char *)"default/d:x";
@@ -257,7 +258,8 @@ EDGE_TEST(token_expires_unless_it_is_refreshed)
     send_json(w, id, "{\"type\":\"refresh\",\"id\":1}");
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
     assert_int_equal(w->close_code, 0);
-    for (int i = 0; i < 7; i++) { /* 20 s lifetime plus 60 s skew: still valid at 70 s */
+    /* The token is valid for 20 s plus 60 s of allowed clock skew, so the session is still open at 70 s. */
+    for (int i = 0; i < 7; i++) {
         advance_clock(w, 10000);
         send_json(w, id, "{\"type\":\"ping\"}");
         read_output(w, id);

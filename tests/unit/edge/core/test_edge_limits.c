@@ -6,7 +6,8 @@
 
 /* ---- frames ---- */
 
-/* Sends a ping with an unknown field that brings the frame to n elements, counted as commas, brackets and braces. */
+/* Sends a ping that has n JSON elements, using an unknown field as padding. Each comma, `[` and `{` counts as one
+ * element. */
 static void ping_of(world *w, edge_session_id id, uint64_t request, size_t n)
 {
     mesh_buf line = { 0 };

@@ -84,7 +84,8 @@ EDGE_TEST(session_continues_across_polls)
     assert_int_equal(reply(w, 3, &has), 200);
     assert_true(output_has(w, "\"inbox_seq\":11"));
     edge_turn(w);
-    assert_mesh_idle(w); /* no attach, and no ack until the client has stored the entry */
+    /* The edge does not attach again. It sends no ack until the client reports that it has stored the entry. */
+    assert_mesh_idle(w);
     has.inbox_seq = 11;
     poll_on(w, 4, &has, "");
     edge_turn(w);
@@ -252,8 +253,8 @@ EDGE_TEST(polls_count_against_the_frame_rate_limit)
     assert_int_equal(edge_metric(w, "parley_edge_limited_total{node=\"edge1\"}"), limited + 1);
 }
 
-/* Each poll may reach a different edge and start a new session there. If such polls returned right after welcome, the
- * client would never receive any events. */
+/* Each poll may reach a different edge and start a new session there. If such polls returned right after `welcome`, the
+ * client would never receive any events. With `hello.patient`, the edge waits for a further event. */
 EDGE_TEST(patient_poll_waits_for_events_after_welcome)
 {
     world *w = *state;
@@ -283,8 +284,7 @@ EDGE_TEST(patient_poll_waits_for_events_after_welcome)
     }
 }
 
-/* Starts a session and leaves a message undelivered. Then continues the session with a new token, which the store has
- * not checked yet. */
+/* Starts a session and queues a message for it. Then polls with a new token, which the store has not checked yet. */
 static void poll_with_new_token(world *w, last *has)
 {
     edge_session_id id = begin(w, has);
@@ -347,7 +347,8 @@ static void replace(world *w, edge_session_id id)
     edge_turn(w);
 }
 
-/* Poll 2 is delayed at another edge, and attaches there while poll 3 waits here. */
+/* Poll 3 is waiting at this edge. The older poll 2 then arrives late at another edge, whose attach replaces this edge's
+ * session. */
 EDGE_TEST(late_poll_at_another_edge_does_not_end_a_newer_one)
 {
     world *w = *state;

@@ -10,7 +10,8 @@
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}," \
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}"
 
-/* Marks the session as inactive, so that repeating that state sends nothing to the mesh. */
+/* Marks the session as inactive. A test can then send more "inactive" state frames without causing any mesh
+ * messages. */
 static edge_session_id set_inactive(world *w, edge_session_id id)
 {
     send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
@@ -114,7 +115,7 @@ EDGE_TEST(invalid_requests_are_rejected)
     }
     assert_int_equal(edge_metric(w, "parley_edge_errors_total"), sizeof rows / sizeof *rows);
     assert_int_equal(edge_metric(w, "parley_edge_requests_total"), 0);
-    /* These requests need an ID for their response. */
+    /* These requests are invalid without an `id`, because their responses must refer to it. */
     static const char *kinds[] = { "send",        "read",     "history",     "chats",      "members", "chat.create",
                                    "chat.update", "chat.add", "chat.remove", "chat.leave", "refresh", "profile" };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
@@ -246,7 +247,7 @@ EDGE_TEST(frames_per_message_are_limited)
     }
     edge_core_input(w->core, id, mesh_buf_slice(&many), w->now, w->out);
     mesh_buf_fini(&many);
-    assert_error(w, id, 0, FAULT_MALFORMED); /* one error for all unread frames */
+    assert_error(w, id, 0, FAULT_MALFORMED); /* one error covers all frames over the limit */
     send_json(w, id, "{\"type\":\"state\",\"id\":1}");
     assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":1}\n");
 }
@@ -256,7 +257,8 @@ EDGE_TEST(frames_per_message_are_limited)
 EDGE_TEST(rate_limit_allows_a_burst_and_then_refills)
 {
     world *w = *state;
-    edge_session_id id = set_inactive(w, login(w)); /* the state request uses one of the 500 tokens */
+    /* The rate limit allows a burst of 500 frames, and set_inactive sends the first one. */
+    edge_session_id id = set_inactive(w, login(w));
     for (int i = 0; i < 499; i++) {
         send_json(w, id,
                   i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}"
@@ -267,7 +269,7 @@ EDGE_TEST(rate_limit_allows_a_burst_and_then_refills)
     assert_non_null(strstr(read_output(w, id), "{\"type\":\"error\",\"id\":3,\"code\":400,\"name\":\"rate_limited\","));
     assert_non_null(strstr((char *)w->output.data, "\"retry\":\"same\",\"after_ms\":10}"));
     assert_mesh_idle(w);
-    advance_clock(w, 10); /* the rate is 100 per second */
+    advance_clock(w, 10); /* at 100 frames per second, 10 ms allow one more frame */
     send_json(w, id, "{\"type\":\"state\",\"id\":4}");
     assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":4}\n");
     send_json(w, id, "{\"type\":\"state\",\"id\":5}");
@@ -329,13 +331,14 @@ static mesh_ms flood(world *w, const char *device, unsigned times)
 EDGE_TEST(sustained_flood_is_closed)
 {
     world *w = *state;
-    /* At 5 times the rate limit, each 10 ms step sends 5 frames and refills 1 token, so the burst of 500 lasts 125
-     * steps. After that, the violation count grows by 3 per step, and the session is closed when it reaches 1,000. */
+    /* The rate limit allows 1 frame per 10 ms step. At 5 frames per step, the burst of 500 lasts 125 steps. Each later
+     * step adds 4 rejected frames to a count that decays by 1 per step. The session is closed when that count exceeds
+     * 1,000. */
     assert_in_range(flood(w, "b", 5), 4000, 5000);
     assert_in_range(flood(w, "c", 10), 1500, 2000);
     assert_in_range(flood(w, "d", 100), 100, 200);
-    /* At twice the rate limit, half of the frames are rejected. The session stays open, because the violation count
-     * decays as fast as it grows. */
+    /* At twice the rate limit, half of the frames are rejected. The session stays open, because the count of rejected
+     * frames decays as fast as it grows. */
     assert_int_equal(flood(w, "e", 2), 0);
     assert_int_equal(flood(w, "f", 1), 0);
     assert_int_equal(edge_metric(w, "parley_edge_closed_total{node=\"edge1\",reason=\"flood\"}"), 3);

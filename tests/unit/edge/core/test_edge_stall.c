@@ -1,4 +1,5 @@
-/* Tests that an edge rejects the writes that waited while it was stalled. */
+/* Tests that an edge rejects the write requests that waited while its event loop was stalled, for example by
+ * SIGSTOP. */
 #include "edge/core/api_request.h"
 #include "edge/session/core_state.h"
 #include "edge/session/stall.h"

@@ -138,8 +138,8 @@ EDGE_TEST(changes_are_sent_as_state_events)
                                             "\",\"state_seq\":3,\"status\":{\"show\":\"away\"}}\n");
 }
 
-/* The edge needs to know whether the user hides their last seen time, even if the client did not request the `state`
- * feature. */
+/* A user who hides their last seen time may not see other users' last seen times. The edge must therefore track this
+ * setting, even if the client did not request the `state` feature. */
 EDGE_TEST(edge_tracks_whether_the_user_hides_last_seen)
 {
     world *w = *state;

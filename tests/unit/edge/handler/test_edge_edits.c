@@ -65,7 +65,7 @@ EDGE_TEST(change_requests_are_translated_to_mesh_messages)
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE);
     assert_string_equal(msg->send_more->forwarded->chat, "default/d");
     assert_int_equal(msg->send_more->forwarded->seq, 9);
-    edge_session_find(w->core, id)->by_key = true; /* an API key has no time limit for changes */
+    edge_session_find(w->core, id)->by_key = true; /* an API key may change messages of any age */
     send_json(w, id, "{\"type\":\"message.delete\",\"id\":8,\"chat\":\"c\",\"client_msg_id\":\"n\",\"seq\":4}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE)->change->limit_ms, 0);
 }

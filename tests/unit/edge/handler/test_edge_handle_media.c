@@ -85,7 +85,8 @@ EDGE_TEST(only_members_get_an_upload_url)
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS)->corr, FAULT_NOT_FOUND);
     assert_error(w, id, 5, FAULT_NOT_FOUND);
     send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
-    assert_non_null(strstr(read_output(w, id), "\"type\":\"link\"")); /* the chat may not exist yet */
+    /* An upload with `to` needs no membership check, because the direct chat may not exist yet. */
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"link\""));
     assert_mesh_idle(w);
 }
 
@@ -128,8 +129,8 @@ EDGE_TEST(attachment_must_match_its_upload)
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
 }
 
-/* Takes the next pending usage mark, which records that a message uses a file. Reports to the core that the mark was
- * written to disk, and returns it. */
+/* Removes the next pending usage mark from the queue and returns it. A usage mark records that a message uses a file.
+ * Also reports to the core that the mark was written to disk. */
 static edge_media_pending_use mark(world *w)
 {
     edge_media_pending_use named;
@@ -254,15 +255,15 @@ EDGE_TEST(later_messages_do_not_overtake_an_attachment)
     assert_int_equal(edge_collect(w), 2);
     assert_int_equal(w->sent[0].msg->send->n_attachments, 1);
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "nice");
-    /* The disk stalls, so the usage mark is never written. Later messages wait for it only until the request times
-     * out. */
+    /* The disk stalls, so the second attachment's usage mark is never written. The message behind that attachment is
+     * sent when the attachment's request times out. */
     assert_true(edge_handle_media_next(w->core, &lost));
     (void)advance_clock(w, w->core->ttl_ms);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
 
-/* The queue of pending usage marks is limited. If it fills because the disk stalls, further messages are not sent to
- * the store. */
+/* The queue of pending usage marks is limited. If it fills because the disk stalls, further messages with files are not
+ * sent to the store. */
 EDGE_TEST(pending_marks_are_limited)
 {
     world *w = *state;
@@ -331,8 +332,8 @@ static void respond_with_original(world *w, char *ref)
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-/* If the forward were sent first, the edge could crash before it marks the files as used. Unless the client retried,
- * the files would then be deleted with the original message. */
+/* If the edge sent the forwarded copy first, it could crash before marking the files as used by that copy. Unless the
+ * client retried, the files would be deleted together with the original message. */
 EDGE_TEST(forward_is_sent_after_its_files_are_marked)
 {
     world *w = *state;
@@ -352,8 +353,8 @@ EDGE_TEST(forward_is_sent_after_its_files_are_marked)
     assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
 }
 
-/* The edge sends the request on and lets the store decide, because the request may be a retry. An earlier attempt may
- * have stored the forwarded message while the original still existed. */
+/* The request may be a retry: an earlier attempt may have stored the forwarded copy while the original still existed.
+ * The edge therefore sends the request to the store, which decides. */
 EDGE_TEST(forward_is_sent_even_if_the_original_is_not_found)
 {
     world *w = *state;

@@ -77,7 +77,8 @@ static bool is_note_moderated(world *w, const char *user, unsigned token_flags)
     return has_call(w);
 }
 
-/* A user could otherwise forward the unmoderated message to other chats. */
+/* Test messages that a probe user sends to itself skip moderation. An end user who chooses a probe's user ID must not
+ * get this exemption, because that user could forward the unmoderated message to other chats. */
 TEST_WITH(end_user_with_a_probe_id_is_moderated, setup, world_teardown)
 {
     assert_true(is_note_moderated(*state, MESH_PROBE_USER ":a:edge1:7", 0));
@@ -137,7 +138,8 @@ TEST_WITH(webhook_can_reject_with_a_reason, setup, world_teardown)
     respond(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "No advertising, please.");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED);
     assert_true(msg->send->refused && msg->send->body.len == 0 && msg->send->request_hash != 0);
-    fault(w, ROUTER1, msg->corr, FAULT_REFUSED); /* the store has no earlier copy of the message */
+    /* The store confirms the rejection, because the message is not a retry of one that it has already stored. */
+    fault(w, ROUTER1, msg->corr, FAULT_REFUSED);
     const char *output = read_output(w, id);
     assert_non_null(strstr(output, "\"code\":206,\"name\":\"refused\",\"message\":\"No advertising, please.\""));
     send(w, id, 2, "spam");
@@ -324,8 +326,8 @@ static const Mesh__Msg *next_of(world *w, Mesh__Msg__BodyCase kind, uint64_t *ti
     return msg;
 }
 
-/* Asserts that the edge sends the store a rejected request with the right content hash. The store uses the hash to
- * recognize a retry of a request that it has already stored, so both must compute it the same way. */
+/* Asserts that the edge reports a rejected request to the store with the right content hash. The store uses the hash to
+ * recognize a retry of a stored request, so the edge and the store must compute it the same way. */
 static void assert_refused(world *w, Mesh__Msg__BodyCase kind, const void *said)
 {
     mesh_buf scratch = { 0 };

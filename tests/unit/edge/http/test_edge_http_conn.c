@@ -249,7 +249,8 @@ TEST_WITH(memory_for_incomplete_heads_is_limited, setup, teardown)
     memset(head, 'x', sizeof head);
     memcpy(head, "GET / HTTP/1.1\r\nX: ", 19);
     for (size_t i = 0; i < FITS; i++) {
-        close(call(f, head, sizeof head)); /* the edge has not noticed the close yet */
+        /* The connection still uses memory, because the edge has not noticed the close yet. */
+        close(call(f, head, sizeof head));
     }
     assert_int_equal(f->open, FITS);
     int fd = call(f, head, sizeof head);

@@ -11,7 +11,7 @@ static void receive_and_ack(world *w, edge_session_id id, uint64_t seq)
     send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":%u}", (unsigned)seq);
 }
 
-/* Returns a session whose ack of entry 11 is waiting. */
+/* Returns a session whose client has acked entry 11. The edge has not forwarded the ack yet. */
 static edge_session_id with_delayed_ack(world *w)
 {
     edge_session_id id = login(w);

@@ -104,7 +104,7 @@ EDGE_TEST(a_new_ring_moves_the_session)
     char want[256];
     message_text(want, 12, "y");
     assert_string_equal(read_output(w, id), want);
-    set_ring(w, false, true); /* the user stays on the same router */
+    set_ring(w, false, true); /* router1 leaves the ring, but the user is already on router2 */
     edge_turn(w);
     assert_mesh_idle(w);
 }
@@ -120,7 +120,8 @@ EDGE_TEST(session_reattaches_after_a_router_restart)
     edge_turn(w);
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(!ask->attach->fresh && ask->attach->after == 10);
-    /* A router that restarts without a down event also causes a new attach. */
+    /* The edge also attaches again if the router comes back with a new boot ID, without an edge_core_down call in
+     * between. */
     edge_core_up(w->core, ROUTER1, 105, w->now, w->out);
     edge_turn(w);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
@@ -187,7 +188,8 @@ EDGE_TEST(replaced_session_is_closed)
     assert_error(w, id, 0, FAULT_REPLACED);
     assert_int_equal(w->close_code, 4001);
 
-    id = login(w); /* Any code other than FAULT_REPLACED causes a new attach. */
+    /* If the router drops the session with any code other than FAULT_REPLACED, the edge attaches again. */
+    id = login(w);
     r.session = id;
     r.code = FAULT_NOT_OWNER;
     feed_mesh(w, ROUTER1, &msg);

@@ -101,7 +101,8 @@ EDGE_TEST(session_heads_reveal_a_lost_last_entry)
     heads(w, ROUTER1, id, 10);
     heads(w, ROUTER1, id, 11);
     edge_turn(w);
-    /* No reattach after a single report of the inbox head, because entry 11 may still be in flight. */
+    /* The router reports inbox head 11, but the session has only entry 10. One such report causes no new attach,
+     * because entry 11 may still be in flight. */
     assert_mesh_idle(w);
     live(w, ROUTER1, &id, 1, 11, "x");
     heads(w, ROUTER1, id, 12);
@@ -141,13 +142,13 @@ EDGE_TEST(session_without_credit_is_not_considered_stuck)
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
 }
 
-/* The router periodically reports the inbox head of each session that it knows. If a session is missing, the router may
- * have dropped it and the notification may have been lost, so the edge attaches again. */
+/* The router periodically reports the inbox head of each of its sessions. If the reports omit a session, the router may
+ * have dropped it, and the message announcing the drop may have been lost. The edge therefore attaches again. */
 EDGE_TEST(session_missing_from_router_heads_reattaches)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    /* A report of the inbox head, or an entry, shows that the router has the session. */
+    /* Both an inbox head report and a delivered entry show that the router still has the session. */
     for (uint64_t seq = 11; seq <= 13; seq++) {
         advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);
         heads(w, ROUTER1, id, seq - 1);
@@ -363,7 +364,8 @@ EDGE_TEST(ready_list_returns_each_session_once)
     assert_int_equal(edge_core_pending(w->core, ids[1], &code, &reason).size, 10);
     edge_core_wrote(w->core, ids[1], 10, w->now, w->out);
     assert_false(edge_core_next_ready(w->core, &got));
-    /* The I/O layer was already notified of the other two sessions' output, so only ids[1] becomes ready again. */
+    /* The I/O layer has not written the other two sessions' earlier output, so it needs no new notification for them.
+     * Only ids[1] becomes ready again. */
     live(w, ROUTER1, ids, 3, 13, "z");
     assert_true(edge_core_next_ready(w->core, &got) && got == ids[1]);
     assert_false(edge_core_next_ready(w->core, &got));

@@ -79,7 +79,7 @@ static void state_heads(world *w, edge_session_id id, uint64_t head, bool unsure
     feed_mesh(w, ROUTER1, &msg);
 }
 
-/* Logs in alice with her cursor at state_seq and the store's state at `head`. */
+/* Logs in alice. Her cursor in the state feed is at state_seq, and the store's latest state change is `head`. */
 static edge_session_id login_with_state(world *w, uint64_t state_seq, uint64_t head)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -153,7 +153,8 @@ EDGE_TEST(cursor_beyond_the_head_restarts_from_zero)
     reads_after(w, 0);
 }
 
-/* A resync makes the client discard its state, so a page in flight from the old position must be dropped. */
+/* A resync makes the client discard its state. The edge must therefore drop the response to a state read that it sent
+ * before the resync, and read from the start. */
 EDGE_TEST(resync_resends_the_whole_state)
 {
     world *w = *state;
@@ -196,7 +197,8 @@ EDGE_TEST(session_heads_reveal_lost_updates)
     assert_mesh_idle(w);
 }
 
-/* Like inbox entries, state changes are not fetched from the store until the client has read half of its send queue. */
+/* While the send queue is full, the edge fetches no state changes from the store. As with inbox entries, it resumes
+ * when the client has read half of the queue. */
 EDGE_TEST(full_send_queue_delays_state)
 {
     world *w = *state;

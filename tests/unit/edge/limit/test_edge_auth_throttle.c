@@ -1,5 +1,5 @@
-/* Tests the per-address rate limits on authentication, and that they do not lock out known users at the same
- * address. */
+/* Tests the per-address rate limits on authentication. A client that exceeds the limit on rejected tokens must not lock
+ * out previously accepted tokens from the same address. */
 #include "edge/core/api_request.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/rate_ip.h"
@@ -57,7 +57,7 @@ EDGE_TEST(known_token_is_accepted_from_a_throttled_address)
     }
     assert_string_equal(hello(w, OFFICE, w->token), "");
     assert_non_null(strstr(hello(w, OFFICE, fresh), "\"rate_limited\""));
-    advance_clock(w, 2 * 3600 * 1000); /* the token has expired and now counts as invalid */
+    advance_clock(w, 2 * 3600 * 1000); /* The accepted token expires, so it loses its exemption from the limit. */
     for (int i = 0; i < EDGE_ADDRESS_BURST_S; i++) {
         assert_null(strstr(hello(w, OFFICE, i == 0 ? w->token : "bad"), "\"rate_limited\""));
     }

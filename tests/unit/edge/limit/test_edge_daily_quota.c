@@ -149,7 +149,7 @@ EDGE_TEST(quota_error_includes_the_limit_and_retry_delay)
     assert_int_equal(edge_metric(w, "parley_edge_day_limited_total{node=\"edge1\",reason=\"invitations\"}"), 0);
 }
 
-/* Looks up a user. Returns the request ID by which the store deduplicates quota usage. */
+/* Sends a user lookup. Returns the ID that the store uses to count a repeated lookup only once toward the quota. */
 static uint64_t look_up(world *w, edge_session_id id, const char *what)
 {
     send_json(w, id, "{\"id\":5,%s}", what);

@@ -88,7 +88,7 @@ TEST(shard_counts_as_slow_before_requests_are_rejected)
     assert_true(edge_load_shed_is_slow(w, 0, later));
     assert_true(edge_load_shed_open(w, 0, later));
     serve(w, 0, 2, now, later);
-    assert_false(edge_load_shed_is_slow(w, 0, later)); /* an idle shard has no queue */
+    assert_false(edge_load_shed_is_slow(w, 0, later)); /* a shard with no requests in flight is not slow */
     edge_load_shed_destroy(&w);
 }
 

@@ -36,7 +36,7 @@ TEST(address_gets_a_burst_and_then_the_rate)
     assert_int_equal(spend(rates, 7, EDGE_ADDRESS_HELLO, START + 1000), HELLOS);
     /* each address has its own limit */
     assert_int_equal(spend(rates, 8, EDGE_ADDRESS_HELLO, START), HELLOS * EDGE_ADDRESS_BURST_S);
-    /* each kind has its own limit */
+    /* each kind of operation has its own limit */
     assert_int_equal(spend(rates, 7, EDGE_ADDRESS_REFUSED, START), 50 * EDGE_ADDRESS_BURST_S);
     edge_rate_ip_destroy(&rates);
 }

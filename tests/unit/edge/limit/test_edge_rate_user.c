@@ -81,8 +81,8 @@ EDGE_TEST(sessions_of_a_user_share_one_token_bucket)
     send_burst(w, ids[0], 0);
     send_burst(w, ids[1], 0);
     send_from_both(w, ids, 20, n);
-    /* The bursts above left the token bucket below zero. The total may therefore be up to BURST less than the rate
-     * allows in 20 seconds. */
+    /* The bursts above left the token bucket below zero. The two sessions together may therefore send up to BURST fewer
+     * messages than the rate allows in 20 seconds. */
     assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE);
     assert_true(n[0] > 20 * RATE / 3 && n[1] > 20 * RATE / 3);
 }
@@ -127,7 +127,7 @@ EDGE_TEST(cost_grows_with_the_member_count)
     world *w = *state;
     edge_session_id id = login(w);
     assert_in_range(send_burst(w, id, 1000), BURST / 20,
-                    BURST / 20 + 1); /* costs 1, plus 1/50 for each member above 50 */
+                    BURST / 20 + 1); /* a send costs 1 token, plus 1/50 per member above 50 */
     advance_clock(w, 20000);
     mesh_buf list = { 0 };
     for (unsigned i = 0; i < 999; i++) {

@@ -126,8 +126,8 @@ TEST(unreferenced_file_is_deleted_after_a_day)
     expect_file(p, "cat");
 }
 
-/* In the usage files of earlier releases, a line with "?" means that a message with the file was sent, and "-" that
- * such a message was rejected. Other lines hold a chat and a seq. */
+/* A usage file lists the messages that reference a file. Earlier releases added a "?" line when they sent such a
+ * message. They then added a "-" line if the message was rejected, or its chat and seq if it was stored. */
 TEST(usage_records_of_earlier_releases_are_honored)
 {
     edge_media_metadata file;
@@ -136,7 +136,8 @@ TEST(usage_records_of_earlier_releases_are_honored)
     append_usage_line(p, "?\n");
     append_usage_line(p, "?\n");
     append_usage_line(p, "-\n");
-    assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0); /* the outcome of the second message is unknown */
+    /* Two messages were sent and only one was rejected. The other may have been stored, so the file is kept. */
+    assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
     append_usage_line(p, "-\n");
     assert_int_equal(sweep(p, MADE + 25 * HOUR), 0);
     assert_int_equal(sweep(p, MADE + 25 * HOUR + 1), 1);
@@ -210,7 +211,8 @@ TEST(expired_file_is_deleted_with_its_usage_records)
     assert_true(is_there(p, "key"));
 }
 
-/* Collects the references that are due for a check from all subdirectories. */
+/* Collects, from all subdirectories, the references to files that are due for the daily check of whether their messages
+ * still exist. */
 static size_t due(const place *p, mesh_ms wall, edge_media_use *uses, size_t max)
 {
     size_t n = 0;
@@ -230,7 +232,8 @@ TEST(file_is_deleted_days_after_its_last_message)
     add_reference(p, "m1");
     add_reference(p, "m2");
     assert_int_equal(due(p, now - 30 * HOUR, uses, 4), 0);
-    assert_int_equal(due(p, now, uses, 1), 0); /* the array is too small for all references */
+    /* A file's references are returned all together or not at all, and this file's two do not fit. */
+    assert_int_equal(due(p, now, uses, 1), 0);
     assert_int_equal(due(p, now, uses, 4), 2);
     assert_string_equal(uses[0].id, ID);
     assert_string_equal(uses[0].chat.s, "default/g");
@@ -241,7 +244,8 @@ TEST(file_is_deleted_days_after_its_last_message)
     assert_false(edge_media_usage_settle(&p->dir, ID, false, now));
     assert_int_equal(due(p, now + EDGE_MEDIA_CHECK_MS - 1000, uses, 4), 0);
     assert_int_equal(due(p, now + EDGE_MEDIA_CHECK_MS, uses, 4), 2);
-    /* The message exists again, as after a restore from backup. */
+    /* The previous check found the file's messages missing. Now a message exists again, as after a restore from
+     * backup. */
     assert_false(edge_media_usage_settle(&p->dir, ID, true, now + EDGE_MEDIA_CHECK_MS));
     mesh_ms gone = now + EDGE_MEDIA_GONE_MS;
     assert_false(edge_media_usage_settle(&p->dir, ID, false, gone));
@@ -325,7 +329,8 @@ TEST(one_incorrect_clock_does_not_affect_retention)
             wrong = edge_media_clock_now(&p->dir, i > 0 ? wrong + HOUR / 2 : 0, now + off);
             assert_true(right == now && wrong == now);
         }
-        /* The edge with the correct clock stops. The incorrect clock is trusted only after three days. */
+        /* The edge with the correct clock stops. The other edge waits three days before it trusts its own, incorrect
+         * clock. */
         for (int i = 0; i < 71; i++, now += HOUR) {
             wrong = edge_media_clock_now(&p->dir, wrong + HOUR, now + off);
             assert_true(wrong >= now && wrong < now + 2 * HOUR);

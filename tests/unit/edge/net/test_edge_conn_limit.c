@@ -42,7 +42,8 @@ TEST(connections_are_limited_per_address)
     assert_int_equal(edge_conn_limit_count(table), 3);
     struct sockaddr_storage peer = address_of("10.0.0.1");
     edge_conn_limit *told[EDGE_CONN_LIMIT_EXCESS + 1];
-    for (size_t i = 0; i <= EDGE_CONN_LIMIT_EXCESS; i++) { /* a few extra connections are kept to send an error */
+    /* A few connections over the limit are kept open so that they can receive a 429 response. */
+    for (size_t i = 0; i <= EDGE_CONN_LIMIT_EXCESS; i++) {
         assert_int_equal(edge_conn_limit_hold_excess(table, (struct sockaddr *)&peer, &told[i]),
                          i < EDGE_CONN_LIMIT_EXCESS ? MESH_OK : MESH_FULL);
     }
@@ -118,7 +119,8 @@ TEST(trusted_proxy_is_limited_per_forwarded_client)
     assert_false(edge_conn_limit_trusted(a[0]));
     assert_int_equal(forward(&a[0], "203.0.113.7"), MESH_OK); /* the next request on the same connection */
     assert_int_equal(forward(&a[1], "203.0.113.7"), MESH_FULL);
-    assert_int_equal(forward(&a[1], "127.0.0.1"), MESH_OK); /* a header cannot grant loopback privileges */
+    /* A forwarded address of 127.0.0.1 is accepted, but does not give the connection loopback privileges. */
+    assert_int_equal(forward(&a[1], "127.0.0.1"), MESH_OK);
     assert_true(edge_conn_limit_trusted(a[1]) && !edge_conn_limit_loopback(a[1]));
     for (int i = 0; i < 6; i++) {
         edge_conn_limit_drop(table, a[i]);

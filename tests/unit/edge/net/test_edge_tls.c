@@ -124,7 +124,7 @@ static uint8_t *make_large_buffer(void)
 
 /* ---- tests ---- */
 
-/* The edge reads nothing until the client's writes block, and still receives everything. */
+/* The edge starts reading only after the client's writes have blocked. It must still receive all data. */
 TEST(an_edge_that_reads_late_gets_everything)
 {
     tls_fixture *f = open_pair(0);
@@ -230,7 +230,7 @@ TEST(shutdown_times_out_for_stalled_clients)
     tls_fixture *f = open_pair(0);
     uint8_t *much = make_large_buffer();
     assert_int_equal(SSL_connect(f->client), 1);
-    /* The client's connection holds far less than the edge's socket, so some data always remains. */
+    /* Shrink the send buffer toward the client, so that the relay cannot pass on all of the edge's data. */
     assert_int_equal(setsockopt(f->accepted, SOL_SOCKET, SO_SNDBUF, &(int){ 1 }, sizeof(int)), 0);
     assert_true(send(f->inside, much, LARGE_SIZE, MSG_NOSIGNAL) > 32768);
     close(f->inside);
@@ -265,7 +265,8 @@ static slow_fixture *open_slow(mesh_ms flush_ms)
     return f;
 }
 
-/* Returns a client with a small socket buffer. The edge has written *size bytes to it and closed. */
+/* Returns the socket of a client whose connection has a small buffer. The edge has written *size bytes for this client
+ * and closed its own end. */
 static int leave_rest(const slow_fixture *f, size_t *size)
 {
     static const uint8_t much[16384];
@@ -294,11 +295,14 @@ TEST(slow_client_can_read_the_remaining_data)
 {
     enum { FLUSH_MS = 2000 };
     const slow_fixture *f = open_slow(FLUSH_MS);
-    uint8_t piece[4096]; /* two reads empty the socket, so the clock cannot run away from the relay */
+    /* The test advances the fake clock after each read. Two reads of this size empty the socket, so the test must wait
+     * for the relay to write more before the clock can reach the relay's deadline. */
+    uint8_t piece[4096];
     size_t size, got = 0;
     fake_clock_stop(mesh_clock_now());
     int fd = leave_rest(f, &size);
-    assert_true(size > 8 * sizeof piece); /* reading takes more than twice FLUSH_MS */
+    /* Each read advances the clock by FLUSH_MS / 4, so reading everything takes more than twice FLUSH_MS. */
+    assert_true(size > 8 * sizeof piece);
     while (got < size) {
         struct pollfd ready = { .fd = fd, .events = POLLIN };
         assert_int_equal(poll(&ready, 1, WAIT_S * 1000), 1);

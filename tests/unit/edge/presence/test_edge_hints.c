@@ -125,14 +125,15 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     frame_of frame = { BOOT, 5, 5, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
     advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS);
-    assert_mesh_idle(w); /* the first frame of the link, so nothing is missing */
+    assert_mesh_idle(w); /* frame 5 is the first that the edge receives, so it is not a gap */
     frame.number = 7;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     edge_turn(w);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
     assert_int_equal(edge_metric(w, "parley_edge_hints_missed_total"), 1);
     frame.number = 9;
-    /* After a second lost frame, the edge waits EDGE_HINTS_RESUBSCRIBE_MS before it sends the focus again. */
+    /* Frame 8 is lost too. The edge has just resent the focus, so it waits EDGE_HINTS_RESUBSCRIBE_MS before resending
+     * it again. */
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS - 1);
     assert_mesh_idle(w);
@@ -167,7 +168,7 @@ EDGE_TEST(router_silence_clears_typing_indicators)
     advance_clock(w, 1);
     assert_string_equal(read_output(w, id), "{\"type\":\"typing\",\"chat\":\"room\"}\n");
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
-    advance_clock(w, EDGE_HINTS_SILENT_MS); /* the edge backs off from a router that sends no hints */
+    advance_clock(w, EDGE_HINTS_SILENT_MS); /* the timeout doubles while the router sends no hints */
     assert_mesh_idle(w);
     advance_clock(w, EDGE_HINTS_SILENT_MS);
     assert_int_equal(focuses_to(w, ROUTER1), 1);
@@ -253,7 +254,7 @@ EDGE_TEST(hints_to_many_clients_are_sent_in_batches)
     assert_int_equal(edge_metric(w, "parley_edge_hints_total"), EDGE_PACER);
     assert_int_equal(edge_turn(w), w->now.mono + EDGE_PACER_MS);
     w->now.mono += EDGE_PACER_MS;
-    assert_true(edge_turn(w) > w->now.mono); /* no unnecessary turn is requested */
+    assert_true(edge_turn(w) > w->now.mono); /* the edge does not request an immediate turn */
     assert_int_equal(edge_metric(w, "parley_edge_hints_total"), SESSIONS);
     for (int i = 0; i < SESSIONS; i++) {
         assert_string_equal(read_output(w, ids[i]), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");

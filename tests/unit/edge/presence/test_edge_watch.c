@@ -73,7 +73,8 @@ static const Mesh__Watch *set_watch_list(world *w, edge_session_id id, const cha
     return w->sent[w->n_sent - 1].msg->watch;
 }
 
-/* Asserts that the edge sends the router `may` as the combined permissions of the sessions that still watch `user`. */
+/* Asserts that the edge reports to the router what the remaining watchers of `user` may see. `may` is their expected
+ * combined permissions. */
 static void assert_left(world *w, const char *user, uint8_t may)
 {
     const Mesh__Watch *watch = edge_only(w, ROUTER1, MESH__MSG__BODY_WATCH)->watch;
@@ -124,7 +125,7 @@ EDGE_TEST(new_watch_list_replaces_the_old_one)
     watch = w->sent[0].msg->watch; /* cyd is unsubscribed */
     assert_string_equal(watch->user, "default/cyd");
     assert_int_equal(watch->n_watchers + watch->n_users + watch->left.len, 0);
-    /* A permission result for the previous watch list. */
+    /* This frame grants permissions for the previous watch list, so the edge ignores the grant. */
     hint(w, (frame){ 2, "default/dan", ONLINE, 0, id, 1, ALL, NULL });
     assert_string_equal(read_output(w, id), "");
     hint(w, (frame){ .number = 3, .session = id, .list = 2, .may = ALL });
@@ -192,7 +193,9 @@ EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
     assert_non_null(strstr(read_output(w, ids[2]), "\"state\":\"offline\"}"));
     hint(w, (frame){ .number = 4, .user = "default/bob", .state = AWAY, .seen = 60000 });
     assert_non_null(strstr(read_output(w, ids[0]), "\"away\""));
-    assert_string_equal(read_output(w, ids[1]), ""); /* even an update without new fields would leak a change */
+    /* This watcher may not see bob's state. Even an update with unchanged fields would reveal that the state
+     * changed. */
+    assert_string_equal(read_output(w, ids[1]), "");
     assert_string_equal(read_output(w, ids[2]), "");
     edge_core_closed(w->core, ids[0], w->now, w->out);
     advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
@@ -223,7 +226,7 @@ EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
     assert_string_equal(read_output(w, ids[1]), "");
     hint(w, (frame){ .number = 5, .session = ids[1], .list = 1, .may = ALL });
     assert_non_null(strstr(read_output(w, ids[1]), "\"away\""));
-    /* The edge also subscribes again if the frame with the `again` flag was lost. */
+    /* Frame 6 is lost. It may have reported a visibility change in its `again` field, so the edge subscribes again. */
     edge_collect(w);
     hint(w, (frame){ .number = 7, .user = "default/bob", .state = ONLINE });
     advance_clock(w, EDGE_WATCH_TICK_MS);
@@ -237,8 +240,8 @@ EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
     assert_string_equal(read_output(w, ids[0]), "");
 }
 
-/* The watched user's visibility changes twice in quick succession, so the first permission result is outdated before it
- * reaches the client. */
+/* The watched user changes their visibility twice in quick succession. The router's new permissions after the first
+ * change are outdated before the edge can apply them to the client. */
 EDGE_TEST(undelivered_permission_change_is_sent_with_the_next_result)
 {
     world *w = *state;
@@ -458,7 +461,7 @@ EDGE_TEST(new_epoch_renews_only_the_slots_that_the_router_gained)
     assert_int_equal(renewed_by_epoch(w, 3, gained, sizeof gained), 1);
     assert_string_equal(w->sent[0].msg->watch->user, "default/cyd");
     assert_true(w->sent[0].msg->watch->again);
-    /* A router of an earlier release sends no bitmap of gained slots. */
+    /* A router of an earlier release does not report which slots it gained, so the edge renews all subscriptions. */
     assert_int_equal(renewed_by_epoch(w, 4, NULL, 0), 3);
     assert_int_equal(renewed_by_epoch(w, 5, gained, 1), 3);
 }

@@ -48,8 +48,8 @@ TEST(a_message_grows_up_to_its_limit)
     assert_true(p.bytes == NULL && p.size == 0 && pool.held == 0);
 }
 
-/* Unauthenticated clients can each buffer 8 KiB of a partial message. Beyond the total limit, a client is rejected
- * until another one releases its buffer. */
+/* Even an unauthenticated client can make the edge buffer a partial message of up to EDGE_HELLO_FRAME_MAX bytes. At the
+ * total memory limit, a client is rejected until another one releases its buffer. */
 TEST(total_reassembly_memory_is_limited)
 {
     enum { EACH = 16384, N = EDGE_WS_REASSEMBLY_MAX / EACH };
@@ -294,7 +294,8 @@ TEST_WITH(an_upgrade_logs_nothing, shell_setup, shell_teardown)
     static char log[16384];
     edge_session_id id;
     mesh_log_level(MESH_INFO);
-    lws_set_log_level(LLL_ERR | LLL_WARN, NULL); /* a parley client in the same process may enable this logging */
+    /* Enable libwebsockets logging, as a parley client in the same process might. */
+    lws_set_log_level(LLL_ERR | LLL_WARN, NULL);
     capture_start(&c);
     int fd = connect_client(h, &id);
     (void)capture_stop(&c, log, sizeof log);
