@@ -1,11 +1,11 @@
-/* If one device sends two hellos, the later one wins, even if the attach of the earlier one is still in flight to the
- * store. */
+/* If one device sends two hellos, the session of the later hello stays connected. This holds even if the attach request
+ * for the earlier hello is still on its way to the store. */
 #include "edge/core/core.h"
 #include "scenario.h"
 
-/* The attach (inbox subscription) for the phone's first hello is lost on its way to the shard's leader. The router
- * could resend it to the next leader. By then the phone has sent another hello and the clock has jumped, so the store
- * could not tell which hello came first. */
+/* The attach request (inbox subscription) for the phone's first hello is lost on its way to the shard's leader. The
+ * phone sends a second hello, the clock jumps, and the leader crashes. The router must not resend the lost attach,
+ * because the next leader could not tell which hello came first. */
 static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
 {
     char leader[32];
@@ -46,9 +46,9 @@ TEST(superseded_attach_is_not_resent_after_a_forward_clock_jump)
     lost_attach_meets_the_next_leader(300000, 92);
 }
 
-/* The attach for the phone's first hello is stuck in a cut link to the leader. Leadership moves to another store, which
- * handles that attach and then a second hello. Leadership moves back, and the stuck attach finally arrives. The hellos
- * carry no attempt number, so only their order distinguishes them. */
+/* The attach request for the phone's first hello is stuck in a cut link to the leader. Leadership moves to another
+ * store, which handles the resent attach and then a second hello. Leadership moves back, and the stuck request finally
+ * arrives. The hellos omit the client's connection attempt number, so only their order distinguishes them. */
 TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
 {
     char leader[32];
@@ -79,9 +79,10 @@ TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
     scenario_end(&s);
 }
 
-/* A router is paused while the phone sends two hellos, and then receives both attaches at once. The hellos carry no
- * attempt number. The second socket was open for longer before its hello, so the ages of the sockets suggest the wrong
- * order. `slow` delays the first edge's link, so that the first hello arrives last. */
+/* A router is paused while the phone sends two hellos, and then receives both attach requests at once. The hellos omit
+ * the client's connection attempt number. The second socket waits longer for its hello than the first, so the ages of
+ * the sockets suggest the wrong order. A large `slow` delays the link from the first edge, so that the first hello
+ * arrives last. */
 static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint64_t seed)
 {
     sim *s = scenario_new(2, 1, seed);

@@ -15,7 +15,7 @@ static sim *three(unsigned routers, uint64_t seed)
                                .trace = getenv("ECHO") != NULL });
 }
 
-/* Copies the name of the nth follower. */
+/* Writes the name of the nth follower, counting from 0, to `name`. */
 static void follower_of(sim *s, unsigned nth, char name[40])
 {
     char leader[40];
@@ -62,8 +62,8 @@ TEST(stopping_leader_transfers_leadership)
     scenario_end(&s);
 }
 
-/* Passes a history request from router1 directly to the store `name`, without giving the store a turn first. Returns
- * the response, or NULL. */
+/* Passes a history request from router1 directly to the store `name`, before the store's event loop can process
+ * anything else. Returns the response, or NULL. */
 static const Mesh__Msg *ask_history(sim *s, const char *name, const char *chat, mesh_arena *arena)
 {
     mesh_out *out = mesh_out_new(8);

@@ -1,5 +1,5 @@
-/* The moderation webhook, with the backend in tests/simulator/moderation.c. A rewritten message keeps its stored text
- * across client retries and crashes. */
+/* Tests the moderation webhook against the simulated backend in tests/simulator/moderation.c. Once a message that the
+ * webhook rewrote is stored, client retries and crashes do not change its text. */
 #include "scenario.h"
 
 #include "edge/handler/moderation.h"

@@ -1,8 +1,9 @@
-/* One replica restarts on an old image of its disk. Regardless of which replica leads, it is quarantined and rebuilt
- * from the others, and no acked message is lost. */
+/* One replica restarts on an old image of its disk. Regardless of which replica is the leader, the stale data is
+ * quarantined and then rebuilt from the other replicas. No acked message is lost. */
 #include "scenario.h"
 
-#define CONFIRMED_MS 1500 /* time for every replica to persist the log indexes that the others have confirmed */
+/* Time for each replica to record on disk how much of the log the other replicas have confirmed. */
+#define CONFIRMED_MS 1500
 
 typedef struct trio {
     sim *s;
@@ -56,8 +57,8 @@ static void trio_end(trio *t)
     scenario_end(&t->s);
 }
 
-/* A replica returns with an old disk after an election. The leader must detect that, although the replica has confirmed
- * no log entries to it in the current Raft term. */
+/* A replica returns with an old disk after an election. In the new Raft term, the replica has not yet confirmed any log
+ * entries to the leader. The leader must still detect that the disk is stale. */
 TEST(stale_disk_is_detected_in_a_later_term)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {

@@ -66,8 +66,9 @@ TEST(leadership_is_transferred_to_the_named_store)
     sim_destroy(&s);
 }
 
-/* A store's links stay up while its database is closed for lack of space, so its peers do not announce themselves again
- * after it reopens. If it then becomes the leader, it must still be able to add stores. */
+/* A store closes its database when its disk is full, but its links stay up. When it reopens the database, its peers
+ * therefore do not announce themselves again. If the store later becomes the leader, it must still be able to add peers
+ * to the Raft group. */
 TEST(leader_can_add_stores_after_reopening_its_database)
 {
     sim *s = three();

@@ -95,7 +95,8 @@ TEST(overloaded_store_acks_promptly_or_rejects)
 
 #define EDGES 4
 #define CROWD 24
-#define WORK_MS 10 /* processing time per message between nodes; a chat message needs several */
+/* Time that a busy node takes for each inter-node message. One chat message needs several of these. */
+#define WORK_MS 10
 
 /* The leader and a router have a backlog of several seconds. Both routers still renew their leases, and the followers
  * still receive heartbeats. */

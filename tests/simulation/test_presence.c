@@ -21,7 +21,7 @@
 
 typedef struct fixture {
     sim *s;
-    sim_client *ann, *bob; /* ann is on edge1, bob on edge2, and cyd, whom bob also watches, on edge3 */
+    sim_client *ann, *bob; /* ann is on edge1, bob on edge2 and cyd on edge3. bob watches both ann and cyd. */
     sim_client *cyd;
 } fixture;
 
@@ -77,8 +77,9 @@ TEST(presence_goes_from_online_to_away_to_offline)
     scenario_end(&c.s);
 }
 
-/* bob watches ann and cyd before either has written to him. Their first messages must make them visible without a new
- * watch request. His chat with ann already exists, because he wrote to her first. */
+/* bob watches ann and cyd before either has written to him. Each one's first message must reveal her presence to bob
+ * without a new watch request. ann writes in a chat that bob has already started, whereas cyd's message creates a
+ * chat. */
 TEST(first_message_makes_its_sender_visible_to_a_watcher)
 {
     for (unsigned shards = 1; shards <= 2; shards++) {
@@ -269,7 +270,8 @@ TEST(presence_converges_after_lost_duplicated_and_delayed_frames)
     }
     sim_bye(c.ann);
     sim_noise_set(c.s, (sim_noise){ 0 });
-    expect_offline_within(&c, CLOSED_MS + 5000); /* allows time for a later presence frame to reveal a lost one */
+    /* The extra 5 s allow the edge to detect a lost presence frame when a later frame arrives. */
+    expect_offline_within(&c, CLOSED_MS + 5000);
     scenario_end(&c.s);
 }
 
@@ -426,7 +428,8 @@ TEST(presence_is_never_sent_to_unauthorized_watchers)
         sim_run(s, CLOSED_MS + 10000);
         (void)all_see(s, names, true);
         assert_string_equal(sim_violations(s), "");
-        sim_settle(s); /* skips sim_check, which does not model these blocks */
+        /* sim_check is not called afterwards, because it does not model the random user blocks in this test. */
+        sim_settle(s);
         assert_string_equal(sim_violations(s), "");
         sim_destroy(&s);
     }

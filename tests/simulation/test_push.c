@@ -17,7 +17,9 @@ static sim_client *offline_phone(sim *s, const char *user, const char *token)
     sim_op *op = sim_register(phone, token);
     WITHIN(s, 2000, op->state == OP_DONE);
     sim_bye(phone);
-    sim_run(s, 5000); /* lets the routers' ring become stable */
+    /* Right after a ring change, routers do not answer the store's queries about which users are active. Wait until
+     * they do. */
+    sim_run(s, 5000);
     return phone;
 }
 
@@ -39,7 +41,8 @@ TEST(offline_device_is_notified_once_per_message)
     sim_run(s, NOTIFY_MS);
     assert_int_equal(sim_notified(s, "bob", "phone"), 2);
     ring = sim_last_notification(s, "bob", "phone");
-    /* the count is cumulative, because a phone that was off gets only the last notification */
+    /* `messages` also counts the message from the first notification, because a phone that was switched off receives
+     * only the last notification. */
     assert_int_equal(ring->messages, 2);
     assert_int_equal(ring->chats, 1);
     assert_int_equal(ring->unseen, 1);

@@ -48,7 +48,9 @@ static void run_with_fault(const fault *f, mesh_ms at, uint64_t seed)
     offline_phone(s, "bob", "bob-1");
     offline_phone(s, "cat", "cat-1");
     sim_client *laptop = scenario_connect(s, "cat", "laptop", "edge1");
-    sim_run(s, 4000); /* lets the routers' ring become stable */
+    /* Right after a ring change, routers do not answer the store's queries about which users are active. Wait until
+     * they do. */
+    sim_run(s, 4000);
     sim_send(ann, "bob", "hi");
     const char *chat = scenario_acked(s, sim_send(ann, "cat", "hi"), 1000)->chat;
     sim_op *read = sim_read(laptop, chat, 1);
@@ -72,8 +74,8 @@ static void every_step(const fault *f)
     for (size_t i = 0; i < sizeof early / sizeof *early; i++) {
         run_with_fault(f, early[i], 820 + i);
     }
-    /* This range of fault times covers every step: sending the job, notifying the device, responding to the store and
-     * committing the response. */
+    /* The fault times in this range cover every step of a push job: the store sends the job, the push node notifies the
+     * device and responds, and the store commits the response. */
     for (mesh_ms at = STORE_PUSH_WAIT_MS - 20; at < STORE_PUSH_WAIT_MS + 120; at += 10) {
         run_with_fault(f, at, 830 + (uint64_t)at);
     }

@@ -65,6 +65,8 @@ TEST(chat_list_and_state_feed_agree_whichever_shard_was_copied_later)
             assert_int_equal(summary->unread, summary->last->count - sim_state(bob, summary->chat)->read_count);
         }
         assert_string_equal(sim_violations(s), "");
-        sim_destroy(&s); /* skips the final check, because ann gets her receipt only after bob's next read */
+        /* Unlike scenario_end, this skips sim_check. That check would fail, because after the restore ann receives
+         * bob's read receipt only when he next reads the chat. */
+        sim_destroy(&s);
     }
 }

@@ -35,8 +35,8 @@ static void keep(sim *s, sim_client *owner, const char *chat, uint32_t days)
     scenario_acked(s, sim_rules(owner, chat, rules), 5000);
 }
 
-/* Triggers another retention scan by advancing the clock. A scan was already running when the last day passed, and the
- * next one is not due for an hour. */
+/* Triggers another retention scan by advancing the clock two hours. The previous scan was already running when sim_age
+ * added the last day, and scans are an hour apart. */
 static void trigger_scan(sim *s)
 {
     sim_run(s, 5000);

@@ -232,7 +232,8 @@ TEST(ack_beyond_the_last_sent_entry_is_rejected)
     scenario_end(&s);
 }
 
-/* The first socket is half-open: the client is gone, but its edge keeps trying to attach it. */
+/* The client abandons its first socket without closing it. The edge of that socket does not notice, and keeps trying to
+ * attach the session. */
 TEST(hello_delayed_by_a_partition_does_not_replace_a_later_one)
 {
     sim *s = scenario_new(2, 1, 22);
@@ -344,7 +345,7 @@ TEST(session_heads_are_sent_at_the_configured_interval)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 23, .trace = true });
     scenario_connect(s, "ann", "phone", "edge1");
-    sim_run(s, 100); /* lets the checker's device disconnect */
+    sim_run(s, 100); /* waits until the extra device that the checker uses for ann has disconnected */
     const char *text = sim_trace_text(s);
     size_t before = strlen(text);
     sim_run(s, 4 * ROUTER_HEADS_MS);

@@ -1,13 +1,13 @@
-/* A router leaves the ring, drops its sessions and rejoins. The edge of those sessions misses the intermediate ring, so
- * it sees no change of owner. */
+/* A router leaves the ring, drops its sessions and rejoins. The edge of those sessions misses the ring version without
+ * the router, so to the edge the same router appears to have owned the sessions all along. */
 #include "scenario.h"
 
 #include "edge/session/core_state.h"
 
 #define LEASE_OVER_MS 4000
 
-/* Removes the router from the ring for a while. The edge never receives the ring without the router, only the next
- * ring, in which the router is back. */
+/* Removes the router from the ring for a while. The edge misses the ring version that omits the router, and receives
+ * only the next version, which includes the router again. */
 static sim *router_gone_and_back(sim_client **ann, sim_client **bob, unsigned lost, uint64_t seed)
 {
     sim *s = scenario_new(1, 1, seed);

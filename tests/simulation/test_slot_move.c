@@ -65,7 +65,8 @@ TEST(chat_moves_under_traffic_without_loss)
             seq++;
             WITHIN(s, 3000, sim_find(ann, chat, seq) && sim_find(hal, chat, seq) && sim_find(dan, chat, seq));
         }
-        assert_int_equal(ann->resyncs + hal->resyncs + dan->resyncs, 3); /* only the initial resync of each device */
+        /* each of the three devices has resynced only once, at its first connection */
+        assert_int_equal(ann->resyncs + hal->resyncs + dan->resyncs, 3);
         scenario_end(&s);
     }
 }
@@ -174,8 +175,8 @@ TEST(long_texts_stay_readable_when_chat_or_user_moves)
     }
 }
 
-/* An inbox holds a reference to a text that was long when it was sent. The reference must resolve even if the text was
- * later shortened or deleted. */
+/* For a long text, an inbox holds only a reference to the chat's copy. The reference must still resolve after an edit
+ * has shortened the text or the message has been deleted. */
 TEST(edited_or_deleted_long_texts_stay_readable_when_the_chat_moves)
 {
     static char text[3000];

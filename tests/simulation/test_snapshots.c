@@ -13,7 +13,8 @@
 #define BIG 12000  /* size of a text written before the transfer */
 #define BIGS 150   /* number of BIG texts: 1.8 MB in total, which takes about two seconds at 1 MiB/s */
 #define SMALL 1500 /* size of a text written during the transfer */
-/* Interval between writes; the writes fill the 16 KiB of retained log several times during the transfer. */
+/* Interval between writes during the transfer. At this rate, the writes fill the 16 KiB of retained Raft log several
+ * times before the transfer ends. */
 #define EVERY_MS 20
 
 static void follower_of(sim *s, unsigned nth, char name[32])
@@ -65,7 +66,7 @@ static bool has_caught_up(sim *s, const char *store)
            scenario_store_metric(s, leader, "parley_store_applied_index");
 }
 
-/* Keeps writing for at least `at_least` ms and until the replica has caught up. */
+/* Keeps writing until `at_least` ms have passed and the replica `behind` has caught up. Fails after `at_most` ms. */
 static void keep_writing(sim *s, sim_client *ann, const char *behind, mesh_ms at_least, mesh_ms at_most)
 {
     mesh_ms begun = sim_now(s);
@@ -101,8 +102,8 @@ static unsigned long long sum(sim *s, const char *but, const char *name)
     return all;
 }
 
-/* The receiver can reach only one source, which loses its disk during the transfer. The shard then has no quorum until
- * the receiver gets a snapshot from the third replica. */
+/* At first, the lagging replica can fetch a snapshot only from the leader, which loses its disk during the transfer.
+ * The shard then has no quorum until the lagging replica gets a snapshot from the third replica. */
 TEST(snapshot_can_come_from_a_replica_that_connects_later)
 {
     char behind[32], leader[32], other[32];
@@ -141,7 +142,7 @@ TEST(one_snapshot_is_enough_under_load)
         assert_true(sum(s, behind, "parley_store_copy_given_bytes_total") >= 1000000);
         keep_writing(s, ann, behind, 6000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
-        /* The sender of the snapshot retains its Raft log for this long after the transfer. */
+        /* The snapshot's sender retains its Raft log for STORE_TRANSFER_GRACE_MS after the transfer. */
         sim_run(s, STORE_TRANSFER_GRACE_MS);
         assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
         assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 0);
@@ -262,8 +263,8 @@ TEST(snapshot_completes_after_the_receiver_restarts)
     }
 }
 
-/* Keeps writing until the snapshot is installed. Then lets the replica fetch its log tail (the committed entries that
- * follow the snapshot) again. */
+/* Keeps writing until the snapshot is installed. The caller has been dropping the messages with the replica's log tail
+ * (the committed entries that follow the snapshot). After the installation, this function lets them through again. */
 static void install_without_tail(sim *s, sim_client *ann, const char *behind)
 {
     for (mesh_ms begun = sim_now(s); sim_switches_at(s, behind) == 0; sim_run(s, EVERY_MS)) {
@@ -296,8 +297,8 @@ TEST(low_disk_space_releases_the_retained_log)
             sim_space_at(s, store, false);
         }
     }
-    /* Rows can stay in memory for STORE_KV_HOLD_MS, and a store keeps its Raft log for crash recovery until they are
-     * flushed. */
+    /* Changed rows can stay in memory for STORE_KV_HOLD_MS. Until they are flushed, a store keeps its Raft log for
+     * crash recovery. */
     sim_run(s, 2 * STORE_KV_HOLD_MS);
     assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
@@ -322,9 +323,9 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
         sim_send(ann, "bob", text_of(BIG));
         sim_run(s, 10);
     }
-    /* Each of the two other stores retains Raft log entries for the lagging replica, and gives up at the size limit.
-     * That happens at most twice per store: for the entries after the index that the store offered, and then for those
-     * after the snapshot's own index. */
+    /* Each of the two other stores retains Raft log entries for the lagging replica, and drops them when they exceed
+     * log_hold_mib. A store does so at most twice: first the entries after the snapshot that the leader offered, and
+     * then the entries after the possibly newer snapshot that the replica fetched. */
     assert_in_range(sum(s, behind, "parley_store_log_holds_dropped_total"), 2, 4);
     install_without_tail(s, ann, behind);
     keep_writing(s, ann, behind, 8000, 40000);
@@ -334,9 +335,9 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
 
 /* ---- the log tail ---- */
 
-/* Starts the lagging replica and writes texts of this size until its snapshot is installed. Every chunk of the snapshot
- * is lost once, which makes the transfer slow. Returns true if, by then, the leader has discarded Raft log entries that
- * come after the snapshot. */
+/* Starts the lagging replica and writes texts of `size` bytes until its snapshot is installed. Every chunk of the
+ * snapshot is lost once, which makes the transfer slow. Returns true if the leader has discarded Raft log entries that
+ * follow the snapshot before the installation. */
 static bool outrun_the_snapshot(sim *s, sim_client *ann, const char *behind, size_t size)
 {
     unsigned long long copied = 0;

@@ -78,7 +78,7 @@ TEST(chat_settings_sync_to_other_devices)
 }
 
 /* Updates of per-user state are not acked. Here the last update is lost between router and edge. The edge detects the
- * loss from the router's periodic report of the latest state_seq. */
+ * loss, because the router periodically reports the sequence number of the latest update (state_seq). */
 TEST(lost_state_update_is_recovered_by_the_head_check)
 {
     sim *s = scenario_new(1, 1, 75);

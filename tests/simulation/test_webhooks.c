@@ -47,7 +47,8 @@ TEST(webhook_reports_read_receipts)
     scenario_end(&s);
 }
 
-/* While the backend is down, messages are delivered normally and the backlog costs one row per chat. */
+/* While the backend is down, messages are delivered normally. The store needs only one row per chat to track the
+ * pending webhook events. */
 TEST(failing_backend_is_retried_with_backoff_and_misses_nothing)
 {
     sim *s = new_mesh(1, 1, 903);
@@ -152,8 +153,8 @@ static sim *new_watching(unsigned replicas, uint64_t seed)
                                .seed = seed });
 }
 
-/* bob has never connected, so the backend gets one undelivered event for him (to send an email, for example). cat
- * receives her messages and causes no such event. */
+/* bob has never connected, so the backend gets one `undelivered` webhook event for him. A real backend might send him
+ * an email. cat receives her messages and causes no such event. */
 TEST(undelivered_event_is_sent_once_per_absence)
 {
     sim *s = new_watching(1, 911);
@@ -185,7 +186,8 @@ TEST(undelivered_event_is_sent_once_per_absence)
     scenario_end(&s);
 }
 
-/* After a failover, the new leader neither restarts the timer for the undelivered event nor sends the event again. */
+/* After a failover, the new leader neither restarts the timer for the `undelivered` webhook event nor sends the event
+ * again. */
 TEST(undelivered_event_is_sent_once_despite_leader_crashes)
 {
     sim *s = new_watching(3, 912);

@@ -18,7 +18,8 @@
 /* time allowed for expired rows to disappear; a new leader waits a few seconds before it scans */
 #define GONE_MS 120000
 
-/* Returns true if the retention clock of every shard has caught up with the wall clock. */
+/* Returns true if every shard's retention clock (the time against which messages expire) is at most an hour behind the
+ * wall clock. */
 static bool calendars_follow(sim *s)
 {
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
@@ -43,7 +44,8 @@ void sim_age(sim *s, unsigned days)
 {
     s->settling = false;
     for (sim_client *c = s->clients; c; c = c->next) {
-        c->resync_fine = true; /* entries that the device has not received may have expired */
+        /* A resync is now allowed, because entries that the device has not yet received may expire. */
+        c->resync_fine = true;
     }
     /* advances one day at a time, because stores treat larger jumps as a clock error */
     for (unsigned i = 0; i < days; i++) {
@@ -75,7 +77,8 @@ static place place_of(mesh_slice key)
 {
     place at = { (char)key.data[0], (const char *)key.data + STORE_KEY_SLOT, 0 };
     size_t size = STORE_KEY_SLOT + strnlen(at.id, key.size - STORE_KEY_SLOT) + 1;
-    /* Keys of table 't' have a thread ID before the number, so there the number is the key's last 8 bytes. */
+    /* In table 't' (thread replies), the ID is followed by the thread's number and then the reply's seq. The seq is
+     * needed here, so read the key's last 8 bytes. */
     bool last = at.table == 't';
     at.number = key.size >= size + 8 ? mesh_get_u64be(last ? key.data + key.size - 8 : key.data + size) : 0;
     return at;
@@ -205,7 +208,9 @@ void sim_check_aged(sim *s)
 {
     char found[256] = "";
     sim_clock_jump(
-        s, 2 * STORE_RETENTION_SCAN_EVERY_MS); /* expired entries may have reached inboxes since the last scan */
+        /* Triggers another retention scan, because entries that have already expired may have been delivered to inboxes
+         * since the last scan. */
+        s, 2 * STORE_RETENTION_SCAN_EVERY_MS);
     mesh_ms end = sim_now(s) + GONE_MS;
     while (any_expired(s, found, sizeof found) && sim_now(s) < end) {
         sim_run(s, LOOK_MS);

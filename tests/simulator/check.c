@@ -1,5 +1,6 @@
-/* The checker: verifies the delivery guarantees from the outside once the cluster has settled. It compares the clients'
- * request ledger, the events that they received, and the stored data as fresh clients read it (check_read.c). */
+/* The checker: verifies the delivery guarantees from the outside once the cluster has settled. It compares three
+ * sources: the record of all client requests (the ledger), the events that the clients received, and the stored data as
+ * new clients read it (check_read.c). */
 #include "tests/simulator/check.h"
 
 #include "mesh/id.h"
@@ -14,8 +15,8 @@
 #define LIVE_MS 30000
 #define WHOLE_MS 60000
 #define QUIET_MS 15000 /* time allowed for pending deliveries: the longest retry delay, plus a margin */
-/* Time for two of the routers' periodic reports of each inbox's last position. That is enough to detect and resend a
- * lost final entry. */
+/* Time for the routers to send two of their periodic reports of each inbox's last position. That is long enough for a
+ * lost final entry to be detected and resent. */
 #define LAST_MS 11000
 
 /* ---- settling ---- */
@@ -213,7 +214,8 @@ static void check_order(check *k, const check_chat *chat)
     }
 }
 
-/* Checks that the user sees exactly the entries that the chat's history rule allows. */
+/* Checks that the user's history has exactly the allowed entries. In a direct chat or with `from_join`, these are the
+ * entries from the user's time as a member. Otherwise all earlier entries are allowed too. */
 static void check_view_of(check *k, const check_chat *chat, const check_view *view)
 {
     const bool *entitled = chat->entitled[view->user];
@@ -365,8 +367,8 @@ static void check_ledger(check *k)
             const Client__Message *m = k->chats[i].entries[e];
             bool asked = !m || m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
             for (const sim_op *op = k->s->ops; op && !asked; op = op->next_all) {
-                /* Every stored message must come from a client's send. A send that was finally rejected counts only if
-                 * it was tried more than once, because an earlier attempt may have been stored. */
+                /* Every stored message must match a client's send request. A rejected request can be a match only if
+                 * the client tried it more than once, because an earlier attempt may have been stored. */
                 asked = op->request->body_case == CLIENT__REQUEST__BODY_SEND && op->tries > (op->state == OP_REFUSED) &&
                         same_send(op, m);
             }

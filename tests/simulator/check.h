@@ -1,5 +1,5 @@
-/* The checker's model, built from client requests only: each user's whole inbox, each user's view of each chat's
- * history, and the chats reconstructed from these. */
+/* The checker's model, built only from what clients can read through the API. It holds each user's whole inbox, each
+ * user's view of each chat's history, and the chats reconstructed from these inboxes and views. */
 #ifndef TESTS_CHECK_H
 #define TESTS_CHECK_H
 
@@ -25,9 +25,9 @@ typedef struct check_chat {
     bool direct;
     /* indexes of a direct chat's users; in a chat with oneself, both are equal and n_people is 1 */
     size_t people[2], n_people;
-    /* By user: set if the user may have been absent from this direct chat, by leaving it or by blocking the other user.
-     * No entry records such an absence. The checker therefore takes `entitled` from the history that the user sees, and
-     * verifies only the entries that certainly must or must not be there. */
+    /* By user: set if the user may have left this direct chat or blocked the other user at some point. No entry records
+     * such an absence. The checker therefore derives `entitled` from the history that the user sees, and verifies only
+     * the entries that are known to be required or forbidden. */
     bool unsure[SIM_CHECK_USERS + 1];
     check_view *views;
     size_t n_views;
@@ -36,8 +36,9 @@ typedef struct check_chat {
 typedef struct check {
     sim *s;
     const char *users[SIM_CHECK_USERS];
-    /* For each user, the checker's device, which has read the whole inbox. If the user connected late, the inbox starts
-     * after reader->first; earlier entries appear only in the chat list and in history. */
+    /* For each user, an extra device through which the checker has read the whole inbox. If the user connected late,
+     * this device has only the entries after inbox_seq reader->first. Earlier entries appear only in the chat list and
+     * in history. */
     sim_client *reader[SIM_CHECK_USERS];
     size_t n_users;
     check_chat *chats;
@@ -51,7 +52,7 @@ const check_view *sim_check_view(const check_chat *chat, size_t user);
 /* check_read.c: builds the model through fresh clients. Returns false on failure. */
 bool sim_check_read(check *k);
 void sim_check_fini(check *k);
-bool sim_check_named(const Client__Message *m, const char *user); /* whether the entry lists the user */
+bool sim_check_named(const Client__Message *m, const char *user); /* true if `user` is in m->users */
 
 /* check_people.c: determines the chat's members and the entries that each of them must receive. */
 void sim_check_people(check *k, check_chat *chat);

@@ -9,7 +9,8 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
 
-typedef struct references { /* the key of a copy, once for each reference to it */
+/* A list of the keys of message copies. A key appears once for each reference to its copy. */
+typedef struct references {
     store_key *keys;
     size_t n, cap;
 } references;

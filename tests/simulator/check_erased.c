@@ -68,7 +68,8 @@ static bool is_gone(check *k, const sim_op *op)
 
 #define TABLES "XYabcdefghijklmnopqrstuvwxyz"
 
-/* Returns the table of a row that contains the text, or NULL if no row does. */
+/* Searches the store's rows for the text. Returns the one-letter name of the first table that contains it, stored in
+ * `key`, or NULL if there is no match. */
 static const char *find_text(const sim_node *store, mesh_slice text, char key[2])
 {
     const uint8_t *tables = (const uint8_t *)TABLES;

@@ -25,15 +25,16 @@ static bool is_mentioned(const Client__Message *m, const char *user)
     return is;
 }
 
-/* Returns true if the entry is the user's own message or adds the user to the chat. */
+/* Returns true if the entry marks all earlier messages as read for the user. That is the case for the user's own
+ * message, and for an entry that adds the user to the chat. */
 static bool catches_up(const Client__Message *m, const char *user)
 {
     return (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(m->sender, user) == 0) ||
            (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, user));
 }
 
-/* Recounts the user's unread messages and mentions. The result is an upper bound if the user may have been away from a
- * direct chat, because no entry records that. */
+/* Recounts the user's unread messages and mentions. If the user may have left a direct chat or blocked the other
+ * member, the result is only an upper bound, because no entry records such an absence. */
 static void recount(const check *k, const check_chat *chat, size_t u, uint64_t read_seq, uint64_t *unread_p,
                     uint64_t *mentions_p)
 {
@@ -76,8 +77,8 @@ static void check_unread(check *k, const check_chat *chat, size_t u, const Clien
         sim_violation(k->s, "%s has %" PRIu64 " unread and %u mentions in %s, not %" PRIu64 " and %" PRIu64,
                       k->users[u], sum->unread, sum->mentions, chat->id, unread, mentions);
     }
-    /* A user who first connected late had no state feed before that. The count that the client derives may then be too
-     * high, and the client takes the unread count for that period from the chat list instead. */
+    /* A user has no state feed before the first connection. If the user already had messages by then, the derived count
+     * may be too high. For those messages, the client takes the unread count from the chat list instead. */
     bool late = k->reader[u]->first > 0 && derived > sum->unread;
     if ((derived != sum->unread && !late) || in_feed != sum->mentions) {
         sim_violation(k->s, "%s derives %" PRIu64 " unread and %u mentions in %s, but lists %" PRIu64 " and %u",
@@ -98,7 +99,8 @@ static bool wanted_requests(const check *k, const char *user)
     return false;
 }
 
-/* A chat is a message request only if the user enabled requests, and only until the user acts in that chat. */
+/* Checks that a chat is marked as a message request only if the user enabled message requests, and only until the user
+ * acts in that chat. */
 static void check_request(check *k, const check_chat *chat, size_t u, bool request)
 {
     const sim_client *c = k->reader[u];

@@ -116,10 +116,10 @@ static bool surely_blocks(const check *k, const char *user, const char *other, m
     return on != NULL;
 }
 
-/* Checks which messages user `u` received from `other` in a direct chat. A message must arrive if it was stored before
- * `out`, the time at which the user first left or blocked. It must not arrive while a block is in effect. The second
- * rule is checked only in clusters with one shard, because a chat on another shard learns of a block after an unknown
- * delay. */
+/* Checks which messages user `u` received from `other` in a direct chat. `out` is the time at which `u` first left the
+ * chat or blocked `other`. A message that was acked before `out` must arrive. A message sent during a block must not
+ * arrive. That second rule is checked only in clusters with one shard, because a chat on another shard learns of a
+ * block after an unknown delay. */
 static void check_bounds(check *k, const check_chat *chat, size_t u, const char *other, mesh_ms out)
 {
     const char *user = k->users[u];

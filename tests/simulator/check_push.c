@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define NOTIFIED_MS 80000 /* time allowed for a notification, including the retry of a job whose response was lost */
-#define SURE_MS 15000     /* a message read this long before a notification must not be counted in it */
+#define SURE_MS 15000     /* A notification must not count a message that was read at least SURE_MS earlier. */
 #define DEATHS_MAX 2      /* with more push node crashes than this, the store may defer a job for a day */
 
 static bool is_of(const sim_op *op, Client__Request__BodyCase kind, const char *user)
@@ -46,7 +46,8 @@ static bool was_active(const check *k, const char *user, uint64_t inbox_seq)
     return false;
 }
 
-/* Returns true if a later entry of the chat is from the user or lists the user. */
+/* Returns true if an entry after `seq` was sent by the user, has the user in its `users` field, or is unknown to the
+ * checker. */
 static bool appears_later(const check_chat *chat, const char *user, uint64_t seq)
 {
     for (size_t i = seq; i < chat->n; i++) {

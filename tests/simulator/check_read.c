@@ -49,8 +49,8 @@ static bool all_live(const check *k)
     return true;
 }
 
-/* Connects a reader (the checker's device) for each user. Readers are created with a user's first client, so only users
- * who never had a client need a new one. */
+/* Ensures that each user has a reader, the extra device through which the checker reads the inbox. A reader is created
+ * together with a user's first client, so only users who never had a client need a new one. */
 static bool read_inboxes(check *k)
 {
     for (sim_client *c = k->s->clients; c; c = c->next) {
@@ -181,15 +181,15 @@ static void put_together(check *k, check_chat *chat, const Client__Message *m, c
     if (*at && !sim_same_entry(*at, m, false)) {
         sim_violation(k->s, "%s %" PRIu64 " is a different entry for %s", chat->id, m->seq, who);
     } else if (!*at || (*at)->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
-        /* A "delete for me" entry reaches the other members as an empty placeholder, so prefer the version that has the
-         * content. */
+        /* A "delete for me" entry has content only for its sender; the other members receive an empty placeholder. Keep
+         * the version that has the content. */
         *at = m;
     }
 }
 
-/* Returns true if `chat` is in the chat list of a user who connected late. If `chat` is NULL, adds all chats in that
- * list to the model instead. The checker needs the list to find the user's chat with themselves, because no other
- * user's inbox mentions that chat. */
+/* Returns true if `chat` is in the user's chat list. If `chat` is NULL, adds all chats in that list to the model
+ * instead. The list is needed for a user who connected late, whose reader lacks the start of the inbox. No other user's
+ * inbox mentions that user's chat with themselves. */
 static bool is_listed(check *k, size_t user, const char *chat)
 {
     for (uint64_t before = 0;;) {

@@ -87,8 +87,8 @@ static bool change_role(model *g, const Client__Message *m, size_t by)
     return fine;
 }
 
-/* Applies new group rules and returns true if the role `by` may make this change. Only the owner may make an action
- * owner-only or lift that restriction. */
+/* Applies new group rules, and returns true if a member with the role `by` may make this change. Only the owner may
+ * restrict an action to the owner, or lift such a restriction. */
 static bool change_rules(model *g, const Client__ChatRules *next, Client__Role by)
 {
     const Client__Role was[] = { g->rules.add, g->rules.rename, g->rules.pin, g->rules.post };

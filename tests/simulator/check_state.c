@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Time allowed for per-user state to reach all devices: two of the routers' periodic reports of the latest positions,
- * plus a margin. */
+/* Time allowed for per-user state to reach all devices. It covers two of the routers' periodic position reports, which
+ * reveal lost updates, plus a margin. */
 #define STATE_MS 12000
 
 /* Connects a new device, which loads the whole state from the store. */
@@ -32,8 +32,8 @@ static void check_devices(sim *s, const char *user, const sim_client *fresh)
     }
 }
 
-/* Checks that each read position in a device's state, and the message count stored with it, fit the chat's entries.
- * check_list.c checks the exact values. */
+/* Checks that a device's read and delivery positions do not exceed the chat's last entry, and that its read_count is
+ * within the range that the entries allow. check_list.c checks the exact values. */
 static void check_marks(check *k, const sim_client *fresh)
 {
     for (size_t i = 0; i < k->n_chats; i++) {

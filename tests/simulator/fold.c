@@ -1,6 +1,6 @@
-/* Computes a device's view of each message by applying all later changes that the device received. check.c compares the
- * result with history. A device that was offline receives some messages with their changes already applied. It must end
- * up with the same chat as a device that saw every change. */
+/* Computes a device's view of each message by applying the edits, deletions and reactions that the device received
+ * after it. check.c compares the result with history. A device that was offline receives some messages with their
+ * changes already applied. That device must end up with the same chat as a device that saw every change. */
 #include "tests/simulator/check.h"
 
 #include <inttypes.h>
@@ -14,7 +14,7 @@ typedef struct folded {
     const char *body;
     uint64_t edited_ms;
     bool deleted;
-    bool unsure; /* an edit arrived without its text, so the device would have to fetch it */
+    bool unsure; /* an edit arrived without the new text, which the device would have to fetch */
     size_t n;
     struct {
         const char *user, *reaction;
@@ -182,7 +182,8 @@ bool sim_same_entry(const Client__Message *a, const Client__Message *b, bool pla
     x.n_reactions = y.n_reactions = x.replies = y.replies = 0;
     x.n_user_names = y.n_user_names = 0; /* ignored, because display names can change */
     x.quote = y.quote = NULL;
-    /* a message whose sender had no name yet may show the sender's current name */
+    /* If the sender had no display name when the message was sent, one version may have no name and the other the
+     * sender's current name. */
     if (x.sender_name[0] == '\0' || y.sender_name[0] == '\0') {
         x.sender_name = y.sender_name = (char *)(uintptr_t) "";
     }

@@ -41,12 +41,14 @@ typedef struct sim_node {
     store_kv *kv;
     uint32_t shard; /* this and the following disk fields are for stores only */
     sim_disk *disk;
-    char disk_path[32];          /* path of the simulated disk; unique in this process */
-    uint64_t kept_id, kept_last; /* Raft ID and highest possible log index of the saved disk image */
+    char disk_path[32]; /* path of the simulated disk; unique in this process */
+    /* For the saved disk image: the store's Raft ID, and an upper bound for the last log index in the image. */
+    uint64_t kept_id, kept_last;
     unsigned disk_times;
     bool holding; /* a background flush of queued rows is scheduled */
     bool disk_held, disk_full, disk_broken;
-    bool disk_old; /* the store started on a stale disk image, and has not yet detected the staleness or caught up */
+    /* The store started on a stale disk image. Cleared when the store quarantines the data or catches up. */
+    bool disk_old;
     /* The disk has failed since the node started. Stays set if the disk is repaired before the node notices. */
     bool disk_broke;
     mesh_out *out;
@@ -58,7 +60,8 @@ typedef struct sim_node {
     unsigned spins;
     bool flushing;
     mesh_peer_levels levels; /* the feature levels that this node's peers have reported; stores only */
-    uint64_t *peer_boot;     /* boot ID of each peer that this node sees as up; 0 if down */
+    /* By peer: its boot ID (a random number that changes at each start), or 0 if this node sees the peer as down. */
+    uint64_t *peer_boot;
 } sim_node;
 #define SIM_NEVER INT64_MAX
 #define SIM_READER "reader" /* device ID of the checker's device for each user */
@@ -135,7 +138,7 @@ typedef struct sim_late { /* a delayed message */
     struct sim_late *next, **at;
     sim_node *to;
     mesh_peer from;
-    bool any_span; /* delivered even if the link went down in the meantime; set for Raft messages */
+    bool any_span; /* Deliver the message even if the link has gone down since it was sent. Set for Raft messages. */
     uint64_t boot; /* the receiver's boot ID */
     mesh_buf frame;
 } sim_late;
@@ -154,7 +157,8 @@ typedef struct sim_hooks { /* state of the simulated webhook backend (webhook.c)
     sim_hook_chat *chats;
     size_t n, cap;
     unsigned calls, repeats, refuses;
-    unsigned asked, silent; /* number of moderation calls, and the percentage to leave unanswered */
+    /* `asked` counts the moderation calls. `silent` is the percentage of calls to leave unanswered. */
+    unsigned asked, silent;
 } sim_hooks;
 
 struct sim {
@@ -203,7 +207,7 @@ struct sim {
 void sim_at(sim *s, sim_us at, sim_fn *fn, void *arg, uint64_t tag);
 sim_us sim_between(sim *s, sim_us low, sim_us high); /* a random duration, bounds included */
 mesh_time sim_time(const sim *s);
-void sim_mix(sim *s, uint64_t a, uint64_t b); /* mixes a and b into the hash of the run */
+void sim_mix(sim *s, uint64_t a, uint64_t b); /* mixes a and b into the hash of the run's trace */
 bool sim_tracing(const sim *s);
 void sim_pipe_init(sim_pipe *p);
 void sim_pipe_clear(sim_pipe *p);
@@ -254,14 +258,14 @@ void sim_push_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 void sim_operator_init(sim *s);
 void sim_operator_fini(sim *s);
 void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
-void sim_operator_settle(sim *s); /* starts adding all removed stores back */
+void sim_operator_settle(sim *s); /* starts adding each removed store back to its Raft group */
 
 /* invariants.c */
 void sim_invariants_init(sim *s);
 void sim_invariants_fini(sim *s);
 void sim_invariants_reset(sim *s);           /* forgets the recorded leaders and entries; call after a restore */
 void sim_invariants_watch_disk(sim_node *n); /* monitors the Raft log entries that this store applies */
-/* Records the sender as the leader of its term if msg is a message that only a leader sends. */
+/* If only a leader can send `msg`, records the sender as the leader of the message's Raft term. */
 void sim_invariants_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg);
 
 /* socket.c */
@@ -277,8 +281,8 @@ sim_fn sim_socket_arrive_up, sim_socket_arrive_down;
 
 /* poll.c: a socket emulated with long polling */
 
-/* The kind of a sim_item that carries a poll. Such an item uses its field `span` for the request number, and `boot` for
- * the HTTP status, which is 0 if the response was lost. */
+/* The sim_item.kind of a long polling request or response. Such an item reuses two fields: `span` holds the request
+ * number, and in a response `boot` holds the HTTP status, or 0 if the response was lost. */
 #define SIM_POLL 10
 void sim_poll_open(sim_socket *k);
 void sim_poll_fini(sim_socket *k);
@@ -334,7 +338,7 @@ void sim_check_replicas_wait(sim *s); /* waits, with a timeout, until the replic
 void sim_dump(const ProtobufCMessage *m, mesh_buf *out); /* formats the message on one line: name=value ... */
 
 /* fold.c: returns true if a and b can be the same entry, seen at different times or by different users. Set `plain` for
- * a client without features, which is not notified of edits. */
+ * a legacy client that requests no optional protocol features and is therefore not notified of edits. */
 bool sim_same_entry(const Client__Message *a, const Client__Message *b, bool plain);
 
 #endif

@@ -1,12 +1,12 @@
 /* Monitors Raft safety invariants during the whole simulation.
  *
- * Election safety: every message that only a leader sends carries its term, and a shard has at most one leader per
- * term.
+ * Election safety: a shard has at most one leader per term. This is checked against the term in each message that only
+ * a leader sends.
  *
- * State machine safety: every batch that advances a replica's applied index is inspected. The entries up to that index
- * are committed, so they must equal those of the first replica that got there, across restarts, snapshots and
- * membership changes. Applying is deterministic, so the digest of all non-Raft rows must also equal that of the first
- * replica at the same index. */
+ * State machine safety: this is checked whenever a replica's applied index advances. The entries up to that index are
+ * committed, so each must equal the entry of the first replica that applied it, even after restarts, snapshots and
+ * membership changes. Applying is deterministic, so the digest of all non-Raft rows must also equal the digest that the
+ * first replica had at the same index. */
 #include "tests/simulator/impl.h"
 
 #include <assert.h>
@@ -22,8 +22,8 @@ typedef struct leadership {
     const sim_node *leader;
 } leadership;
 
-/* The hashes of the Raft entry and of all rows at one log index, from the first replica that applied it. 0 if none
- * has. */
+/* For one log index: the hash of the Raft entry and the digest of the rows, taken from the first replica that applied
+ * the entry. Both are 0 until a replica has applied it. */
 typedef struct seen {
     uint64_t entry, digest;
     const sim_node *entry_by, *digest_by;
@@ -40,7 +40,8 @@ struct sim_invariants {
     shard_record *shards;
     uint64_t *looked; /* by node: the last log index that was checked */
     mesh_arena *arena;
-    bool complained; /* a divergence was reported; later ones are only its consequences and are ignored */
+    /* A difference between replicas was reported. Later differences follow from the first, so they are not reported. */
+    bool complained;
 };
 
 void sim_invariants_init(sim *s)

@@ -1,5 +1,6 @@
-/* In-memory implementation of store/kv/kv.h. One ordered map holds all rows as reads see them. Each queued batch keeps
- * undo records, so that a crash can roll batches back, newest first. A flush discards the undo records. */
+/* In-memory implementation of store/kv/kv.h. One ordered map holds the current value of every row, including writes
+ * that are not yet flushed. Each queued batch keeps undo records, so that a simulated crash can roll batches back,
+ * newest first. A flush discards the undo records. */
 #include "tests/simulator/kv_mem.h"
 
 #include <assert.h>
@@ -49,12 +50,13 @@ struct sim_disk {
     sim_disk *next; /* next disk in the registry */
     char *path;
     mesh_rand rand;
-    store_omap *rows; /* each node's tag points to its `row` */
+    store_omap *rows; /* the `tag` field of each map node points to the `row` struct */
     queued *oldest, *newest;
     store_kv *open;
     mesh_err fail, refuse;
     uint64_t free_bytes;
-    uint64_t deletes; /* number of deletes so far; tells an iterator that its map node may have been freed */
+    /* Number of deletes so far. If it changes, the map node that an iterator points to may have been freed. */
+    uint64_t deletes;
     bool there;       /* the path holds a database; otherwise rows is empty */
     store_omap *old;  /* the database that a switch moved aside (<path>.old), or NULL */
     store_omap *kept; /* image saved by sim_disk_keep, or NULL */
@@ -217,8 +219,8 @@ bool sim_disk_flush_all(sim_disk *disk)
     return flush_to(disk, UINT64_MAX);
 }
 
-/* Returns the ticket of the last batch that requested a sync and has rows outside the Raft log. Returns 0 if there is
- * no such batch. */
+/* Returns the ticket (sequence number) of the last queued batch that requested a sync and writes rows other than Raft
+ * log entries. Returns 0 if there is no such batch. */
 static uint64_t last_wanted(const sim_disk *disk)
 {
     const queued *q = disk->newest;
@@ -258,9 +260,9 @@ bool sim_disk_has_pending(const sim_disk *disk)
            (last_synced(disk) > disk->open->logged || last_wanted(disk) > 0);
 }
 
-/* Simulates the data loss of a crash: keeps a random number of the oldest unsynced batches and rolls back the rest. A
- * real store keeps the Raft log in separate files, so Raft log batches may survive even if older batches of rows do
- * not. Raft log batches with a ticket up to `logged` always survive. */
+/* Simulates the data loss of a crash: keeps a random number of the oldest queued batches and rolls back the rest. A
+ * real store keeps the Raft log in separate files, so a batch of Raft log entries may survive even if an older batch of
+ * other rows does not. Raft log batches whose ticket (sequence number) is at most `logged` always survive. */
 static void lose_tail(sim_disk *disk, mesh_rand *rand, uint64_t logged)
 {
     uint64_t n = 0, known = 0;
@@ -360,7 +362,8 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     return MESH_OK;
 }
 
-static const mesh_slice begun = { (const uint8_t *)"\0F", 2 }; /* key of the row that marks the Raft log as started */
+/* Key of the row whose presence means that the Raft log has been initialized. */
+static const mesh_slice begun = { (const uint8_t *)"\0F", 2 };
 
 bool store_kv_log_begun(const store_kv *kv)
 {

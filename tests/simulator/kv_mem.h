@@ -1,11 +1,12 @@
-/* An in-memory store/kv/kv.h on a simulated disk that outlives the handle.
+/* An in-memory implementation of store/kv/kv.h. The data is on a simulated disk, which outlives the store_kv handle.
+ * The implementation uses no threads, clock or file descriptors.
  *
  * store_kv_open(path) finds the disk that was created for that path. A write is visible to reads immediately and
  * becomes durable when the simulator calls sim_disk_flush. A crash keeps all durable data and a random prefix of the
- * queued batches; each batch is atomic. It uses no threads, clock or file descriptors.
+ * queued batches; each batch is atomic.
  *
- * The incoming database (store_kv_incoming_*, store_kv_switch) is on the same disk. Writes to it are durable when the
- * call returns. */
+ * The incoming database, which receives a snapshot (store_kv_incoming_*, store_kv_switch), is on the same disk. Writes
+ * to it are durable when the call returns. */
 #ifndef TESTS_KV_MEM_H
 #define TESTS_KV_MEM_H
 
@@ -22,13 +23,14 @@ void sim_disk_destroy(sim_disk **disk_p); /* the disk must have no open handle *
 /* Makes the queued batches durable, up to and including the last one that requested a sync. After sim_disk_fail,
  * nothing becomes durable and the handle fails permanently. Returns true if any state changed. */
 bool sim_disk_flush(sim_disk *disk);
-/* Makes Raft log entries durable, up to the last batch that requested a sync, and leaves all other rows queued. The
- * real database does the same when no caller waits for those rows. Returns true if any state changed. */
+/* Makes Raft log entries durable, up to the last batch that requested a sync. Other rows stay queued, as they do in the
+ * real database when no caller waits for them. If a batch of other rows requested a sync, this call behaves like
+ * sim_disk_flush. Returns true if any state changed. */
 bool sim_disk_flush_log(sim_disk *disk);
 /* Like sim_disk_flush, but for all queued batches, whether or not they requested a sync. */
 bool sim_disk_flush_all(sim_disk *disk);
 bool sim_disk_is_queued(const sim_disk *disk); /* whether any batch is not yet durable */
-/* Returns true if a flush has work to do. */
+/* Returns true if a batch that requested a sync is still waiting for it. */
 bool sim_disk_has_pending(const sim_disk *disk);
 /* Simulates a power failure. An open handle becomes unusable and must be closed with store_kv_close: its reads find
  * nothing and its writes are discarded. */
@@ -36,12 +38,12 @@ void sim_disk_crash(sim_disk *disk, mesh_rand *rand);
 /* Makes flushes fail with `err` until sim_disk_fail(disk, MESH_OK) is called and the database is reopened. Writes to an
  * incoming database fail too. If `err` is MESH_CORRUPT, reads from a view also fail. */
 void sim_disk_fail(sim_disk *disk, mesh_err err);
-/* Makes the next store_kv_switch crash after n of its steps (move out, move in, delete). The call returns MESH_IO, and
- * the next open finds the intermediate state. */
+/* Makes the next store_kv_switch crash after n of its steps. The steps are: move the old database out, move the new one
+ * in, delete the old one. store_kv_switch returns MESH_IO, and the next open finds the intermediate state. */
 void sim_disk_kill_switch(sim_disk *disk, unsigned n);
 /* Corrupts a random durable row. With `at_open`, the next open rejects the data. Otherwise, a read or scan that reaches
- * the row returns MESH_CORRUPT and fails the handle. The corruption ends when the row is overwritten or the disk is
- * quarantined. Returns false if no row was corrupted. */
+ * the row returns MESH_CORRUPT and puts the handle into an error state. The corruption ends when the row is overwritten
+ * or the disk is quarantined. Returns false if no row was corrupted. */
 bool sim_disk_flip(sim_disk *disk, mesh_rand *rand, bool at_open);
 void sim_disk_flip_row(sim_disk *disk, mesh_slice key); /* corrupts the row with this key; the next read of it fails */
 bool sim_disk_is_flipped(const sim_disk *disk);
@@ -57,7 +59,8 @@ bool sim_disk_is_open(const sim_disk *disk);
 unsigned sim_disk_reads(const sim_disk *disk); /* counts lookups (including misses) and scans */
 size_t sim_disk_rows(const sim_disk *disk);
 uint64_t sim_disk_hash(const sim_disk *disk); /* hash of all rows in key order */
-/* Returns a hash of all rows whose keys do not begin with a zero byte. It is updated with each write. */
+/* Returns a hash of all rows except Raft's own, whose keys begin with a zero byte. Each write updates the hash
+ * incrementally. */
 uint64_t sim_disk_digest(const sim_disk *disk);
 /* Returns the hash of the row with this key, or 0 if it does not exist. */
 uint64_t sim_disk_row_hash(const sim_disk *disk, mesh_slice key);

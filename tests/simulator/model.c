@@ -77,9 +77,10 @@ static const char *client_msg_id(const Client__Request *r)
 }
 
 /* Returns the seq of the entry that the request created, or 0 if it created none. Two kinds of response do not show
- * which is the case. An ack with `dup` can mean a retry or a request without effect. A rejected retry may have been
- * overtaken by its delayed first attempt, which was stored. For these two, the function searches the sender's device
- * for an entry with the request's client_msg_id. */
+ * whether an entry was created:
+ * - An ack with `dup` can answer a retry, or a request that had no effect.
+ * - A retry may be rejected although the first attempt was delayed and stored.
+ * In both cases, the function searches the sender's device for an entry with the request's client_msg_id. */
 static uint64_t created_entry(const sim_op *op, const char **chat_p)
 {
     const Client__Sent *sent = sim_sent(op);
@@ -215,7 +216,8 @@ static void replay_unordered(const model *m, const sim_op *op)
 
 /* ---- versions of a text ---- */
 
-/* Returns the text that entry `by` gave to message `seq`: "" for a deletion, and NULL if it left the text alone. */
+/* Returns the text that the entry at seq `by` set for message `seq`. Returns "" if that entry deleted the message, and
+ * NULL if it did not change the text. */
 static const char *text_set_by(const model_chat *chat, uint64_t by, uint64_t seq)
 {
     const Client__Request *r = chat->entries[by].op->request;
@@ -239,7 +241,8 @@ uint64_t sim_model_version(const model_chat *chat, uint64_t seq, const char *tex
     return 0;
 }
 
-/* Returns true if a change that replaced this version of the message was acknowledged before `time`. */
+/* Returns true if a later edit or deletion of message `seq` was acknowledged before `time`. "Later" means after
+ * `version`, the seq of the entry that set the text in question. */
 static bool was_replaced(const model_chat *chat, uint64_t seq, uint64_t version, mesh_ms time)
 {
     for (uint64_t by = version + 1; by <= chat->head; by++) {
@@ -251,7 +254,8 @@ static bool was_replaced(const model_chat *chat, uint64_t seq, uint64_t version,
     return false;
 }
 
-/* Returns the text of a message on the first connected device that received one, or "". */
+/* Returns the message's text from the first of the always-connected devices that received it with a text. Returns "" if
+ * none did. */
 static const char *received_text(const model *m, const char *chat, uint64_t seq)
 {
     for (size_t user = 0; user < m->n_users; user++) {

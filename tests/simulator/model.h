@@ -33,7 +33,7 @@ typedef struct model_entry {
     const sim_op *op; /* the request that created the entry */
     size_t sender;
     model_users audience; /* the users who receive the entry */
-    /* The other fields are the final state of a message. `text` is NULL in other entries. */
+    /* The fields below hold the final state of a message. In an entry that is not a message, `text` is NULL. */
     const char *text;
     uint64_t edited_seq; /* the last edit, or 0 */
     uint64_t deleted_seq;
@@ -41,7 +41,8 @@ typedef struct model_entry {
     model_users mentions, hidden, reacted[MODEL_REACTIONS];
     model_users hidden_outside; /* former members who deleted the message for themselves, which creates no entry */
     uint64_t reply_to, thread;
-    bool quote_closed; /* a member could not read the quoted message, so the quote has no text */
+    /* The reply's quote has no text, because at least one member is not allowed to read the quoted message. */
+    bool quote_closed;
     unsigned replies;
 } model_entry;
 
@@ -74,8 +75,8 @@ typedef struct model_view { /* one message as one user sees it */
 } model_view;
 
 /* model.c */
-/* Returns false, after reporting a violation, if the requests do not explain every entry. Call sim_model_fini in either
- * case. */
+/* Builds the model. If an entry matches no client request, reports a violation and returns false. Always call
+ * sim_model_fini afterwards. */
 bool sim_model_build(model *m, sim *s);
 void sim_model_fini(model *m);
 /* Marks the messages that an erasure of the user deletes. Afterwards the model is valid only for sim_model_check_rows.
@@ -94,11 +95,12 @@ model_view sim_model_view(const model_chat *chat, size_t user, uint64_t seq);
 void sim_model_check_inbox(const model *m, size_t user, const sim_client *c);
 void sim_model_check_history(const model *m, size_t user, sim_client *c, const Client__Summary *summary);
 
-/* model_counts.c: compares the badges in a device's state, and in the chat list, with the model. */
+/* model_counts.c: compares a chat's badges (unread count, mentions and read position) with the model, both on a device
+ * and in the chat list. */
 void sim_model_check_badges(const model *m, size_t user, const sim_client *c, const char *chat);
 void sim_model_check_summary(const model *m, size_t user, const Client__Summary *summary);
 
-/* model_rows.c: reports each row of any store that contains a text that no message has any more. */
+/* model_rows.c: reports each row, in any store, that still contains a deleted or replaced text. */
 void sim_model_check_rows(const model *m, const char *when);
 
 #endif

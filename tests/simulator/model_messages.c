@@ -1,5 +1,5 @@
-/* Compares the messages on a device with the reference model. A device that was connected or offline applies the
- * entries of its inbox, and a new device reads history. */
+/* Compares the messages on a device with the reference model. The always-connected device and the device that was
+ * offline build their messages from inbox entries. The new device reads history instead. */
 #include "tests/simulator/model.h"
 
 #include <inttypes.h>
@@ -136,7 +136,7 @@ static void apply_to_quote(local *l, const Client__Message *change)
     }
 }
 
-/* Applies all later entries of the inbox to the message at index `at`. */
+/* Returns the message at inbox index `at`, with the changes from all later inbox entries applied. */
 static local fold(const model *m, const sim_client *c, size_t at)
 {
     local l = { .message = c->got[at].message, .view = view_of(m, c->got[at].message) };
@@ -165,7 +165,7 @@ static void check_local(const model *m, size_t user, const sim_client *c, const 
 {
     local l = fold(m, c, at);
     model_view due = sim_model_view(chat, user, l.message->seq);
-    /* Only a group that hides older messages from new members may omit the text of an edit. */
+    /* An edit may arrive without its text only in a group that hides older messages from new members. */
     if (l.fetch_text && chat->from_join) {
         l.view.text = due.text;
         l.view.edited = due.edited;

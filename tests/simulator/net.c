@@ -1,12 +1,12 @@
 /* Simulated links between nodes, with exactly the guarantees of mesh/link/link.h.
  *
- * A link has a dialer and a listener, and each tracks separately whether the link is up. Each connection attempt starts
- * a new span with a hello. The listener is up when it receives the hello and replies; the dialer is up when it receives
- * the reply. A frame is valid only within its span.
+ * A link has a dialer and a listener, and each side tracks separately whether the link is up. Each connection attempt
+ * has an ID, called its span, and starts with a hello from the dialer. The listener is up when it receives the hello
+ * and replies; the dialer is up when it receives the reply. A frame is valid only in the span in which it was sent.
  *
- * A cut holds frames back, as TCP does. If it heals before a timeout, they arrive late but in order. A side that
- * receives nothing (because its peer has crashed, is paused, is cut off or considers the link down) goes down within
- * LINK_DEAD_MS and loses its queued frames. */
+ * Cutting a link holds its frames back, as TCP does. If the cut heals before a timeout, the frames arrive late but in
+ * order. A side receives nothing while its peer is crashed, paused or cut off, or considers the link down. Such a side
+ * goes down within LINK_DEAD_MS and loses its queued frames. */
 #include "tests/simulator/impl.h"
 
 #include "mesh/link/link.h"
@@ -302,8 +302,8 @@ void sim_net_died(sim_node *n)
                 l->trying = false;
                 l->try_tag++;
             }
-            /* Of the frames that the crashed node has sent, lose only a random number of the newest. Data that its
-             * kernel had accepted is still delivered. */
+            /* Of the crashed node's frames that are in flight, drop a random number of the newest. The older ones are
+             * still delivered, like data that the node's kernel had already accepted. */
             sim_pipe_lose_tail(s, &l->pipe[e]);
             sim_pipe_clear(&l->pipe[!e]);
             update_liveness(l);

@@ -9,7 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SPINS_MAX 2000 /* a node is in a busy loop after this number of consecutive immediate turns without input */
+/* After SPINS_MAX back-to-back turns without input, a node is considered stuck in a busy loop. */
+#define SPINS_MAX 2000
 #define REOPEN_MS 1000
 
 sim_node *sim_node_find(sim *s, const char *name)
@@ -101,14 +102,15 @@ static void die_of_disk(sim_node *n, const char *what)
 {
     sim_trace(n->s, "%s: %s", n->name, what);
     sim_node_die(n);
-    /* The test has already repaired the disk, so nothing else would restart the node. */
+    /* Normally the test restarts the node, which repairs the disk. If the test has already repaired the disk, it will
+     * not restart the node, so do that here. */
     if (!n->disk_broken) {
         sim_node_boot(n);
     }
 }
 
-/* Handles a failed core. After a full disk, the database is closed and reopened once there is space, and the links stay
- * up. A corrupt replica is quarantined. An I/O error terminates the node. */
+/* Handles an error in a store's core. If the disk is full, closes the database and reopens it once there is space; the
+ * links stay up. If the data is corrupt, quarantines it. After an I/O error, terminates the node. */
 static void store_failed(sim_node *n)
 {
     sim *s = n->s;

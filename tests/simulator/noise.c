@@ -31,18 +31,18 @@ typedef struct rule {
 /* Message types that do not tolerate every fault, and why:
  * - send, chat_create, chat_edit, profile, state_set, push_set: a user's requests must take effect in order. A delayed
  *   duplicate is not allowed either, because the client may have acted on a rejection of the first copy. Between edge
- *   and router even an immediate duplicate is unsafe: each copy is a separate request, and the second may still wait
- *   after the first has its response.
- * - attach: each attach may raise the device's generation, and only the last response has the current one
- *   (router/upstream/retry.c). A duplicate at the router restarts the attach for a session that the edge considers
- *   attached. Lost ones are retried.
+ *   and router even an immediate duplicate is unsafe: each copy is a separate request, and the second copy may still be
+ *   pending after the first has been answered.
+ * - attach: must not be duplicated. Each attach may raise the device's generation (its session counter), and only the
+ *   last response has the current value (router/upstream/retry.c). At the router, a duplicate would restart the attach
+ *   of a session that the edge considers attached. A lost attach is retried.
  * - state_news from a store: a loss is detected only when the link goes down (router/inbox/state_feed.h).
  * - focus, watch, activity: sent once per change, and the order matters.
  * - detach: sent once; if it is lost, the user stays online.
- * - replica: reports the log length, which is compared with the confirmed length (store/replica/group.h), so no later
- *   Raft message may overtake it.
+ * - replica: reports the sender's log length, which the receiver compares with the length that the sender has confirmed
+ *   (store/replica/group.h). A later Raft message, which could confirm more, must therefore not overtake it.
  * - ring from a router to an edge: sent once, when the ring changes or the link comes up, so it must not be lost. A
- *   store that uses an outdated ring is sent the current one again. Outdated rings are recognized by their epoch.
+ *   store, by contrast, is sent the current ring again if the epoch that it uses is outdated.
  *
  * Hellos and pings belong to the link layer and are not affected. */
 static const rule rules[] = {

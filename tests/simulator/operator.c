@@ -20,7 +20,8 @@ typedef struct job { /* a membership change or leadership transfer; at most one 
     sim_node *store;  /* the target store; NULL transfers leadership to the most up-to-date replica */
     sim_node *before; /* the previous leader */
     mesh_ms until;    /* deadline of the current state */
-    /* The leader's last log index when the change was first seen; the change is complete when this index commits. */
+    /* The leader's last log index at the time when the operator first saw the membership change on the leader. The
+     * change is complete once this index is committed. */
     uint64_t change;
     mesh_ms stay_out;
     bool wipe;
@@ -60,7 +61,9 @@ void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
 
 /* ---- status ---- */
 
-typedef struct roles { /* a store's Raft roles; it can have several while its old Raft ID is still a member */
+/* A store's Raft roles. A store that got a new Raft ID can have several roles while its old ID is still in the
+ * group. */
+typedef struct roles {
     bool voter, standby, spare;
 } roles;
 
@@ -138,8 +141,8 @@ static void hand_over(sim *s, job *j, sim_node *leader)
     }
 }
 
-/* Returns true once the leader has committed every entry that was in its log when this function was first called for
- * the job. */
+/* Returns true once the leader has committed the job's membership change. The first call after the change records the
+ * leader's last log index, and that index must be committed. */
 static bool is_committed(sim *s, job *j, sim_node *leader)
 {
     mesh_stats *stats = store_core_stats(leader->store);

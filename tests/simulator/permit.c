@@ -1,5 +1,5 @@
-/* A short, independent model of the presence visibility rules in store/apply/user/presence.h. It reads the rows of the
- * leader of the user's shard, which contain every acknowledged change. */
+/* A short, independent model of the presence visibility rules in store/apply/user/presence.h. The model reads a user's
+ * rows from the shard's leader, because the leader has every acknowledged change. */
 #include "tests/simulator/impl.h"
 
 #include <inttypes.h>
@@ -10,8 +10,10 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 
-#define LATE_MS 300 /* how long after the ack of a visibility change an outdated presence update may still arrive */
-#define OTHERS_LATE_MS 15000 /* how long a change to the watcher's own settings may take to affect what it sees */
+#define LATE_MS 300 /* After a visibility change is acked, an outdated presence update may still arrive for LATE_MS.   \
+                     */
+/* A change to the watcher's own settings may take OTHERS_LATE_MS to affect what the watcher sees. */
+#define OTHERS_LATE_MS 15000
 #define MINUTE_MS 60000
 
 /* ---- rows ---- */
