@@ -60,7 +60,8 @@ test('with storage blocked, the app works and warns about data loss', async () =
   await page.locator('#not-kept', { hasText: 'This browser blocks site storage.' }).waitFor();
   await startChat(page, 'bob');
   await say(page, 'hello');
-  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // the mark may be either sent or delivered
+  // Waits until the message's status icon shows either "sent" or "delivered".
+  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor();
   await bob.page.locator('.chats button', { hasText: 'Ann' }).click();
   await say(bob.page, 'hello, Ann');
   await bubble(page, 'hello, Ann').waitFor();

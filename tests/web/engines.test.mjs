@@ -25,7 +25,8 @@ const shoot = async (page, name) => writeFileSync(`${dir}/${name}.png`, await pa
 // Runs in the page. Returns the text of each message in the open chat.
 const bodies = () => [...document.querySelectorAll('.bubble .body')].map(({ textContent }) => textContent);
 
-// Runs in the page. Simulates IME input: the text changes during composition, and Enter confirms it.
+// Runs in the page. Simulates typing `word` with an input method editor (IME) and confirming it with Enter. If
+// `endsBefore` is true, the composition ends before the Enter keydown instead of after it.
 function compose(word, endsBefore) {
   const box = document.getElementById('text');
   const press = (init) =>
@@ -126,7 +127,8 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.type('#text', 'written without a connection\n');
     await page.see('.bubble .mark.sending');
     await shoot(page, `${engine}-offline`);
-    await page.closeTab(); // this tab may own the connection
+    // The tabs share one connection. If this tab owns the connection, the second tab must take over.
+    await page.closeTab();
     await page.turnTo(second);
     await real.start();
     await until('the message is sent', () => bob.told.includes('written without a connection'), 40000);

@@ -120,7 +120,8 @@ test('an image that the browser cannot decode is shown as a file and is not retr
   assert.equal(await fin.locator('.bubble img.picture').count(), 0);
   assert.ok(loads <= 2, `${loads} times`);
 
-  // Here the sender's browser can decode the image, and attaches a thumbnail that every browser can show.
+  // Simulates a sender whose browser can decode the HEIC image. Such a sender attaches a thumbnail that every browser
+  // can show.
   const bytes = [...(await draw(eva, 400, 300))];
   await eva.evaluate(async (small) => {
     const { model } = await import('/app/model.js');

@@ -1,4 +1,4 @@
-// Keyboard shortcuts, the right-click menu, the hover bar, URLs, confirmations, and upkeep of the chat list.
+// Keyboard shortcuts, the right-click menu, the hover bar, URLs, confirmations, and archiving and deleting chats.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { fragmentOf, parseFragment } from '../../web/app/navigation/address.js';

@@ -1,4 +1,5 @@
-// With `users = known`, only registered users can be messaged. The app rejects a message to any other ID and says why.
+// With the server setting `users = known`, only registered users can receive messages. The app rejects a message to any
+// other user ID and says why.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bodies, enterPerson, login, pick, startChat } from './lib.mjs';

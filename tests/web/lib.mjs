@@ -68,7 +68,8 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
       if ((await state.count()) > 0) return true;
       if (isCut) {
         isCut = false;
-        await page.reload().catch((error) => seen.push(error.message)); // retried if the network changes again
+        // If the network changes again during the reload, the next poll reloads once more.
+        await page.reload().catch((error) => seen.push(error.message));
       }
       return false;
     },
@@ -100,7 +101,7 @@ export async function startChat(page, who) {
   );
   await page.locator('#text').waitFor();
 }
-/** Types a text into a people picker and presses Enter. Waits until the picker has taken a suggestion. */
+/** Types `text` into a people picker and presses Enter. Waits until the picker accepts it and clears its input. */
 export async function enterPerson(page, text, input = '#new-who') {
   await page.fill(input, text);
   await page.press(input, 'Enter');
@@ -133,7 +134,8 @@ export const numbered = (word, count) => Array.from({ length: count }, (_, i) =>
 export const bodies = (page) => page.locator('.bubble .body').allTextContents();
 export const openChat = (page, title) => page.locator('.chats button', { hasText: title }).first().click();
 
-// Finds a bubble by its body alone. With the timestamp included, 'note 2' sent at 03:02 would match 'note 20'.
+// Finds a message bubble by its body text only. The whole bubble includes the timestamp, so 'note 2' sent at 03:02
+// would match a search for 'note 20'.
 export const bubble = (page, text) =>
   page.locator('.bubble', { has: page.locator('.body', { hasText: text }) }).first();
 // Opens the menu of the message with this text, and clicks the items in order.
@@ -155,7 +157,10 @@ export async function openSettings(page, section) {
   return page.locator('#settings');
 }
 export const closeSettings = (page) => page.locator('#settings .close:visible').click();
-/** Clicks the button, switch or radio button with this name in a section of the settings, which stay open. */
+/**
+ * Opens a section of the settings and clicks the button, switch or radio button with this name. Leaves the settings
+ * open.
+ */
 export async function chooseSetting(page, section, name) {
   const screen = await openSettings(page, section);
   const control = (role) => screen.locator('.content').getByRole(role, { name });

@@ -1,4 +1,5 @@
-// Removing the location from photos, on files that are assembled here. media.test.mjs checks that browsers decode the result.
+// Tests the removal of location metadata from photos, using files that the tests build. media.test.mjs checks that
+// browsers can decode the result.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withoutLocation } from '../../web/app/media/location.js';

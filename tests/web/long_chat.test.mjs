@@ -1,4 +1,4 @@
-// The amount of rendering work in a chat with 100,000 messages, served by a mock of the client's history.
+// Measures the rendering work in a chat with 100,000 messages. A mock of the client's history supplies the messages.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { login, startChat } from './lib.mjs';
@@ -6,8 +6,8 @@ import { login, startChat } from './lib.mjs';
 const MESSAGES = 100000;
 const LINES_MAX = 400; // maximum number of message lines in the DOM
 
-// Runs in the page. Mocks `count` messages in the open chat, and defines receive(), which adds one more and returns the
-// work that this caused: the number of messages rendered and of DOM mutations.
+// Runs in the page. Mocks `count` messages in the open chat, and defines receive(). That function adds one message and
+// returns the resulting number of rendered messages and of DOM mutations.
 async function fill(count) {
   const { model } = await import('/app/model.js');
   const { client, openId: id } = model;

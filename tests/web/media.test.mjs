@@ -1,4 +1,4 @@
-// Albums, the viewer, players, photo locations, the thread panel and search on the server.
+// Albums, the photo viewer, media players, location metadata in photos, the thread panel and server-side search.
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { test } from 'node:test';
@@ -138,7 +138,7 @@ test('photos form an album, and the viewer steps through the chat beyond the loa
     target.dispatchEvent(new TouchEvent('touchstart', { bubbles: true, touches: at(50) }));
     target.dispatchEvent(new TouchEvent('touchend', { bubbles: true, changedTouches: at(250) }));
   });
-  await shows(bob, '5.png'); // in a right-to-left layout, the next photo is on the left
+  await shows(bob, '5.png'); // Bob's layout is right-to-left, so a swipe to the right shows the next photo.
   assert.equal(await bob.getAttribute('#viewer-next', 'aria-disabled'), 'true');
   await check(bob, 'viewer-phone');
   await bob.keyboard.press('Escape');
@@ -218,7 +218,7 @@ test('a thread shows its reply count, and opens in a panel with its own composer
   });
   await ann.locator('#thread-chosen li').waitFor();
   await check(ann, 'thread');
-  // A canceled upload returns to the thread's composer, with its text and its reply.
+  // When an upload is canceled, the file, the text and the reply target return to the thread's composer.
   await ann.route('**/v1/media/**', (route) => route.abort());
   await ann.keyboard.type('Menu');
   await ann.keyboard.press('Enter');

@@ -68,7 +68,8 @@ test('new messages do not evict the messages being read', () => {
   assert.ok(followed.lines.length <= WINDOW_MAX + PAGE);
 });
 
-// Creates a model with a mock client for a chat of 1,000 messages. Offline, only `from` to `to` are available.
+// Creates a model with a mock client for a chat of 1,000 messages. While the client is offline, it has only the
+// messages numbered `from` to `to`.
 function modelWith(from, to) {
   const model = new Model();
   const chat = { id: 'g', kind: 'direct', peer: 'bob', title: 'Bob', last: text(1000), readSeq: 1000, unread: 0 };

@@ -37,12 +37,12 @@ test('the draft moves to the suggested user even if it is saved while the new ch
   await page.evaluate(async () => {
     const { client } = (await import('/app/model.js')).model;
     const { createDirect, saveDraft } = client;
-    // Delays the new chat until the debounced save of the draft has finished.
+    // Delays the creation of the new chat until the debounced save of the draft has finished.
     const saved = new Promise((done) => {
       client.saveDraft = (...args) => saveDraft.apply(client, args).finally(() => setTimeout(done));
     });
     client.createDirect = (user) => saved.then(() => createDirect.call(client, user));
-    // Types and clicks in one task, so that the save cannot start before the click.
+    // Types and clicks in the same event loop task, so that the draft cannot be saved before the click.
     const box = document.querySelector('#text');
     box.value = 'hello';
     box.dispatchEvent(new Event('input'));

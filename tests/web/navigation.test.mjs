@@ -173,7 +173,7 @@ test('a chat opens at its first unread message', async () => {
   await sayAll(
     fil.page,
     numbered('line', 70).map((text) => `${text}.`),
-  ); // more than one page of history
+  ); // 70 messages exceed one page of history
   await gia.page.locator('.badge', { hasText: '70' }).waitFor();
   await openChat(gia.page, 'Fil');
   const line = gia.page.locator('.first-new');
@@ -213,7 +213,8 @@ test('a message that arrives while the chat is covered is not marked as read', a
   for (const [name, cover, uncover] of covers) {
     await cover();
     await say(lou.page, `behind the ${name}`);
-    // If the app treated the covered chat as visible, it would have marked the message as read by now.
+    // The search panel or photo viewer covers the chat. If the app wrongly treated the chat as visible, it would mark
+    // the message as read by the time the bubble exists.
     await bubble(max.page, `behind the ${name}`).waitFor({ state: 'attached' });
     assert.equal(
       await max.page.evaluate(() => window.reads),
@@ -283,7 +284,8 @@ test('the composer grows with its text, and the last message stays visible', asy
       if (yes) delete model.changed;
       else model.changed = () => {};
     }, does);
-  await draws(false); // disable rendering, which would scroll to the end anyway
+  // Disable rendering, because a render scrolls to the last message and would make the test pass regardless.
+  await draws(false);
   await page
     .locator('#text')
     .pressSequentially('A message without a line end that needs three lines in this window, or even four.');

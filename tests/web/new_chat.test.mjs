@@ -101,7 +101,9 @@ test('starting chats', async (t) => {
     await openChat(page, 'News');
     await page.reload();
     await page.locator('#state:not(.off)').waitFor({ state: 'attached' });
-    await page.fill('#new-who', 'ten'); // this user has no name, so the directory cannot find them
+    // tenor.7 has no display name, so the directory cannot find this user. The suggestion must come from the group's
+    // members.
+    await page.fill('#new-who', 'ten');
     await page.locator('#people [data-user="tenor.7"]').waitFor();
   });
 

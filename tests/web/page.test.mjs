@@ -19,7 +19,7 @@ import {
 
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
-// Collects the device IDs that the tabs of this browser send in `hello`.
+// Collects the device IDs that this browser's tabs send to the server in their `hello` requests.
 function devicesOf(context) {
   const devices = new Set();
   const follow = (page) =>
@@ -248,7 +248,8 @@ test('older messages can be loaded after a resync', async () => {
     p.routeWebSocket(/v1\/ws/, (socket) => {
       const server = socket.connectToServer();
       drop = () => socket.close({ code: 1012 });
-      // Remove the cursor from hello, so that the server responds with a resync.
+      // Remove the inbox cursor from the `hello` request, so that the server makes the client resync (reload its
+      // state).
       socket.onMessage((text) => server.send(text.replace(/"cursor":\{[^}]*\},?/, '')));
     }),
   );
@@ -296,7 +297,8 @@ test('a new group has its title immediately, and the ID input is not autocapital
 });
 
 test('the first load stays within its budget', async () => {
-  const BUDGET = 283_000; // gzipped bytes, until a chat with plain text is usable
+  // The maximum number of gzipped bytes that the app may download before a plain-text chat is usable.
+  const BUDGET = 283_000;
   const sizes = [];
   const { page, context } = await login('lightweight', 'Light', {}, (fresh) =>
     fresh.on('response', (response) => sizes.push(Number(response.headers()['content-length']))),

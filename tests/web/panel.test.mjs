@@ -195,7 +195,7 @@ test('a re-added member sees the missed messages without reopening the chat', as
   await ivy.page.press('#add-who', 'Enter');
   await ivy.page.getByRole('button', { name: 'Add to group' }).click();
   await openChat(lea.page, 'Ivy, jon');
-  // The count must be right even though the inbox entry that added lea lists no other members.
+  // The member count must be right, even though Lea's inbox entry about joining the group lists no other members.
   await lea.page.locator('#chat-detail', { hasText: '4 members' }).waitFor();
   await close(ivy, jon, lea);
 });
@@ -230,12 +230,13 @@ test('search finds messages in all chats or in one, beyond the loaded range, and
   await page.fill('#find', 'eva notes');
   await page.locator('.found.chat', { hasText: 'Eva (notes)' }).waitFor();
   await page.fill('#find', 'eva dinner');
-  await page.locator('#find-count', { hasText: 'No results' }).waitFor(); // a chat title must match all words
+  // A chat is found by its title only if the title contains every word of the query.
+  await page.locator('#find-count', { hasText: 'No results' }).waitFor();
 
   const small = await login('eva', 'Eva', phone);
   await small.page.click('#find-all');
   await small.page.fill('#find', 'nine');
-  // The search finds this message because it is the chat's last message in the chat list.
+  // The new device already has this message, because the chat list includes the last message of each chat.
   await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor();
   await small.page.fill('#find', 'crème');
   await small.page.locator('.found', { hasText: 'Crème' }).waitFor(); // only the server has this message

@@ -115,7 +115,7 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
     .getByText('Ben changed the chat settings: admins can send messages, add members, edit group info, pin messages')
     .waitFor();
   await cid.evaluate(() => document.querySelector('#back').click());
-  await cid.reload(); // after a reload, the permissions must come from the chat list
+  await cid.reload(); // After a reload, the app must get the group's permissions from the chat list.
   await openChat(cid, 'Lunch');
   await cid.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();
   await cid.click('#about-group');

@@ -117,7 +117,8 @@ describe('presence', { concurrency: 2 }, () => {
     await fin.page.keyboard.press('Enter');
     await row(fin.page, 'Evi').waitFor();
     await startChat(fin.page, 'eva gus');
-    // Other members see the group title, so it must not use Fin's private contact names.
+    // Other members see the group title, so it must say "Eva" and not "Evi", which is Fin's private name for that
+    // contact.
     assert.equal(await fin.page.locator('#chat-title').textContent(), 'Fin, Eva, gus');
     await chooseForChat(fin.page, 'Group info');
     await fin.page.locator('#members [data-user=eva]').getByRole('img', { name: 'online' }).waitFor();

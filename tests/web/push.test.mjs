@@ -47,8 +47,8 @@ function decrypt({ body }) {
   return text.toString('utf8', 0, text.lastIndexOf(2));
 }
 
-// Runs in the page. Mocks a persistent push subscription, and records whether each permission request had a user
-// gesture.
+// Runs in the page. Mocks a push subscription that survives reloads, and records whether a user gesture triggered each
+// request for notification permission.
 function imitate({ endpoint, p256dh, auth }) {
   const state = () => JSON.parse(localStorage.getItem('subscribed') ?? '{"times":0}');
   const save = (change) => localStorage.setItem('subscribed', JSON.stringify({ ...state(), ...change }));

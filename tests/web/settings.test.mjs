@@ -1,4 +1,5 @@
-// The settings screen, the offer to turn on notifications, installation, and the look: icons, links and notices.
+// The settings screen, the offer to turn on notifications, app installation, and the appearance of icons, links and
+// notices.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -131,7 +132,9 @@ test('the settings and the look', async (t) => {
     await page.fill('#my-name', '<b>Ann</b>');
     await page.keyboard.press('Enter');
     await screen.getByText('Saved.').waitFor();
-    await call(page, 'pinChat', chat); // updates the chat, whose last message has the old name
+    // Pinning updates the chat, whose last message still carries Ann's old name. The old name must not replace the new
+    // one.
+    await call(page, 'pinChat', chat);
     await page.locator('.chats .icon-pin').waitFor();
     assert.equal(await page.textContent('#me'), '<b>Ann</b>');
     await context.grantPermissions(['clipboard-read', 'clipboard-write']);

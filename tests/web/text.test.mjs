@@ -1,4 +1,5 @@
-// Formatted text, links, mentions, emoji and reactions in Chromium. SCREENSHOTS names a directory for pictures.
+// Formatted text, links, mentions, emoji and reactions in Chromium. To save screenshots, set the SCREENSHOTS
+// environment variable to a directory.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';

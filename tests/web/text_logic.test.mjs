@@ -1,5 +1,5 @@
-// Unit tests of Markdown, links, mentions, emoji search and the lookup of who reacted. They need `make page`, which
-// installs the libraries, but no browser.
+// Unit tests of Markdown, links, mentions, emoji search and the lookup of who reacted. The tests need no browser, but
+// they need the libraries that `make page` installs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

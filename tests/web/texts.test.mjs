@@ -46,7 +46,7 @@ const BEFORE_REGEX = /(^|[(,=:[!&|?{};\n]|=>|return)\s*$/;
 /** Returns the string literals of a module, and the static parts of its template literals. */
 function literals(source) {
   const found = [];
-  const open = []; // stack of templates with an open placeholder, each with its brace depth
+  const open = []; // stack of the template literals whose `${` is not yet closed, each with its brace depth
   let at = 0;
   const template = () => {
     let text = '';

@@ -153,7 +153,7 @@ test('a letter with 10,000 combining marks is clipped to its bubble', async () =
     .locator('.bubble .body')
     .last()
     .evaluate((body) => {
-      // Fix the height, so that the message above does not move.
+      // Keep this message's height constant, so that the message above it does not move.
       body.style.height = `${body.getBoundingClientRect().height}px`;
       body.textContent = 'e';
     });
@@ -184,7 +184,7 @@ test('examples/browser.mjs sends and receives a message', async () => {
   const page = await context.newPage();
   const module = (route) =>
     route.fulfill({ path: new URL(route.request().url()).pathname.slice(1), contentType: 'text/javascript' });
-  // The edge serves only the built app, so serve these from the source tree.
+  // The server has only the built app, so serve the examples and the unbundled modules from the source tree.
   await page.route(`${base}/examples/*`, module);
   await page.route(`${base}/web/**`, module);
   await page.goto(base);

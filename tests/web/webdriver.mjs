@@ -42,8 +42,8 @@ const ENGINES = {
 export const missing = (engine) => ENGINES[engine].programs.filter((program) => !find(program)).join(', ');
 
 /**
- * Starts the browsers' HTTP proxy. It forwards requests for the port `served`, under any host name, to the local server
- * and rejects all others.
+ * Starts the HTTP proxy that the browsers use. A request for the port `served` is forwarded to the local server,
+ * whatever its host name. A request for any other port is rejected.
  */
 async function openProxy(served) {
   const sockets = new Set(); // open WebSocket tunnels
@@ -82,7 +82,7 @@ async function openProxy(served) {
     }),
   ); // Firefox tunnels WebSockets with CONNECT
   proxy.on('upgrade', ({ url, rawHeaders }, socket, head) => {
-    // WebKit sends the upgrade request to the proxy.
+    // WebKit does not use CONNECT. It sends the WebSocket upgrade request directly to the proxy.
     const { port, pathname } = new URL(url);
     const lines = rawHeaders.map((word, i) => word + (i % 2 ? '\r\n' : ': ')).join('');
     tie(port, socket, (way) => {
@@ -230,7 +230,9 @@ export class Browser {
   texts(selector) {
     return this.evaluate((one) => [...document.querySelectorAll(one)].map(({ textContent }) => textContent), selector);
   }
-  /** Opens a window instead of a tab, because WebKit's driver cannot click in a background tab. */
+  /**
+   * Opens the URL in a new window. A real tab would not work, because WebKit's driver cannot click in a background tab.
+   */
   async openTab(url) {
     const { handle } = await this.ask('POST', '/window/new', { type: 'window' });
     await this.turnTo(handle);

@@ -1,5 +1,6 @@
-// Profile photos. Each visible user's avatar is fetched once from the user directory. An avatar is stored in the
-// directory as a data URL, not as an uploaded file, because uploaded files belong to a chat and avatars are public.
+// Profile photos (avatars). The app fetches the avatar of each visible user once from the user directory. The directory
+// stores an avatar as a data URL. An uploaded file would not work, because uploads belong to a chat and avatars are
+// public.
 import { model } from './model.js';
 import { pickImage, avatarDataUrl } from './media/pictures.js';
 
@@ -36,7 +37,7 @@ async function fetchMissing() {
       const { name } = /** @type {Error} */ (error);
       if (name === 'offline') return true; // reconnecting starts the next scan
       if (['rate_limited', 'busy', 'unavailable'].includes(name)) return false;
-      fetched.add(user); // for example, there is no such user
+      fetched.add(user); // Do not retry after any other error, such as an unknown user.
     }
   }
   return true;
@@ -56,7 +57,7 @@ function scheduleScan() {
   setTimeout(scan, SCAN_MS);
 }
 
-/** Loads the photo of every user avatar that becomes visible, whichever view has rendered it. */
+/** Starts watching the whole page, and loads each user's photo when that user's avatar becomes visible. */
 export function startAvatars() {
   model.onChange(scheduleScan);
   new MutationObserver(scheduleScan).observe(document.body, { subtree: true, childList: true });

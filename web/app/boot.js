@@ -1,5 +1,5 @@
-// The first script, which has no dependencies. It applies the chosen theme before the first paint. If a script or
-// stylesheet fails to load, it shows an error and reloads the page once.
+// The first script to run. It has no dependencies, and applies the chosen theme before the first paint. If another
+// script or a stylesheet fails to load, this script shows an error and reloads the page once.
 (() => {
   /** @param {string} key */
   function stored(key) {

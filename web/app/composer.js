@@ -85,7 +85,7 @@ export function startDrafts() {
     isOver = true;
     keepDrafts();
   });
-  // The page was restored from the back/forward cache, and its timers run again.
+  // If the browser restores the page from its back/forward cache, the page keeps running, so allow saving again.
   addEventListener('pageshow', () => (isOver = false));
   // Save when the page is hidden, because it may never become visible again.
   document.addEventListener(
@@ -257,8 +257,8 @@ const lastOwn = () =>
     ({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded,
   );
 
-// Returns true on a touch screen. On-screen keyboards have no Shift+Enter, so there Enter inserts a newline and only
-// the button sends.
+// Returns true on a touch screen. On-screen keyboards have no Shift+Enter, so on a touch screen Enter inserts a newline
+// and only the Send button sends the message.
 const isPhone = () => matchMedia('(pointer: coarse)').matches;
 
 /** @param {KeyboardEvent} e */

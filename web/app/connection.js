@@ -12,7 +12,7 @@ const FULL = 503;
 const TOO_MANY = 429; // HTTP status of the per-IP rate limit
 
 /**
- * '' if online, or if the reason is unknown.
+ * Why the app is offline. It is '' if the app is online or the reason is unknown.
  * @type {'' | 'serverFull' | 'tooMany' | 'serverSilent' | 'noNetwork'}
  */
 let why = '';
@@ -73,8 +73,8 @@ function offlineReason() {
 }
 
 /**
- * Renders the app's only offline notice, at the top of the window. The countdown is hidden from screen readers, which would announce
- * every second.
+ * Renders the offline notice at the top of the window. The app has no other offline notice. The retry countdown is
+ * hidden from screen readers, which would otherwise announce it every second.
  */
 export function offlineNote() {
   const { state, retryAtMs = 0 } = model.client.connection;

@@ -26,7 +26,7 @@ const TYPING_NAMES = 2; // if more users than this are typing, only their number
 // ---- read receipts ----
 
 let lastReceipt = ''; // chat ID and seq of the last read receipt sent, separated by a space
-let reader = ''; // ID of the open chat once the user has seen its end; otherwise ''
+let reader = ''; // ID of the open chat once the user has seen its last message; otherwise ''
 
 const isCovered = () => document.querySelector('#viewer[open], #settings[open]') || (model.panel !== '' && !isWide());
 
@@ -43,8 +43,8 @@ function markReadIfVisible() {
     !isAtEnd()
   )
     return;
-  // True the first time that the user sees the end of this chat after opening it. Only then is its "marked as
-  // unread" flag cleared.
+  // `isOpened` is true the first time that the user sees the end of this chat after opening it. The chat's "marked as
+  // unread" flag is cleared only at that moment.
   const isOpened = reader !== chat.id;
   reader = chat.id;
   const now = `${chat.id} ${chat.last.seq}`;

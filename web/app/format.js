@@ -61,11 +61,11 @@ export function formatDay(ms, now = Date.now()) {
  */
 export const isSameDay = (a, b) => midnight(a) === midnight(b);
 
-/** Formats the end of a ban or an invite link. @param {number} ms */
+/** Formats the time at which a ban or an invite link expires. @param {number} ms */
 export const formatDeadline = (ms) => `${formats.date.format(ms)} ${formatTime(ms)}`;
 
 const UNITS = Object.entries({ day: 86400, hour: 3600, minute: 60, second: 1 });
-/** Formats a duration in the largest unit that divides it. @param {number} seconds */
+/** Formats a duration in the largest unit that divides it evenly: 120 is "2 minutes". @param {number} seconds */
 export function formatDuration(seconds) {
   const [unit, size] = UNITS.find(([, one]) => seconds % one === 0) ?? ['second', 1];
   return new Intl.NumberFormat(locale, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size);
@@ -168,7 +168,8 @@ export function describe(message, names, me, isChannel = false) {
     case 'role':
       return t.gaveRole(who, users, t.titles[/** @type {keyof typeof t.titles} */ (message.role ?? 'member')]);
     case 'rules':
-      // A `rules` entry lists users only if it converts a group to a channel. Those users are the channel's staff.
+      // A `rules` entry lists users only if it converts a group to a channel. The listed users are the channel's owner,
+      // admins and bots.
       if (message.channel && users.length > 0) return t.madeChannel(who);
       return t.changedRules(who, describeRules(message.rules));
     default:
@@ -181,8 +182,8 @@ export function describe(message, names, me, isChannel = false) {
 /** @typedef {import('../client/index.js').PersonNow} PersonNow */
 
 /**
- * Returns true if the server hides this user's presence. For non-contacts and users who hide their presence, the
- * server reports `offline` without a time. They may be online, so the app shows no status for them.
+ * Returns true if the server hides this user's presence. The server does so for non-contacts and for users who choose
+ * to hide it, and reports `offline` without a last-seen time. Such a user may be online, so the app shows no status.
  * @param {PersonNow} [person]
  */
 export const isPresenceHidden = (person) => person?.state === 'offline' && !person.lastSeenMs;

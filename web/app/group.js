@@ -104,7 +104,7 @@ function membersOf(chat) {
   return listed.list;
 }
 /**
- * Returns the members that match the search. Once all are loaded, they are sorted by role and then by name.
+ * Returns the members that match the search. If the whole member list is loaded, sorts them by role and then by name.
  * @param {Chat} chat
  * @returns {[string, Role][]}
  */
@@ -142,7 +142,7 @@ function member([user, role]) {
 }
 
 const PAGE = 200; // members per page
-let counted = ''; // the channel and its subscriber count when the list was last loaded
+let counted = ''; // "<channel ID> <subscriber count>" as of the last check by followSubscribers()
 
 /**
  * Reloads a channel's member list when its subscriber count changes, because a channel sends no entries for joins

@@ -22,8 +22,8 @@ function firstUnread({ messages, atStart, seen, readSeq = Infinity, me }) {
     seq <= readSeq || !count || (kind === 'text' ? sender === me : kind === 'added' && users?.includes(me));
   const past = messages.findIndex(({ count = 0 }) => count > seen);
   if (past < 0) return undefined;
-  // `seen` is the number of messages that were read or deleted, and `past` is the index of the first message beyond
-  // that number. `past` can lie after the first unread message, because `seen` includes deleted messages that the
+  // `seen` counts the messages that were read or deleted, and messages[past] is the first one whose running `count`
+  // exceeds `seen`. The first unread message can be earlier, because `seen` also includes deleted messages that the
   // user never read. So search backwards from `past` for the last message that was read.
   const start = messages.slice(0, past).findLastIndex(isRead) + 1;
   if (start === 0 && !atStart) return undefined; // the first unread message is not loaded
@@ -63,7 +63,7 @@ export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, me, 
     keys.add(key);
     before = message;
   }
-  // Pending messages belong at the end of the chat, so omit them while an earlier part is displayed.
+  // Pending messages belong at the end of the chat, so omit them while the list shows an earlier part of the history.
   if (!atEnd && messages.length > 0) return lines;
   for (const item of pending)
     if (!keys.has(`own ${item.id}`)) lines.push({ key: `own ${item.id}`, type: 'pending', item });

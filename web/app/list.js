@@ -108,7 +108,7 @@ function inOrder(chats) {
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
 }
 
-/** Returns the chats of the list and the archive, in order. */
+/** Returns all chats that appear in the main list or in the archive, in display order. */
 export const listedChats = () => inOrder(model.client.chats.filter(isListed));
 
 const idOf = (/** @type {Chat} */ { id }) => id;

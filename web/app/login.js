@@ -38,7 +38,7 @@ function storeLogin(login) {
   const text = JSON.stringify(login);
   tabStorage.setItem('login', text);
   const others = read(browserStorage);
-  // The login in localStorage is the default for new tabs. Do not overwrite that of another user.
+  // New tabs start with the login in localStorage. Do not overwrite that login if it belongs to another user.
   if (!others || others.user === login.user) browserStorage.setItem('login', text);
 }
 /**
@@ -85,8 +85,8 @@ export function userOf(token) {
 }
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 
-// The token that this tab last passed to its Client. If the server rejects it, only a stored login with this token
-// is removed, because another tab may have stored a newer one.
+// The token that this tab last passed to its Client. If the server rejects this token, a stored login is removed only
+// if it still has the same token, because another tab may have stored a newer one.
 let used = '';
 
 /** @param {Login} login */
@@ -96,8 +96,8 @@ const clientOf = ({ user, token }) =>
 // ---- login links ----
 
 /**
- * Counts the unsent messages in the user's local outbox. The temporary Client that reads them never gets a token, so
- * it cannot connect and send them.
+ * Counts the user's unsent messages that are stored in this browser. The temporary Client that reads them never gets a
+ * token, so it cannot connect and send them.
  * @param {string} user
  */
 async function countUnsentOf(user) {
@@ -125,7 +125,7 @@ async function confirmSwitch(user) {
 }
 
 /**
- * Logs out this tab's previous user, if it is not `user`, and erases their local data.
+ * If this tab is logged in as a user other than `user`, logs that previous user out and erases their local data.
  * @param {string} user
  */
 function replace(user) {
@@ -144,8 +144,8 @@ function replace(user) {
  */
 async function exchange(code) {
   const id = tabStorage.getItem('entry') ?? newId();
-  // Save the request ID for retries. If the response is lost, the server accepts the used code again, but only with
-  // the same request ID.
+  // Save the request ID for retries. If the response is lost, the code is already used, and the server accepts it again
+  // only with the same request ID.
   tabStorage.setItem('entry', id);
   const { user, token } = await request('account.code', { code, client_msg_id: id });
   tabStorage.removeItem('entry');
@@ -207,8 +207,8 @@ export function logIn(login, ended) {
   storeLogin(login);
   end = ended;
   const client = clientOf(login);
-  // True once the end of the session has been reported. close() emits another `connection` event without the reason,
-  // and that event must be ignored.
+  // True once the end of the session has been reported to `ended`. It guards against a second report: client.close()
+  // below emits another `connection` event, which lacks the reason.
   let isOver = false;
   client.on('connection', ({ state, error }) => {
     const needsToken = REAUTH.has(error?.code ?? 0);

@@ -122,7 +122,7 @@ async function start(login) {
   followUse();
   followKeyboard();
   addEventListener('resize', resizeTextarea);
-  // The viewer covered the chat. Re-render, so that messages that arrived meanwhile are marked as read.
+  // While the photo viewer covers the chat, new messages are not marked as read. Re-render on close to mark them.
   $('viewer').addEventListener('close', () => model.changed());
   await client.connect();
   startLinks();

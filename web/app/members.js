@@ -1,4 +1,5 @@
-// The members of chats, which are loaded page by page and kept current by membership messages. Does not use the DOM.
+// The member lists of chats. Each list is loaded page by page, and then updated from the chat entries that report
+// membership changes. Does not use the DOM.
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -39,11 +40,11 @@ export class Members extends Map {
   }
 
   /**
-   * Returns a group's member count. `memberCount` alone can be too low: right after the current user was added, it
-   * counts only that user. The number of loaded members is therefore used as well.
-   * @param {Chat} chat
-   * @returns {number} 0 if unknown.
-   */
+ * Returns a group's member count. The chat's `memberCount` can be too low: right after the current user is added, it
+ * counts only that user. This method therefore also considers the number of loaded members.
+ * @param {Chat} chat
+ * @returns {number} 0 if unknown.
+ */
   countOf({ id, role, memberCount, channel }) {
     if (channel) return memberCount;
     const loaded = [...(this.get(id)?.keys() ?? [])].filter((user) => !this.#apps.has(user)).length;

@@ -22,7 +22,7 @@ import { errorMessage, textOf } from './format.js';
 const HOUR_MS = 3600000;
 const FOR_EVER_MS = 8.64e15; // the largest valid Date
 const REASON_MAX = 500;
-const PREVIEW_MAX = 140; // characters of a message that the confirmation for forwarding shows
+const PREVIEW_MAX = 140; // maximum characters of a message to show in the "forward" confirmation dialog
 const PRESS_MS = 500;
 const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 
@@ -63,7 +63,8 @@ export async function copy(text = '') {
 function copySelected(text) {
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
   const box = Object.assign(document.createElement('textarea'), { value: text, readOnly: true, className: 'said' });
-  (focused?.closest('dialog') ?? document.body).append(box); // the rest of the page is inert behind a dialog
+  // Put the textarea inside the open dialog, if any, because the page behind a dialog is inert.
+  (focused?.closest('dialog') ?? document.body).append(box);
   box.select();
   const isDone = document.execCommand('copy');
   box.remove();
@@ -178,7 +179,8 @@ export function openMessageMenu(at, seq, how = {}) {
   const message = model.find(seq);
   if (!chat || message?.kind !== 'text' || message.deleted) return;
   const isMine = message.sender === me;
-  const canDelete = !chat.channel || isMine || isAdminOrOwner(chat); // a channel has no "delete for me"
+  // A channel has no "delete for me", so only the sender, an admin or the owner is offered deletion there.
+  const canDelete = !chat.channel || isMine || isAdminOrOwner(chat);
   const hasThread = Boolean(message.thread || message.replies);
   const isPinned = chat.pinnedMessages.includes(seq);
   openMenu(
@@ -296,7 +298,8 @@ function openAt(target, how) {
 }
 
 /**
- * Opens the app's menu at the pointer. Links, players, selected text and Shift get the browser's menu instead.
+ * Opens the app's menu at the pointer. The browser's own menu is shown instead if Shift is held, or if the click is on
+ * a link, a media player or a message with selected text.
  * @param {MouseEvent} e
  * @returns {boolean} False if the browser should show its menu.
  */
@@ -350,8 +353,8 @@ function moveInMessages(e) {
   next.focus();
 }
 
-// Toast texts for changes that the server rejected. Edits, deletions and reactions are displayed before the server
-// confirms them, so a rejection undoes a visible change, possibly hours later.
+// Toast texts for changes that the server rejected. The app displays edits, deletions and reactions before the server
+// confirms them. A rejection therefore undoes a visible change, possibly hours later, and the toast says why.
 /** @type {Record<string, string>} */
 const CHANGES = { 'message.edit': t.notEdited, 'message.delete': t.notDeleted, 'message.react': t.notReacted };
 /** @param {import('../client/index.js').Pending} refused */

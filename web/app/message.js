@@ -56,8 +56,8 @@ function markOf({ othersReadSeq, othersDeliveredSeq, channel }, seq) {
 // ---- parts of a message ----
 
 /**
- * Returns the text to display for a quote. If the quoted message has no text, returns the names of its files. A
- * quote does not include attachments, so this works only if the original message is loaded.
+ * Returns the text to display for a quote. If the quoted message has no text, returns the names of its files. The file
+ * names are available only if the quoted message is loaded, because a quote does not include attachments.
  * @param {import('../client/index.js').Quote} quote
  */
 const quotedText = ({ seq = 0, body, deleted }) =>
@@ -182,8 +182,8 @@ function stored(chat, message, isNext, root) {
 }
 
 /**
- * Returns a failed or still uploading message to the composer, with its reply and attachments. A reply in the open
- * thread returns to the thread's composer.
+ * Moves a failed or still uploading message back into the composer, with its reply target and attachments. If the
+ * message is a reply in the open thread, it moves into the thread's composer.
  * @param {Pending} item
  */
 function editAndResend(item) {

@@ -33,7 +33,8 @@ export class Model {
 
   // ---- the open chat ----
   openId = '';
-  nobody = ''; // The unknown user ID whose placeholder chat is open.
+  // If the user has opened a chat with an unknown user ID, this is that ID. The app shows a placeholder chat for it.
+  nobody = '';
   timeline = new Timeline();
   thread = new Timeline(); // the messages of the open thread; threads/thread.js loads them
   // Positions the unread divider: the number of messages that were already read, or deleted, when the chat was
@@ -129,7 +130,8 @@ export class Model {
       for (const chat of chats) this.#learnChat(chat);
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
-      // Defer the check for a missing last message, because a `message` event for it may be about to follow.
+      // #catchUp() loads the chat's last message if it is missing. Defer that check, because a `message` event may be
+      // about to deliver the message.
       setTimeout(() => this.#catchUp());
     });
     client.on('message', (message) => void this.#onMessage(message));
@@ -171,8 +173,8 @@ export class Model {
   }
   /** @param {Message} message */
   #learnNames({ sender, senderName, users = [], userNames = [], quote, forwarded }) {
-    // A message carries the names that users had when it was sent. Ignore the current user's name in it if a name is
-    // already known, so that an old message does not undo a rename.
+    // A message carries the names that users had when it was sent. If the current user's name is already known, do not
+    // take it from the message, because an old message would undo a rename.
     const learn = (user = '', name = '') =>
       (user === this.me && this.names.isKnown(user)) || this.names.learn(user, name);
     learn(sender, senderName);
@@ -212,8 +214,8 @@ export class Model {
   }
   /** @type {{of: unknown[], names: Set<string>}} */
   #shared = { of: [], names: new Set() };
-  // Returns the lowercased display names that more than one user in the chat list has. The title of a chat with such a
-  // user also shows the user ID, to prevent impersonation.
+  // Returns, in lowercase, each display name that is shared by several users in the chat list. To prevent
+  // impersonation, the title of a chat with one of these users also shows the user ID.
   get #namesakes() {
     const of = [this.client.chats, this.names.version];
     if (of.some((one, i) => one !== this.#shared.of[i])) {
@@ -281,8 +283,8 @@ export class Model {
     if (at) return void (await this.goTo(at));
     const isNew = this.seen < Infinity;
     this.isMoving = true;
-    // Ignore the saved scroll position if the chat is marked as unread. The chat then opens at the end, which must be
-    // visible for the chat to be marked as read.
+    // A chat with the "marked as unread" flag opens at the end instead of at the saved scroll position. The flag is
+    // cleared only when the end is visible.
     const left = isNew || chat?.markedUnread ? undefined : this.left.get(this.openId);
     const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : left?.seq;
     await this.#load(around ? { around, limit: 4 * PAGE } : {});
@@ -358,8 +360,8 @@ export class Model {
     if (isLoaded && !atEnd && last && !this.isEndMissing) await this.#load({ after: last });
   }
 
-  // Loads the newest messages of the open chat if the chat list shows a last message that is not loaded. This
-  // happens when no `message` event was delivered for it, for example after a shard outage.
+  // Loads the newest messages of the open chat if the chat list shows a last message that is not loaded. This happens
+  // when the client emitted no `message` event for that message, for example after a shard outage.
   #catchUp() {
     const seq = this.chat?.last?.seq ?? 0;
     const { isLoaded, isLoading, atEnd, last } = this.timeline;

@@ -1,5 +1,5 @@
-// Display names, avatars and name search. Names are user input, so invisible and bidirectional control characters are
-// stripped to prevent spoofing and reordering of nearby text. Does not use the DOM.
+// Display names, avatars and name search. Names are user input, so this module strips invisible characters and
+// bidirectional control characters, which could spoof a name or reorder nearby text. Does not use the DOM.
 
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\u115f\u1160\u2800\u3164\uffa0]|\u034f|\u17b4|\u17b5/gu;
 const PICTURE = /[\p{Extended_Pictographic}\p{Emoji_Modifier}]|\ufe0f/u;
@@ -74,9 +74,10 @@ export class Names {
     return this.#own.has(user);
   }
   /**
-   * Returns the name that the user chose, ignoring the contact name. Use it for text that others will see.
-   * @param {string} user
-   */
+ * Returns the name that `user` chose, ignoring the current user's private contact name for them. Use it for text that
+ * others will see.
+ * @param {string} user
+ */
   publicOf(user) {
     return this.#own.get(user) || user;
   }

@@ -1,6 +1,6 @@
 // Browser notifications: requests permission and registers a Web Push subscription with the server. If the server has
-// no Web Push key, the open page triggers notifications itself. worker.js displays them. Clicking one opens its chat,
-// and reading the chat closes it.
+// no Web Push key, the open page triggers notifications itself. In both cases, worker.js displays them. Clicking a
+// notification opens its chat, and reading a chat closes its notifications.
 import { model } from './model.js';
 import { openChat } from './open.js';
 import { isQuietHours } from './quiet.js';
@@ -15,8 +15,8 @@ const READ_MS = 500; // delay before closing the notifications of chats that wer
 // Delay before the page itself shows a notification. After a reconnect, a message can arrive before the read receipt
 // that shows that the user has already read it on another device.
 const NOTIFY_DELAY_MS = 1000;
-// Notification hashes include a device name (see hashOf()). This is the name used when the page shows a notification
-// itself, without Web Push.
+// A notification identifies its chat by a hash of a device name and the chat ID (see hashOf()). PAGE is the device name
+// for notifications that the page triggers itself, without Web Push.
 const PAGE = 'page';
 
 let key = ''; // the server's VAPID public key; empty if Web Push is disabled
@@ -24,9 +24,9 @@ let key = ''; // the server's VAPID public key; empty if Web Push is disabled
 let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
 if (wanted !== null) history.replaceState(null, '', location.pathname);
 
-// Returns this browser's notification settings as {user, devices}, or null if notifications are off. `user` is the
-// ID of the user who enabled them. A notification identifies its chat by a hash that includes a device name, and
-// `devices` lists the names that may have been used.
+// Returns this browser's notification settings as {user, devices}, or null if notifications are off. `user` is the ID
+// of the user who enabled them. `devices` lists the device names that chatOf() tries when it matches a notification's
+// hash to a chat.
 const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
 export const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
@@ -156,7 +156,8 @@ async function chatOf(hash) {
 
 async function openWanted() {
   const hash = wanted;
-  const isLast = model.client.connection.live; // the chat list is complete
+  // Once the connection is live, the chat list is complete, so this is the last attempt to find the chat.
+  const isLast = model.client.connection.live;
   const chat = hash ? await chatOf(hash) : undefined;
   if (hash !== wanted || !(chat || isLast)) return;
   wanted = null;

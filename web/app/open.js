@@ -6,8 +6,8 @@ import { $, showToast } from './text.js';
 import { t } from './texts.js';
 
 /**
- * The state of a history entry. The `nobody` field holds an unknown user ID, whose placeholder is shown instead of a
- * chat. `depth` is the number of Back steps to the chat list.
+ * The state of a history entry. If the `nobody` field is set, it holds an unknown user ID, and the app shows a
+ * placeholder chat for that ID. `depth` is the number of Back steps to the chat list.
  * @typedef {{chat?: string, nobody?: string, panel?: import('./model.js').Panel, depth?: number}} Place
  */
 
@@ -54,8 +54,8 @@ export function openChat(id, at = 0) {
 export const openUnknownUser = (user) => go({ nobody: user }, (here().depth ?? 0) === 0);
 
 /**
- * Creates a chat and opens it. When offline, the response may come hours later; if the user has done anything else by
- * then, a toast is shown instead.
+ * Creates a chat and opens it. If the app is offline, the response may come hours later. If the user has done anything
+ * else in the meantime, shows a toast instead of opening the chat.
  * @param {() => Promise<{chat: string}>} make
  */
 export async function createAndOpen(make) {
@@ -71,9 +71,9 @@ export async function createAndOpen(make) {
 export function openPanel(panel) {
   if (panel === model.panel) return;
   if (!model.panel) opener = /** @type {HTMLElement | null} */ (document.activeElement);
-  // Closing the panel normally goes back in the browser history. If the user reached the open chat from a search
-  // that was opened on the chat list, going back would close the chat too. In that case, replace the history entry
-  // instead.
+  // Closing the panel normally goes back in the browser history. But if the user opened the search from the chat list
+  // and then opened a result, the previous history entry is the chat list. Going back would close the chat too, so
+  // replace the current entry instead.
   const isOverList = here().depth === 1 && model.openId;
   if (panel || isOverList) go({ chat: model.openId, panel }, panel !== '' && !model.panel);
   else history.back();
@@ -92,9 +92,9 @@ function stay(cover, depth) {
 }
 
 /**
- * Handles the Back button (popstate). If the user switched chats while the panel was open, the previous history
- * entry names a different chat. Returning to that chat could send the user's next message to the wrong place. So
- * Back only closes the panel if it is open, and otherwise skips that history entry.
+ * Handles the Back button (popstate). If the user switched chats while the panel was open, the previous history entry
+ * names a different chat. Back must not return to that chat, because the user could then send a message to the wrong
+ * chat. So if the panel is open, Back only closes the panel. If the panel is closed, Back skips that history entry.
  * @param {Place} place
  */
 function onPopState(place) {
@@ -129,7 +129,7 @@ export function startNavigation() {
   kept = history.state;
   for (const type of ['input', 'pointerdown']) addEventListener(type, () => interactions++, true);
   addEventListener('popstate', (e) => {
-    // An entry with a fragment and without a state is a link that the user has just opened.
+    // A history entry with a URL fragment but no state comes from a link that the user has just opened.
     if (!e.state && location.hash) showPlace({});
     else onPopState(e.state ?? {});
   });

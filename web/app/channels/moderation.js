@@ -49,7 +49,7 @@ async function loadBans(after) {
   model.changed();
 }
 
-/** Loads the lists whenever an admin opens the panel while online. */
+/** Loads the lists of invite links and bans whenever an admin opens the info panel while online. */
 export function startModeration() {
   model.onChange(() => {
     const { chat, panel, client } = model;

@@ -25,7 +25,7 @@ function choice({ id, label, now, options }, save) {
 }
 
 /**
- * Returns a chat's rules with the unconfirmed changes applied.
+ * Returns a chat's rules, including changes that the server has not yet confirmed.
  * @param {Chat} chat
  * @returns {Chat['rules']}
  */

@@ -1,5 +1,5 @@
-// The slow mode countdown above the composer. The server enforces slow mode, and the client retries a message that
-// was sent too early, so the countdown only has to be close.
+// The slow mode countdown above the composer. The countdown need not be exact, because the server enforces slow mode
+// and the client retries a message that was sent too early.
 import { formatDuration } from '../format.js';
 import { html, nothing } from '../lit.js';
 import { model } from '../model.js';

@@ -1,9 +1,10 @@
-// Keeps the loaded member lists of channels current. A group reports each join and leave as a chat entry, but a
-// channel does not.
+// Keeps the loaded member lists of channels up to date. Channels need this because, unlike groups, they do not report
+// each join and leave as a chat entry.
 import { model } from '../model.js';
 
 /**
- * Removes a user from the loaded list without reloading it, so that a list of several pages keeps its position.
+ * Removes a user from the loaded member list. The list is not reloaded, so the pages already loaded and the position in
+ * the list are kept.
  * @param {string} chat
  * @param {string} user
  */
@@ -13,7 +14,10 @@ export function forgetMember(chat, user) {
   model.changed();
 }
 
-/** Reloads the list of a channel that becomes a group, because a group's member count is derived from its list. */
+/**
+ * Reloads the member list when the open channel is converted to a group, because a group's member count is derived from
+ * that list.
+ */
 export function startSubscribers() {
   let channel = ''; // ID of the open chat if it is a channel; otherwise ''
   model.onChange(() => {

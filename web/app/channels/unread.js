@@ -1,6 +1,6 @@
 // Periodically fetches the unread counts and previews of the channels that are visible in the chat list. The server
-// sends a notice for the first new post in a channel, and then no more until the user reads it. The app must
-// therefore ask for the later changes.
+// reports only the first new post in a channel, and then nothing until the user reads the channel. The app must
+// therefore poll for later posts.
 import { model } from '../model.js';
 import { inView } from '../presence.js';
 import { $ } from '../text.js';

@@ -1,5 +1,6 @@
-// Renders message attachments: images and albums with their space reserved before they load, audio and video players,
-// and other files as a row. A click opens an image in the viewer and downloads a file. File content is never executed.
+// Renders message attachments. Images and albums have their space reserved before they load, audio and video get a
+// player, and any other file is shown as a row. Clicking an image opens the viewer, and clicking a row downloads the
+// file. File content is never executed.
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
 import { model } from '../model.js';
@@ -20,7 +21,8 @@ const RETRY_MS = 5000; // first retry delay for an image; doubles on each failur
 const RETRY_MAX_MS = 300000; // upper limit of the retry delay
 
 /**
- * Refs of downloaded files that this browser cannot decode, such as HEIC. They are shown as plain files.
+ * The `ref` (storage reference) of each downloaded file that this browser cannot decode, such as a HEIC image. These
+ * files are shown as plain files.
  * @type {Set<string>}
  */
 const unreadable = new Set();
@@ -89,7 +91,7 @@ function picture(file, shown, at) {
 }
 
 /**
- * Renders an audio or video player. It gets its URL when it is scrolled into view.
+ * Renders an audio or video player. The file's URL is set later, when the player is scrolled into view.
  * @param {File} file
  * @param {{chat: string, seq: number}} at
  */
@@ -151,8 +153,8 @@ function hostOf(url) {
 }
 
 /**
- * Renders a link to a file in the application's own storage. Only same-origin images are shown inline. The sender
- * chooses both the name and the address, so the link also shows its host.
+ * Renders a link to a file in the application's own storage. Only same-origin images are shown inline. The link also
+ * shows the host that it leads to, because the sender chooses both the file name and the URL.
  * @param {Attachment} file
  */
 function externalFile(file) {
@@ -179,7 +181,7 @@ export function attachments(files, at) {
   const all = withThumbnails(files);
   const images = all.filter((pair) => isInline(pair, at) && !isExternal(pair.file));
   const album = images.length > 1 ? images : [];
-  // Keyed by ref, because an element loads its file only once.
+  // The key includes the file's ref, so that a different file gets a new element. An element loads its file only once.
   const list = (/** @type {Pair[]} */ pairs) =>
     repeat(
       pairs,
@@ -206,7 +208,8 @@ const isDownloadable = (url) =>
 /** @type {Map<string, number>} Ref -> next retry delay in ms. */
 const retryDelays = new Map();
 /**
- * Handles a failed file: marks it as undecodable, or retries with exponential backoff.
+ * Handles a file that failed to display. If the file can be downloaded, marks it as undecodable. Otherwise retries with
+ * exponential backoff.
  * @param {Loadable} element
  * @param {string} ref
  * @param {string} [url] The URL that failed to display.

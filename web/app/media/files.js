@@ -14,9 +14,11 @@ import { errorMessage, formatSize } from '../format.js';
 /** @typedef {import('../../client/index.js').Attachment} Attachment */
 /** @typedef {import('../../client/index.js').Pending} Pending */
 /**
- * A selected file. `address` is the data URL of its preview. `stored` is set if the file is already uploaded, and holds
- * its attachment followed by that of its thumbnail, if any. `copy` is a photo without its location, or null if the
- * location cannot be removed. It is sent instead of `file` unless `isOriginal` is set.
+ * A selected file.
+ * - `address`: the data URL of its preview.
+ * - `stored`: set if the file is already uploaded. Holds the file's attachment, then the thumbnail's, if any.
+ * - `copy`: the photo without location metadata, or null if the location cannot be removed. The copy is sent instead
+ *   of `file` unless `isOriginal` is set.
  * @typedef {{file: File | null, name: string, size: number, type: string, picture:
  *   Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[], copy?: Blob | null,
  *   isOriginal?: boolean}} Chosen
@@ -43,9 +45,9 @@ export function uploadsEnabled() {
 /** @param {string} chat */
 export const filesFor = (chat) => chosen.get(chat) ?? [];
 
-/** Returns the key under which the files for a thread's composer are selected, in place of a chat ID. */
+/** Returns the key of a thread's composer in `chosen`. The main composer uses the chat ID as its key. */
 export const threadKey = (/** @type {string} */ chat, /** @type {number} */ root) => `${chat}\n${root}`;
-/** Returns the DOM ID of an element of the composer `key`. In a thread's composer, the IDs have a prefix. */
+/** Returns the DOM ID of an element in the composer with this key. In a thread's composer, IDs start with "thread-". */
 const idIn = (/** @type {string} */ key, /** @type {string} */ id) => (key.includes('\n') ? `thread-${id}` : id);
 const focusComposer = (/** @type {string} */ key) => $(idIn(key, 'text'))?.focus();
 
@@ -75,13 +77,15 @@ function validate(file) {
 }
 
 const isPhoto = (/** @type {File} */ file) => /^image\/(?!svg)/.test(typeOf(file));
-// The extension is checked too, because some systems report no type for these formats.
+// True for videos and camera image formats. Checks the extension too, because some systems report no MIME type for
+// them.
 const isFromCamera = (/** @type {File} */ file) =>
   typeOf(file).startsWith('video/') || /\.(hei[cf]|avif|jpe?g|tiff?|dng|cr[23]|nef|arw|mov|mp4|3gp)$/i.test(file.name);
 
 /**
- * Returns a copy of the photo with its location removed. Returns null if the file may contain a location, but no copy
- * that the server accepts could be created. Returns undefined for other files.
+ * Returns a copy of the photo without location metadata. Returns null if the file may contain a location, but a copy
+ * cannot be created or would exceed the server's size or type limits. Returns undefined if the file is neither a photo
+ * nor a video.
  * @param {File} file
  */
 async function usableCopy(file) {
@@ -246,7 +250,8 @@ export function startFiles() {
 // ---- uploads ----
 
 /**
- * Returns the unsent messages that are not in the client's outbox, for all chats. Closing this tab would lose them.
+ * Returns the unsent messages of all chats that are not in the Client's stored send queue, such as messages whose files
+ * are still uploading. Closing this tab would lose them.
  * @returns {Pending[]}
  */
 const unsavedMessages = () => [...uploads.map(({ item }) => item), ...model.unsent.items];

@@ -1,5 +1,5 @@
-// Removes the location from a photo without recompressing it. A location can be in Exif, XMP, IPTC, a maker note or an
-// appended video, so only the parts that are needed to display the image are kept. Does not use the DOM.
+// Removes location metadata from a photo without recompressing it. A location can be in Exif, XMP, IPTC, a maker note
+// or an appended video, so this module keeps only the parts that are needed to display the image. Does not use the DOM.
 
 /** @typedef {Uint8Array<ArrayBuffer>} Bytes */
 
@@ -109,10 +109,10 @@ function cleanWebp(bytes) {
 }
 
 /**
- * Returns the parts of the image without its metadata.
+ * Returns the byte ranges that, once concatenated, form the image without its metadata.
  * @param {Bytes} bytes
- * @returns {Bytes[] | null} Null if the image must be encoded again instead: it has another format, is damaged, or
- *   depends on its metadata for its orientation.
+ * @returns {Bytes[] | null} Null if the caller must re-encode the image instead. That happens if the image has an
+ *   unsupported format, is damaged, or would lose its orientation along with its metadata.
  */
 export function withoutLocation(bytes) {
   try {

@@ -1,5 +1,5 @@
-// Client-side image resizing: thumbnails for sent images, so that recipients need not download the original, and square
-// avatars.
+// Resizes images in the browser. Creates square avatars, and thumbnails of sent images so that recipients need not
+// download the original.
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
 
@@ -89,7 +89,7 @@ export const pickImage = () =>
   });
 
 /**
- * Decodes the image and passes it to `make`, with the side of the largest square that fits in it.
+ * Decodes the image and calls `make` with the bitmap and the length of its shorter side.
  * @template T
  * @param {File} file
  * @param {(bitmap: ImageBitmap, side: number) => Promise<T>} make
@@ -156,10 +156,10 @@ const PHOTO_QUALITY = 0.92;
 const cleaner = new OnDemand((query) => importModule('../media/location.js', query));
 
 /**
- * Returns a copy of the photo without its location. The photo is encoded again if location.js does not handle its
- * format or fails to load.
+ * Returns a copy of the photo without location metadata. If location.js fails to load or cannot handle the photo, the
+ * photo is re-encoded instead.
  * @param {File} file
- * @returns {Promise<Blob | null>} Null if the browser cannot decode the photo either.
+ * @returns {Promise<Blob | null>} Null if re-encoding is needed and the browser cannot decode the photo.
  */
 export async function privateCopy(file) {
   try {

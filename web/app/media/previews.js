@@ -1,4 +1,5 @@
-// The previews of the photos that this tab sent last. They are shown without a download. Does not use the DOM.
+// Keeps previews of the photos that this tab sent most recently, so that the app can show them without a download. Does
+// not use the DOM.
 
 export const PREVIEWS_MAX = 30;
 

@@ -13,7 +13,7 @@ import { isPicture, isViewable, save, withThumbnails } from './attachments.js';
 /** @typedef {-1 | 1} Step */
 
 const PAGE = 200; // messages per history request
-const PAGES_MAX = 10; // pages that one step reads to find the next photo
+const PAGES_MAX = 10; // maximum pages of history to read when looking for the next photo or video
 const SWIPE_PX = 50;
 const FORWARD = direction === 'rtl' ? -1 : 1; // the step (1 or -1) that moves to the item on the right
 
@@ -88,7 +88,7 @@ class Viewer {
     this.draw();
   }
 
-  /** Falls back to the thumbnail, because the browser may be unable to decode only the original. */
+  /** If the original fails to display, falls back to the thumbnail, which the browser may still be able to decode. */
   onError() {
     const { item } = this;
     if (item.small && this.shown !== item.small) return void this.show(item, item.small);
@@ -105,7 +105,8 @@ class Viewer {
       isPicture(item.file)
         ? html`<img @error=${failed} src=${url} alt=${name || t.picture} width=${width ?? nothing} height=${height ?? nothing} draggable="false">`
         : html`<video @error=${failed} src=${url} aria-label=${name || t.file} controls autoplay playsinline></video>`;
-    return repeat(url ? [url] : [], (key) => key, element); // a reused element would keep showing the previous photo
+    // Keying by URL creates a new element for each file. A reused element would keep showing the previous photo.
+    return repeat(url ? [url] : [], (key) => key, element);
   }
 
   draw() {

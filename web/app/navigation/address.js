@@ -1,6 +1,6 @@
-// The URLs of chats (#c=CHAT) and messages (#c=CHAT&m=SEQ). They use the fragment, so that any static server can serve
-// the app and no chat ID reaches the server's logs. The key is `c` because notifications already use `#chat=`, for a
-// hash of the chat ID.
+// The URLs of chats (#c=CHAT) and messages (#c=CHAT&m=SEQ). The IDs are in the URL fragment, so that any static server
+// can serve the app and no chat ID reaches the server's logs. The key is `c` rather than `chat` because notification
+// links already use `#chat=`, which holds a hash of the chat ID.
 
 /** @typedef {{chat: string, seq: number}} Address `seq` is 0 in the address of a chat. */
 

@@ -1,6 +1,6 @@
 // Removes a group from the chat list after the user has left it. The server keeps the chat, so the app marks it as
-// deleted with a private tag, which is synced to all of the user's devices. The tag identifies the chat's last message,
-// so that the chat is listed again if the user rejoins. Does not use the DOM.
+// deleted with a private tag, which is synced to all of the user's devices. The tag holds the seq of the chat's last
+// message. If the user rejoins, a newer message arrives and the chat is listed again. Does not use the DOM.
 
 /** @typedef {Pick<import('../../client/index.js').Chat, 'role' | 'tags' | 'last'>} Chat */
 

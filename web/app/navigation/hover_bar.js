@@ -1,5 +1,5 @@
-// The buttons that appear next to a message under the mouse pointer. The message menu has the same actions, so keyboard
-// and screen reader users can reach only the button that opens that menu.
+// The buttons that appear next to a message under the mouse pointer. Keyboard and screen reader users can reach only
+// one of them, the button that opens the message menu. That is enough, because the menu has the same actions.
 import { reply } from '../composer.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
@@ -22,7 +22,7 @@ const shortcut = (name, label, picture, run) =>
   html`<button class="shortcut ${name}" type="button" tabindex="-1" aria-hidden="true" title=${label} @mousedown=${keepFocus} @click=${run}>${picture}</button>`;
 
 /**
- * Returns a value that changes when the bar needs other buttons.
+ * Returns a value that changes whenever the bar must show a different set of buttons.
  * @param {Chat} chat
  */
 export const hoverBarKey = (chat) => `${canReact(chat)} ${canReply(chat)}`;

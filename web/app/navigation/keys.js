@@ -37,7 +37,8 @@ function pressed(e) {
   }
   const target = /** @type {Element} */ (e.composedPath()[0]);
   if (!entersText(e) || target.matches?.(TAKES_KEYS) || document.querySelector('dialog[open]')) return;
-  // The browser delivers the character to the element that has the focus after this event.
+  // Moving the focus is enough, because the browser types the character into whichever element has the focus after this
+  // event.
   ((isInPanel && $('panel')?.querySelector('textarea')) || $('text'))?.focus();
 }
 

@@ -46,7 +46,8 @@ function follow(to) {
 
 function followAddressBar() {
   const to = parseFragment(location.hash);
-  if (!to || history.state?.chat === to.chat) return; // open.js restores its own history entries
+  // If the history entry's state already names this chat, open.js created the entry and will restore it.
+  if (!to || history.state?.chat === to.chat) return;
   // Turn the current history entry into the chat list, so that Back leads from the linked chat to the list.
   history.replaceState(null, '', urlOf());
   follow(to);
