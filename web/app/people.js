@@ -96,7 +96,7 @@ function blockItem(user) {
 }
 
 /**
- * Prompts for a contact name. If it is empty, the user's own display name is shown.
+ * Prompts for the name under which to show a contact. If it is left empty, the contact's own display name is shown.
  * @param {string} user
  * @param {Element} at
  */

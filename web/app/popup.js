@@ -17,8 +17,8 @@ const LONG = 15; // a menu with more items than this gets a search box
  * @typedef {import('./types.js').OnText} OnText
  */
 
-// True while the finger that opened the popup by a long press is still down. Lifting it fires a click, which must be
-// ignored.
+// True from a long press that opens the popup until the next press. Lifting the finger after the long press fires a
+// click, which must be ignored.
 let awaitsPress = false;
 /** @type {import('./types.js').View} */
 let content = () => nothing;
@@ -34,8 +34,8 @@ function place(popup, at) {
   const { width, height } = popup.getBoundingClientRect();
   const top = at.bottom + GAP + height <= innerHeight ? at.bottom + GAP : at.top - GAP - height;
   popup.style.top = `${Math.max(GAP, Math.min(top, innerHeight - height - GAP))}px`;
-  // A popup anchored to an element extends towards the center of the page. A popup at the mouse pointer extends in the
-  // reading direction.
+  // A popup at the mouse pointer (`at.width` is 0) extends in the reading direction. A popup anchored to an element
+  // extends the opposite way, towards the center of the page.
   const left = (direction === 'rtl') === at.width > 0 ? at.left : at.right - width;
   popup.style.left = `${Math.max(GAP, Math.min(left, innerWidth - width - GAP))}px`;
 }
@@ -58,7 +58,7 @@ export function openPopup({ at, point, title, byFinger = false }, inside) {
   awaitsPress = byFinger;
   popup.showModal();
   if (at) place(popup, point ? new DOMRect(point.x, point.y) : at.getBoundingClientRect());
-  model.changed(); // Re-render, to subscribe to the presence of any users that the popup shows.
+  model.changed(); // The app's next render subscribes to the presence of any users that the popup shows.
 }
 
 /** @param {Callback} run */

@@ -16,8 +16,8 @@ export const isPermitted = ({ kind, role, rules }, action) =>
 /** @param {Chat} chat */
 export const isSubscriber = ({ channel, role }) => channel && role === 'member';
 /**
- * Returns true if the user may see the chat's messages. It is false only for a channel that the user has not joined
- * and that only subscribers can read. A former member of a group can still read its messages.
+ * Returns true if the user may see the chat's messages. The only unreadable chat is a subscribers-only channel that the
+ * user has not joined. A former member of a group can still read the group's messages.
  * @param {Chat} chat
  */
 export const canRead = ({ channel, role, rules }) => !channel || role !== 'none' || rules.read === 'anyone';

@@ -96,7 +96,7 @@ function goToPlace(box) {
   }
 }
 
-/** Records whether the list is at the end, in which case it follows new messages. */
+/** Records whether the list is scrolled to the end. A list at the end scrolls automatically to show new messages. */
 export function updateAtEnd() {
   wasAtEnd = isNearEnd();
   const isFollowed = isAtEnd();

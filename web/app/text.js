@@ -25,7 +25,7 @@ export const composerId = () => (document.activeElement?.id === 'thread-text' ? 
 export const composerBox = () => $(composerId());
 
 /**
- * Renders "sender: text". The name is isolated, so that its direction does not affect the text.
+ * Renders "sender: text". <bdi> keeps the name's writing direction, such as right to left, from affecting the text.
  * @param {string} who
  * @param {unknown} what
  */
@@ -66,8 +66,8 @@ const groupPhoto = (chat, { seq, ref }) =>
   html`<img class="face-picture" alt="" data-ref=${ref} data-chat=${chat} data-at=${seq}>`;
 
 /**
- * Renders an avatar: the photo, over an initial that shows until it loads. The color is derived from `id`, so it
- * survives a rename. Group avatars are not round, so that a group cannot pose as a user.
+ * Renders an avatar: a colored initial, which the photo covers once it has loaded. The color is derived from `id`, so a
+ * rename does not change it. Group avatars are not round, so that a group cannot pose as a user.
  * @param {import('./types.js').AvatarOptions} who
  */
 export function avatar({ id, name, isGroup = false, state, picture }) {

@@ -1,6 +1,6 @@
-// Localization. Uses the language chosen in the settings, or else the first browser language that has a table in
-// texts/, or else English. An entry is a string (t.send) or a function (t.left('Ann')). To add a language, add its file
-// to texts/ and an entry to OTHERS.
+// Localization. Each file in texts/ holds the table of UI strings for one language. The app uses the language chosen in
+// the settings, or else the first browser language that has a table, or else English. A table entry is a string
+// (t.send) or a function (t.left('Ann')). To add a language, add its file to texts/ and list it in OTHERS.
 import { browserStorage } from './storage.js';
 import en from './texts/en.js';
 

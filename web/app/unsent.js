@@ -1,4 +1,4 @@
-// New messages that are not in the client's outbox yet, or that the client rejected. Does not use the DOM.
+// Holds new messages that the SDK client has not yet queued for sending, or that it rejected. Does not use the DOM.
 import { storage } from './storage.js';
 
 /** @typedef {import('../client/index.js').Pending} Pending */

@@ -18,8 +18,8 @@ const { version, files } = worker.release ?? { version: '', files: {} };
 const PREFIX = 'parley ';
 const openCache = () => caches.open(PREFIX + version);
 
-// Caches all of the app's files or none. During a rolling upgrade, an edge of the old release may serve a file whose
-// hash does not match. Caching then fails, and a later attempt fills the cache.
+// Caches all of the app's files or none. During a rolling upgrade, a server that still runs the old release may return
+// a file whose hash does not match. Caching then fails, and a later attempt fills the cache.
 async function fillCache() {
   const cache = await openCache();
   await cache.addAll(
@@ -93,7 +93,7 @@ function onFetch(e) {
 
 /**
  * Shows a push notification. Its text summarizes all unread messages, so older notifications are closed. `chat` is
- * the hash of the chat with the newest message.
+ * a hash that identifies the chat with the newest message (see hashOf() in notify.js).
  * @param {Payload} payload
  */
 async function show({ title = 'parley', body, tag, chat }) {
@@ -103,8 +103,8 @@ async function show({ title = 'parley', body, tag, chat }) {
 }
 
 /**
- * Sends a question to a tab and resolves with its answer. The tab answers false unless the user who gets the
- * notifications is logged in there. For {chat}, it then opens that chat and answers true. For {looks}, it answers
+ * Sends a question to a tab and resolves with its answer. The answer is always false if the user who receives the
+ * notifications is not logged in there. Otherwise, {chat} opens that chat and returns true, and {looks} returns
  * whether the user is looking at the tab.
  * @param {Client} page
  * @param {{chat: string} | {looks: true}} question
@@ -120,8 +120,8 @@ function queryTab(page, question) {
 }
 
 /**
- * Shows a notification that a tab has requested, unless the user is looking at one of the tabs. Every tab requests a
- * notification for the same message. They all get the same tag, so the browser shows only one per chat.
+ * Shows a notification that a tab has requested, unless the user is looking at one of the tabs. Every open tab sends
+ * this request for the same message. The notification's tag is the chat, so the browser shows only one per chat.
  * @param {Payload & {title: string}} payload
  */
 async function showUnlessSeen({ title, body, chat }) {

@@ -1,7 +1,7 @@
 // Normalizes server URLs.
 /**
- * Returns the WebSocket URL of a server. A complete WebSocket URL is not normalized, because the name of the local
- * storage is derived from it and must stay the same.
+ * Returns the WebSocket URL of a server. The name of the client's local storage is derived from this URL and must stay
+ * the same. A complete WebSocket URL is therefore kept as given, except for its scheme's case and trailing slashes.
  * @param {unknown} given A WebSocket URL, or the short form https://HOST.
  * @returns {string}
  */

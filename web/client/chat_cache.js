@@ -8,8 +8,8 @@ import { newChat, toPublicChat, confirmDraft, applyOwn, applyState, applySummary
  * @typedef {import('./index.js').Me} Me
  */
 
-// After a user is blocked or unblocked, the chat list is fetched at most this many times until the direct chat shows
-// the change.
+// After a block or unblock, the chat list is fetched again until the direct chat with that user shows the change. This
+// is the maximum number of fetches.
 const BLOCK_RECHECKS = 10;
 
 /** @returns {Me} */
@@ -39,7 +39,7 @@ function withContact(contacts, { user, name = '', off }) {
 }
 
 /**
- * Applies one of the user's own changes.
+ * Returns `me` with one of the user's own requests applied, such as a change of settings.
  * @param {Me} me
  * @param {OutboxItem} item
  * @returns {Me}
@@ -144,11 +144,11 @@ export class ChatCache {
     return chat !== undefined && seq <= Math.max(chat.noted, chat.last?.seq ?? 0);
   }
   /**
-   * Adds a chat to the cache as soon as the server confirms the request that created it, or a message sent to it.
-   * The chat's first inbox entry arrives later.
-   * @param {string} id
-   * @param {OutboxItem} item
-   */
+ * Adds a chat to the cache without waiting for its first inbox entry. Called when the server confirms the request
+ * that created the chat, or a message sent to the chat.
+ * @param {string} id
+ * @param {OutboxItem} item
+ */
   begin(id, { type, fields }) {
     const isDirect = fields.kind === 'direct' || Boolean(fields.to);
     if (isDirect) this.setPeer(id, fields.to ?? fields.members?.[0]);

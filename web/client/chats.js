@@ -30,7 +30,7 @@ export const isMessage = (entry) => isDisplayed(entry) && entry.kind !== 'role' 
 export const addsUser = ({ kind, users = [] }, me) => kind === 'added' && users.includes(me);
 
 /**
- * Returns the metadata after an update: unchanged if `given` is absent, and removed if it is empty.
+ * Returns the metadata after an update. An absent `given` keeps `current`, and an empty `given` removes the metadata.
  * @param {import('./protocol.js').Metadata} [current]
  * @param {import('./protocol.js').Metadata} [given]
  */
@@ -118,7 +118,7 @@ export function changeMessage(message, entry, me) {
 }
 
 /**
- * Returns true if two reactions differ at most in variation selectors. The server counts them as one.
+ * Returns true if two reactions are equal apart from Unicode variation selectors. The server counts them as one.
  * @param {string} a
  * @param {string} b
  */
@@ -196,7 +196,7 @@ export function applyToMessage(message, entry, me) {
 export function applyEntry(chat, entry, me) {
   if (entry.seq <= chat.noted) return;
   // If the chat was not in the cache and this is not its first entry, the client lacks the chat's details. Mark the
-  // chat as outdated, so that they are fetched from the server's chat list.
+  // chat as outdated, so that the details are fetched from the server's chat list.
   if (chat.order === 0 && entry.seq > 1) chat.outdated = true;
   chat.noted = entry.seq;
   if (entry.chatDeleted) Object.assign(chat, { from: entry.seq, atStart: true });
@@ -284,7 +284,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.order = Math.max(chat.order, summary.inboxSeq ?? 0);
   chat.kind = summary.kind;
   chat.unavailable = summary.unavailable ?? false;
-  if (chat.unavailable) return; // An unavailable chat's summary has no details, so keep the cached ones.
+  if (chat.unavailable) return; // The server could not load the chat's details, so keep the cached ones.
   if (summary.channel) return applyChannelSummary(chat, summary, isBehind);
   chat.channel = chat.notify = undefined;
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
@@ -307,9 +307,9 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.rules = summary.rules;
   chat.picture = summary.picture;
   chat.metadata = summary.metadata;
-  // If the summary's last message is already cached, keep the cached message, because inbox entries keep its reactions
-  // current. The summary does not say which reactions it already includes, so a reaction could be counted twice if the
-  // summary's version were used.
+  // If the summary's last message is already cached, keep the cached version, whose reactions the inbox entries keep
+  // current. The summary's version may already include a reaction whose entry has not arrived yet, and that reaction
+  // would be counted twice.
   if (!chat.last || chat.last.seq !== summary.last?.seq) chat.last = summary.last ?? null;
   chat.count = count;
 }
@@ -335,8 +335,8 @@ const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} 
 export function confirmDraft(chat, { fields }, now) {
   const { told, own } = chat.drafts ?? { told: draftOf(chat.own), own: [] };
   const draft = draftOf({ draft: fields.body, draftReplyTo: fields.replyTo });
-  // `own` lists the confirmed drafts that the server has not yet echoed in a state update, and `told` is the last
-  // draft that it did report. Add this draft to `own` only if it has changed, because the server sends no state
+  // `own` lists this device's confirmed drafts that no state update has reported yet. `told` is the draft in the last
+  // state update. Add this draft to `own` only if it differs from the previous one, because the server sends no state
   // update for an unchanged draft.
   const isNew = draft !== (own.at(-1) ?? told);
   chat.drafts = { told, own: isNew ? [...own, draft] : own, untilMs: now + STALE_DRAFT_MS };
@@ -375,13 +375,14 @@ export function applyState(chat, state, now = Infinity) {
 }
 
 /**
- * Applies one of the user's own requests as the server will. Requests that do not affect per-chat state are ignored.
+ * Applies one of the user's own requests locally, with the effect that it will have on the server. Requests that do
+ * not affect per-chat state are ignored.
  * @param {ChatRecord} chat Modified in place.
  * @param {OutboxItem} item
  */
 export function applyOwn(chat, { type, fields, count = 0, order = Infinity }) {
-  // For `read.all`, mark the chat as read only if it has received no entry since readAll() was called. The request
-  // may or may not cover a later entry, so in that case wait for the server's `state` update.
+  // For `read.all`, mark the chat as read only if no entry has arrived in it since readAll() was called. The server may
+  // or may not count a later entry as read, so in that case wait for the server's `state` update.
   if (type === 'read.all' && chat.order <= order) return applyRead(chat, chat.last?.seq ?? 0, chat.count);
   if (fields.chat !== chat.id) return;
   if (type === 'read') applyRead(chat, fields.seq, count);

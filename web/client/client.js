@@ -40,8 +40,8 @@ const isPage = () => typeof document !== 'undefined';
 const hasTabs = () => isPage() && typeof BroadcastChannel !== 'undefined';
 
 /**
- * Sorts chats newest first, using only values that are the same on every device. The message ID breaks ties between
- * equal timestamps.
+ * Sorts chats newest first, with pinned chats on top. Uses only values that are the same on every device. The message
+ * ID breaks ties between equal timestamps.
  * @param {Chat} a
  * @param {Chat} b
  */
@@ -390,8 +390,8 @@ export class BaseClient extends RequestMethods {
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
   #write(type, fields, id = this.#platform.newId()) {
-    // Calling a mutation before connect() is a programming error. The rejection is deliberately not marked as
-    // handled, so that it is reported even if the caller ignores the promise.
+    // Calling a mutation before connect() is a programming error. This rejection deliberately skips markHandled(), so
+    // that it is reported as an unhandled rejection if the caller ignores the promise.
     if (!this.#wasConnected)
       return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
     return markHandled(
@@ -427,8 +427,8 @@ checkArguments(BaseClient, SYNCHRONOUS, 'throw');
 checkArguments(BaseClient, ASYNCHRONOUS, 'reject');
 
 /**
- * Keeps an ignored promise from ending the process with an unhandled rejection. The `refused` event reports the
- * failure.
+ * Prevents an unhandled rejection, which would end the process, if the caller ignores the promise. The `refused` event
+ * still reports the failure.
  * @template T
  * @param {Promise<T>} promise
  */

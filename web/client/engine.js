@@ -1,8 +1,8 @@
 // The sync engine of one device: drives the session, persists incoming data and sends the user's changes. In a browser,
 // one tab runs the engine and the Clients of all tabs call it.
 //
-// An inbox entry flows: session -> #inbox -> message and chat rows -> events -> cursor -> acknowledgement.
-// For outgoing messages, see mutations.js.
+// The engine queues each inbox entry from the session in #inbox. It stores the message and chat rows, emits events,
+// persists the cursor, and only then acknowledges the entry. For outgoing messages, see mutations.js.
 import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
 import { ChatCache, newMe } from './chat_cache.js';
@@ -31,7 +31,7 @@ const FLUSH_MS = 5000; // how long close() waits for pending mutations
 // How long close() waits for a running listener. It is short because the listener may itself be waiting for close().
 const LISTENER_MS = 500;
 // Connection errors that may be specific to the transport, so switching between WebSocket and long polling may help.
-// Any other error would recur on the next connection.
+// Any other error would recur with either transport.
 const TRANSPORT_ERRORS = new Set(['closed', 'no_answer']);
 const INBOX_BATCH = 256; // inbox entries persisted per write
 
@@ -170,9 +170,9 @@ export class Engine {
     ];
   }
 
-  // True if the client is closing and has an async message listener. No further message is delivered then, because
-  // closing would interrupt the listener midway. Synchronous listeners keep receiving messages until the client has
-  // closed.
+  // True if the client is closing and has an async message listener. Messages are no longer delivered in that state,
+  // because closing would interrupt the listener midway. Synchronous listeners keep receiving messages until the client
+  // has closed.
   get #isDeliveryStopped() {
     return this.#isEnding && this.#hasAsyncListener;
   }
@@ -273,11 +273,11 @@ export class Engine {
   }
 
   /**
-   * Handles an error after which the request will be retried. If the request is a query that would time out before
-   * the retry, it fails at once with this error.
-   * @param {number} key
-   * @param {Frame} frame
-   */
+ * Handles an error response after which the session retries the request. If the request is a query that would time
+ * out before the retry, the query fails at once with this error.
+ * @param {number} key
+ * @param {Frame} frame
+ */
   #delayed(key, frame) {
     const end = this.#deadlines.get(key) ?? Infinity;
     if (frame.retry !== 'same' || this.#options.clock.now() + frame.afterMs < end)
@@ -287,8 +287,8 @@ export class Engine {
   }
 
   /**
-   * Detects whether another tab took over while this one was frozen, by attempting an empty write. The write fails
-   * after a takeover.
+   * Detects whether another tab has started its own engine while this tab was frozen. After such a takeover every write
+   * fails, so this attempts an empty write.
    */
   check() {
     return this.#persist({});
@@ -298,8 +298,8 @@ export class Engine {
   async #connected(state, error, waitMs = 0) {
     if (error?.name === 'replaced') {
       await this.check();
-      // Another session with the same device ID has replaced this one. If it runs in another tab, check() has just
-      // stopped this engine, and there is nothing to report. Otherwise another program is using a copy of this
+      // Another session with the same device ID has replaced this one. If that session runs in another tab, check() has
+      // just stopped this engine, and there is nothing to report. Otherwise another program is using a copy of this
       // device's storage, and the error is reported below.
       if (this.#isBroken) return;
     }
@@ -407,11 +407,12 @@ export class Engine {
   }
 
   /**
-   * Stores entries from the inbox or from a channel's log, and reports what they changed.
-   * @param {Message[]} entries
-   * @param {() => boolean | Promise<boolean>} emitMessages Returns false if the engine stopped first. No `await` may
-   *   separate it from the `pending` event, because a UI would then render a sent message as missing.
-   */
+ * Stores entries from the inbox or from a channel's log, and reports what they changed.
+ * @param {Message[]} entries
+ * @param {() => boolean | Promise<boolean>} emitMessages Emits the `message` events, and returns false if the engine
+ *   stopped first. It must follow the `pending` event with no `await` in between. Otherwise a UI would briefly show a
+ *   sent message neither as pending nor in the chat.
+ */
   async #store(entries, emitMessages) {
     const own = entries.filter(({ sender }) => sender === this.#options.user);
     for (const entry of own) this.#mutations.arriving(entry);
@@ -429,12 +430,12 @@ export class Engine {
   }
 
   /**
-   * Emits `message` events. The cursor moves past a message when its listener has finished, so a restart redelivers
-   * only unprocessed messages. The next message is emitted without waiting for the cursor to reach the disk. This is
-   * safe because storage writes are ordered: whatever the next listener writes is stored after that cursor.
-   * @param {Message[]} entries
-   * @returns {Promise<boolean>} False if the engine stopped first.
-   */
+ * Emits `message` events. The cursor moves past a message when its listener has finished, so a restart redelivers
+ * only unprocessed messages. The next message is emitted without waiting for the cursor to reach the disk. This is
+ * safe because storage writes are ordered: any write that the next listener causes is stored after the cursor.
+ * @param {Message[]} entries
+ * @returns {Promise<boolean>} False if the engine stopped first.
+ */
   async #emitMessages(entries) {
     let moved = Promise.resolve();
     // `before` is the cursor just after the previous message. If the current message's listener fails, delivery
@@ -461,12 +462,12 @@ export class Engine {
   }
 
   /**
-   * Handles a listener error that ends the program. The message is redelivered after the restart. If the listener fails
-   * again, the message is skipped, so that one poison message cannot keep the program from starting.
-   * @param {Message} entry
-   * @param {import('./internal.js').Cursor} before
-   * @param {unknown[]} errors
-   */
+ * Handles an error that a message listener threw, which normally ends the program. The message is redelivered after
+ * the restart. If the listener fails on it again, the message is skipped, so that it cannot block every start.
+ * @param {Message} entry
+ * @param {import('./internal.js').Cursor} before
+ * @param {unknown[]} errors
+ */
   async #failed({ era, inboxSeq }, before, errors) {
     const place = `${era} ${inboxSeq}`;
     if (!this.#isClosed && this.#failedAt === place) await this.#moveCursor({ era, inboxSeq });
@@ -526,10 +527,10 @@ export class Engine {
   }
 
   /**
-   * Fetches the current version of a message. Needed when an entry has changed its text or quote without including
-   * the new text.
-   * @param {import('./protocol.js').MessageAt} place
-   */
+ * Fetches the current version of a message. This is needed when an entry reports that the message's text or quote has
+ * changed, but does not include the new text.
+ * @param {import('./protocol.js').MessageAt} place
+ */
   async #refetch({ chat, seq }) {
     try {
       const message = await this.#history.again(chat, seq);
@@ -683,8 +684,8 @@ export class Engine {
   }
 
   /**
-   * Deletes all local data and closes all tabs' clients. Tabs are notified only after the data is gone, so a page may
-   * close or reload at once.
+   * Deletes all local data and closes the client in every tab. The tabs are notified only after the data is gone, so a
+   * page can safely close or reload as soon as it is notified.
    */
   async erase() {
     this.#isErased = true;

@@ -15,8 +15,8 @@ const STALLED_MS = 60000; // an upload without progress for this long is aborted
 const BACKOFF_BASE_MS = 500;
 const BACKOFF_CAP_MS = 10000;
 
-// Lowest HTTP status that fails an upload permanently, because the file or the URL is invalid. The exceptions are 5xx
-// and the statuses in RETRYABLE, which are retried.
+// A 4xx status fails an upload permanently, because the file or the URL is invalid. The statuses in RETRYABLE are
+// exceptions: they are retried, as 5xx statuses are.
 const CLIENT_ERROR = 400;
 const RETRYABLE = new Set([408, 409, 425, 429]);
 const DENIED = 403; // HTTP status if the signed URL has expired

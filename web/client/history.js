@@ -9,9 +9,9 @@ import { Search } from './search.js';
  * @typedef {import('./index.js').HistoryOptions} Options
  */
 
-// Maximum number of history pages to fetch and store for one call. If these pages hold too few messages, because
-// most entries are edits and reactions, the remaining messages are requested with `messagesOnly`. That option is
-// used last, because it also omits changes of roles and rules.
+// Maximum number of history pages to fetch and store for one call. These pages may hold too few messages, because most
+// entries are edits and reactions. The remaining messages are then requested with `messagesOnly`. That option is a last
+// resort, because it also omits changes of roles and rules.
 const PAGES_MAX = 2;
 const PAGE_MAX = 200; // the server's maximum page size
 const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
@@ -38,15 +38,15 @@ export class History {
   async page(chat, { before, after, around, limit = 50, thread, messagesOnly }) {
     const fields = { chat, before, after, around, limit, thread, messagesOnly };
     if (thread) return this.#remote(fields);
-    // The checks below decide whether to ask the server first and use local rows only while offline. One such case
-    // is a chat that the user has left. A former member receives no inbox entries, so the local copy may still hold
-    // messages that were deleted since.
+    // In some cases, the server is asked first and the local rows are used only while offline. One case is a chat that
+    // the user has left: a former member receives no inbox entries, so the local rows may still hold messages that have
+    // since been deleted.
     const record = this.#cache.get(chat);
     // True if the newest page is wanted but the local rows lack the chat's last message. The chat list can report a
     // message before the inbox delivers it.
     const isBehind = !before && !around && record?.head && (record.last?.seq ?? 0) > record.head;
-    // A channel is also read from the server first. Its reactions are not entries, so only the server has the
-    // current counts.
+    // A channel is also read from the server first. Reactions in a channel create no chat entries, so only the server
+    // has the current counts.
     if (messagesOnly || isBehind || record?.channel || record?.role === 'none' || record?.own.left) {
       try {
         return await this.#remote(fields);
@@ -101,17 +101,17 @@ export class History {
   }
 
   /**
-   * Fetches a page that is not adjacent to the locally stored range. The server's limit also counts edits, deletions
-   * and reactions. If a page holds only such entries, the next page is fetched with `messagesOnly`.
-   * @param {Record<string, any>} fields
-   * @returns {Promise<Found>}
-   */
+ * Fetches a page from the server, for example one that is not adjacent to the locally stored range. Edits, deletions
+ * and reactions count toward `limit`. If a page holds only such entries, the next page is fetched with `messagesOnly`.
+ * @param {Record<string, any>} fields
+ * @returns {Promise<Found>}
+ */
   async #remote(fields) {
     // The server treats `after: 0` as absent, so request the start of the chat with `fromStart` instead.
     const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);
     const { after, around, thread, messagesOnly, before = 0 } = fields;
-    // In a channel, a plain page of older messages may extend the locally stored range, so that it can be read
-    // offline.
+    // In a channel, a page of older messages that was requested without other options may extend the locally stored
+    // range. Those messages can then be read offline.
     const isPlain = after === undefined && !around && !thread && !messagesOnly;
     const chat = this.#cache.get(fields.chat);
     await this.#messages.storePage(page, isPlain && chat?.channel && chat.head ? before : undefined);

@@ -10,7 +10,7 @@ const BACKOFF_CAP_MS = 60000;
 
 export class Listing {
   #options;
-  #rest = 0; // pagination cursor: the next page starts before this inbox_seq; 0 if the list is complete
+  #rest = 0; // Pagination cursor: the next page starts before this inbox_seq. It is 0 if the list is complete.
   #isRunning = false;
   #isClosed = false;
   /** @type {unknown} */
@@ -46,7 +46,10 @@ export class Listing {
     return hasMore ? (chats.at(-1)?.inboxSeq ?? 0) : 0;
   }
 
-  /** Fetches everything that is missing. Returns early if the connection fails; call it again after reconnecting. */
+  /**
+   * Fetches the remaining pages, then the outdated and unavailable chats. Returns early if the connection fails; call
+   * it again after reconnecting.
+   */
   async complete() {
     const { cache } = this.#options;
     if (this.#isRunning || this.#isClosed) return;
@@ -77,7 +80,7 @@ export class Listing {
     this.#options.clock.clear(this.#timer);
   }
 
-  // Reads the list until it has supplied every chat that is unavailable or outdated.
+  // Reads the server's chat list from the start, until no cached chat is unavailable or outdated or the list ends.
   async #retry() {
     const { cache } = this.#options;
     const missing = new Map(cache.outdated.map((chat) => [chat.id, chat]));

@@ -15,7 +15,9 @@ let hasDirectory = true; // set to false if the server rejects user search as un
 /** @type {Promise<void> | null} */
 let loadingMembers = null;
 
-/** Returns everyone who has a name or shares a chat with the user. */
+/**
+ * Returns the IDs of the current user, of all users in `model.names`, and of the loaded members of the user's chats.
+ */
 function knownUsers() {
   const users = new Set([model.me, ...model.names.users]);
   for (const { peer, role } of model.client.chats) if (peer && role !== 'none') users.add(peer);
@@ -76,7 +78,7 @@ async function loadRecentMembers() {
 export async function search(text) {
   if (!model.client.connection.live) return;
   loadingMembers ??= loadRecentMembers().finally(() => (loadingMembers = null));
-  // "Bob" and "Bob Miller" may both mean the ID bob.
+  // The text may refer to an ID, so also look up its first word in lower case: "Bob Miller" finds the ID bob.
   const ids = new Set([text, text.split(/\s/)[0].toLowerCase()]);
   await waitFor([loadingMembers, ...(text ? [searchDirectory(text), ...[...ids].map(lookUp)] : [])]);
 }

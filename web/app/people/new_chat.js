@@ -15,13 +15,13 @@ import { PeopleBox } from './people_box.js';
 import { copyProfileLink } from './profile_link.js';
 
 /**
- * Opens the chat with a user. An unknown ID gets a placeholder, which the first message turns into a chat.
+ * Opens the direct chat with a user. For an unknown ID, shows a placeholder until the first message creates the chat.
  * @param {string} user
  */
 export function startChat(user) {
   if (isKnown(user)) messageUser(user);
   else if (missing.has(user))
-    openUnknownUser(user); // explains the error and suggests similar users
+    openUnknownUser(user); // warns that the ID does not exist and suggests similar users
   else
     openConfirm({ title: t.startAsk(user), text: `${t.neverSeen([user])} ${t.checkId}`, action: t.start }, () =>
       openUnknownUser(user),
@@ -29,7 +29,7 @@ export function startChat(user) {
 }
 
 /**
- * Creates a people box that starts chats. It also accepts a pasted invite or profile link.
+ * Creates a PeopleBox (an input that suggests users) that starts chats. It also accepts an invite or profile link.
  * @param {{id: string, list: string, placeholder: string, isInline?: boolean}} options
  */
 function chatBox(options) {

@@ -16,7 +16,7 @@ export class PeopleBox {
   text = '';
   /** An error or warning about the input. Typing clears it. */
   problem = '';
-  #picked = ''; // the user selected with the arrow keys; the selection is kept when more results arrive
+  #picked = ''; // the ID of the suggestion chosen with the arrow keys; it stays selected when more results arrive
   #isOpen = false;
   #timer = 0;
   /** @type {{text: string, done: Promise<void>, isDone: boolean} | null} The latest search on the server. */
@@ -31,7 +31,8 @@ export class PeopleBox {
 
   get #query() {
     const text = this.text.trim();
-    return text.startsWith('@') && !isKnown(text) ? text.slice(1) : text; // an ID can start with @
+    // a leading @ is dropped unless it is part of a known ID
+    return text.startsWith('@') && !isKnown(text) ? text.slice(1) : text;
   }
   get #people() {
     const found = matches(this.#query).filter((user) => !this.#o.isLeftOut(user));

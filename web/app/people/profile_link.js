@@ -1,4 +1,4 @@
-// Links to a user's profile (#user=ID). channels/links.js follows them together with invite links.
+// Copies and opens links to a user's profile (#user=ID). channels/links.js parses these links as well as invite links.
 import { copy } from '../menus.js';
 import { model } from '../model.js';
 import { openConfirm } from '../popup.js';

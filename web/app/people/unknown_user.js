@@ -1,5 +1,5 @@
-// Handles user IDs that may be typos. A new chat with an unknown ID is only a placeholder on this page, until its first
-// message creates it on the server. A warning above the composer suggests similar users.
+// Handles user IDs that may be typos. A new chat with an unknown ID is a placeholder that exists only in this tab. The
+// first message creates the chat on the server. A warning above the composer suggests similar users.
 import { moveDraft } from '../composer.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
@@ -57,8 +57,8 @@ async function turnFrom(chat, user) {
 /** @param {Chat} chat */
 export function unknownPeerWarning(chat) {
   const { kind, peer, last, id } = chat;
-  // The member list includes display names. Until it has loaded, a missing name does not mean that the user is
-  // unknown.
+  // The peer's display name arrives with the member list. Until that list has loaded, a missing name does not mean that
+  // the peer is unknown.
   const isAsked = model.members.has(id);
   if (
     kind !== 'direct' ||

@@ -7,7 +7,9 @@ import { LANGUAGES, selectLanguage, language as current, t } from '../texts.js';
 import { radios, savePushSettings } from './controls.js';
 import { REOPEN } from './start.js';
 
-const SAVE_MS = 500; // how long the reload waits for the server to store the language of notifications
+// A language change reloads the app. The reload waits at most this long for the server to store the new language for
+// push notifications.
+const SAVE_MS = 500;
 
 /**
  * @param {string} key

@@ -1,9 +1,11 @@
-// The controls that the sections of the settings screen are built from, and the outcome of the last change.
+// The shared controls of the settings screen, and the success or error message for the last change to a setting.
 import { errorMessage } from '../format.js';
 import { html, live, nothing } from '../lit.js';
 import { model } from '../model.js';
 
-/** The message at the bottom of the screen. A toast would be hidden behind the modal dialog. */
+/**
+ * The success or error message at the bottom of the settings screen. A toast would be hidden behind this modal dialog.
+ */
 export const outcome = { text: '', isError: false };
 
 /**

@@ -1,4 +1,5 @@
-// Converts between quiet hours that repeat every day and the protocol's periods, which are minutes of the week.
+// Converts between daily quiet hours, such as 22:00 to 07:00, and the protocol's format: a list of periods whose start
+// and end are minutes since Monday 00:00.
 
 /** @typedef {{from: string, to: string}} Times Times of day, such as "22:00". */
 /** @typedef {import('../../client/index.js').QuietHours} Period */

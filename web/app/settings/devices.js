@@ -1,5 +1,5 @@
-// Settings > Devices: installation, and logging out this device or others. The server keeps a list of only those
-// devices that are registered for push notifications.
+// Settings > Devices: installing the app, and logging out this device or others. The server lists only the devices that
+// are registered for push notifications.
 import { fetchLoginOptions } from '../accounts.js';
 import { formatTimestamp } from '../format.js';
 import { icon } from '../icons.js';

@@ -1,5 +1,6 @@
-// Offers to turn on notifications once the user has received a message. The browser's own prompt appears only if the
-// user accepts. The offer does not return after the user has answered it or has used the switch in the settings.
+// Offers to turn on notifications once the user has received a message. The browser's permission prompt appears only if
+// the user accepts. The offer is not shown again after the user has answered it or has turned notifications on or off
+// in the settings.
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { model } from '../model.js';

@@ -16,7 +16,7 @@ import { privacy } from './privacy.js';
 import { profile } from './profile.js';
 
 /**
- * `load` fetches what the section shows when it opens.
+ * A section's optional `load` runs when the section opens, and fetches the data that it shows.
  * @typedef {{id: keyof typeof t.sections, icon: string, view: () => unknown, load?: () => Promise<void>}} Section
  * @type {Section[]}
  */

@@ -10,7 +10,7 @@ export const REOPEN = 'settings';
 
 /** `prompt` opens the browser's installation dialog. It is set only while the browser offers to install the app. */
 export const installer = { prompt: /** @type {(() => Promise<unknown>) | null} */ (null) };
-// The browser can fire this event before the user has logged in.
+// Listen as soon as the module loads, because the browser can fire this event before the user has logged in.
 addEventListener('beforeinstallprompt', (e) => {
   installer.prompt = () => {
     installer.prompt = null; // the event can be used only once

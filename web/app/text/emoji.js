@@ -6,7 +6,8 @@ import { composerBox, showToast } from '../text.js';
 import { t } from '../texts.js';
 import { importModule, OnDemand } from './on_demand.js';
 
-// A colon that follows a letter, a digit or another colon does not start a name, as in 10:30 and std::map.
+// An emoji name such as :smile: starts with a colon. The colon does not count if it follows a letter, a digit, a slash
+// or another colon, as in 10:30 and std::map.
 const BEGUN = /(?:^|[^a-z\d:/]):([a-z\d_+-]{2,40})$/i;
 const FINISHED = /(?:^|[^a-z\d:/]):([a-z\d_+-]{1,40}):$/i;
 
@@ -26,8 +27,8 @@ function isInCode() {
 }
 
 /**
- * Returns the partial name if the text ends in an unfinished :name:. Emoticons such as :-D and :DD are not names, so
- * that Enter sends them.
+ * If the text ends in an unfinished emoji name such as ":smi", returns "smi". Emoticons such as :-D and :DD do not
+ * count as names, so that Enter sends the message instead of completing the name.
  * @param {string} text
  */
 export function begunShortcode(text) {
@@ -36,7 +37,7 @@ export function begunShortcode(text) {
 }
 
 /**
- * Replaces the selection in the composer, and `length` characters before it.
+ * Replaces the composer's selection, together with the `length` characters before the selection, with `text`.
  * @param {number} length
  * @param {string} text
  */

@@ -16,7 +16,9 @@ const RECENT_MAX = 2 * COLUMNS;
 const FOUND_MAX = 12 * COLUMNS;
 const COMMON_VERSION = 13.1; // all supported systems can draw the emoji up to this Unicode Emoji version
 const HANDS = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿'];
-/** The categories by their number in the data. Number 2 holds components, such as hair styles. */
+/**
+ * The categories, by their `group` number in the emoji data. Group 2 is left out; it holds parts such as hair styles.
+ */
 const GROUPS = /** @type {const} */ ([
   [0, 'smileys', icon('smile')],
   [1, 'people', icon('hand')],
@@ -60,7 +62,7 @@ function use(entry) {
 
 /**
  * Removes the emoji that are too new for the device's font. For such an emoji, the font draws nothing, a box or several
- * separate glyphs. The last two cases are detected by comparing the width with that of an old emoji.
+ * separate glyphs. A box and separate glyphs are detected by their width, which differs from that of an old emoji.
  * @param {Emoji[]} all
  */
 function drawable(all) {
@@ -178,7 +180,7 @@ class Picker {
     const button = (/** @type {Emoji} */ entry, /** @type {number} */ i) =>
       html`<button type="button" tabindex=${isFirst && i === 0 ? 0 : -1} data-index=${i} aria-label=${entry.annotation}
         title=${entry.shortcodes?.[0] ? `:${entry.shortcodes[0]}:` : entry.annotation}>${withTone(entry, tone)}</button>`;
-    // The CSP forbids style attributes, but allows setting the property.
+    // The Content Security Policy forbids style attributes, but allows setting the element's `style` property.
     return html`<section><h2>${title}</h2><div class="emoji-grid" lang="en" .style=${`--rows: ${Math.ceil(entries.length / COLUMNS)}`}
       @click=${pick} @keydown=${moveFocus}>${entries.map(button)}</div></section>`;
   }

@@ -13,7 +13,8 @@
  */
 
 /**
- * Returns the emoji as a keyboard would type it. The data has variation selectors where none is needed.
+ * Returns the emoji in the given skin tone, as a keyboard would type it. For that, it removes the variation selector
+ * (U+FE0F) that the emoji data appends to some emoji that need none.
  * @param {Emoji} entry
  * @param {number} tone 1 to 5, or 0 for none.
  */
@@ -21,8 +22,8 @@ export const withTone = ({ emoji, skins }, tone) =>
   skins?.find((skin) => skin.tone === tone)?.emoji ?? emoji.replace(/^(\p{Emoji_Presentation})\ufe0f$/u, '$1');
 
 /**
- * Returns the emoji that have a word starting with each word of the query. An exact name comes first, then the names
- * that start with the query.
+ * Returns the emoji that match the query. Every word of the query must start a word in the emoji's names, description
+ * or tags. An exact name comes first, then the names that start with the query.
  * @param {Emoji[]} all
  * @param {string} query
  */

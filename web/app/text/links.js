@@ -3,12 +3,12 @@
 /** @typedef {{start: number, end: number, href: string, text: string}} Link */
 
 const CJK = '\\p{scx=Han}\\p{scx=Hiragana}\\p{scx=Katakana}\\p{sc=Hangul}\\p{sc=Thai}';
-// linkify-it expects spaces around a link. It therefore receives a copy of the text in which the matches of these
-// patterns are replaced with spaces.
+// linkify-it expects spaces around a link, but these patterns can also delimit one. Their matches are replaced with
+// spaces in the copy of the text that linkify-it searches.
 const BOUNDARIES = [
   // Quotes, CJK and Arabic punctuation, emoji, and invisible characters that could disguise an address.
   /["`«»‘’“”„…،؛؟\u3000-\u3004\u3008-\u3020\uff01-\uff0f\uff1a-\uff20\uff5b-\uff65\p{Cf}\p{Extended_Pictographic}]/gu,
-  // The character before a link, in text without spaces or after an emphasis marker.
+  // The character just before a link, if it is an emphasis marker or a letter in a script such as Chinese.
   new RegExp(`[${CJK}\\p{sc=Arabic}*_~](?=https?://|www\\.)|[${CJK}](?=[\\w.+-]{1,64}@)`, 'giu'),
   // Closing bold and strikethrough markers.
   /(?:\*{1,3}|~~)(?![\w/.=&%-]*[a-z\d/])/gi,

@@ -1,5 +1,5 @@
-// Turns message text into a tree with markdown-it. Only the rules enabled here exist, so raw HTML, images, headings and
-// links with a label stay text. The library's HTML renderer is not used. Does not use the DOM.
+// Parses message text into a tree with markdown-it. Only the syntax rules enabled here apply, so raw HTML, images,
+// headings and links with a label stay plain text. This module uses neither the library's HTML renderer nor the DOM.
 import { createLinkFinder } from './links.js';
 
 /** @typedef {import('./markdown_it.js').MarkdownIt} MarkdownIt */
@@ -25,10 +25,10 @@ function configureBlocks(md) {
     start.test(state.src.slice(state.bMarks[line] + state.tShift[line], state.eMarks[line])) &&
     rule(state, line, end, silent);
   const alt = ['paragraph', 'blockquote'];
-  // A marker needs a space and content, so that ">_<", "-" and "42." stay text.
+  // A quote or list marker counts only if a space and content follow it, so that ">_<", "-" and "42." stay text.
   ruler.at('blockquote', only(blockquote, /^>+ +\S/), { alt: [...alt, 'list'] });
   ruler.at('list', only(list, /^\S+ +[^\s*+-]|^\S+ +[*+-]+[^\s*+-]/), { alt });
-  // A line without a marker or indentation ends a quote or a list. CommonMark would continue them.
+  // A line without a marker or indentation ends a quote or a list. In CommonMark, such a line would continue it.
   ruler.before(
     'paragraph',
     'unmarked_line',
@@ -38,12 +38,13 @@ function configureBlocks(md) {
   );
 }
 
-// Matches the text up to the next marker. An asterisk between two letters or digits, as in 2*3*4, is not a marker.
+// Matches the text up to the next formatting marker (* _ ~ ` or a backslash). An asterisk between two letters or
+// digits, as in 2*3*4, is not a marker.
 const PLAIN = /(?:[a-z\d]\*(?=[a-z\d])|[^*_~`\\])+/iy;
 
 /**
- * Replaces the rule that consumes plain text. The new rule also consumes links, so that markers inside a URL have no
- * effect.
+ * Replaces markdown-it's rule that consumes plain text. The new rule also consumes links, so that formatting markers
+ * such as _ inside a URL have no effect.
  * @param {MarkdownIt} md
  */
 function configureInline(md) {
@@ -89,7 +90,7 @@ const separateFences = (text) =>
   });
 
 /**
- * Nests a flat list of tokens.
+ * Builds a tree from markdown-it's flat list of tokens.
  * @param {Token[]} tokens
  * @param {(token: Token) => Node[]} leaf Converts a token that has no closing token.
  */
@@ -98,7 +99,7 @@ function nest(tokens, leaf) {
   const open = [[]];
   for (const token of tokens) {
     const siblings = open[open.length - 1];
-    if (token.tag === 'p') continue; // paragraphs are separated by their typed newlines
+    if (token.tag === 'p') continue; // paragraphs need no element: the typed newlines separate them
     if (token.nesting < 0) open.pop();
     else if (token.nesting === 0) for (const node of leaf(token)) siblings.push(node);
     else {
@@ -139,7 +140,7 @@ export function createParser(MarkdownIt) {
     /** @type {Token[]} */
     const tokens = [];
     md.block.parse(text, md, {}, tokens);
-    // The library drops content that is nested too deeply.
+    // markdown-it drops content that is nested too deeply, so show such a message as plain text.
     if (tokens.some(({ level }) => level >= NESTING_MAX - 1)) return [typed];
     const previous = new Map(tokens.map((token, i) => [token, tokens[i - 3]]));
     return nest(tokens, (token) => {

@@ -2,11 +2,11 @@
 
 /** @typedef {{user: string, name: string}} Name */
 
-/** The mention of all members. Its `user` is empty, because "all" is a valid user ID. */
+/** The mention of all members, typed as @all. Its `user` is empty, because "all" could be a real user's ID. */
 export const EVERYBODY = { user: '', name: 'all' };
 
-// An @ after one of these characters is part of an email address. No pattern here uses lookbehind, which needs
-// Safari 16.4.
+// An @ after one of these characters is part of an email address. The patterns in this file avoid lookbehind, which
+// Safari supports only from version 16.4.
 const ADDRESS_END = /[\p{Script=Latin}\d_@]$/u;
 const NAME_GOES_ON = /^(?:[\p{L}\p{M}\p{N}_]|[.-][a-z\d])/iu;
 // In these scripts, the next word or a particle follows a name without a space.

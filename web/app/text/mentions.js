@@ -70,6 +70,6 @@ export function suggestMembers(chat, typed, limit) {
       const label = isShared || meansAll(name) ? user : name;
       return { label, text: `@${label} `, picture: avatar({ id: user, name }) };
     });
-  // A complete name needs no suggestion, and Enter must send the message.
+  // If the user has typed a complete name, suggest nothing, so that Enter sends the message.
   return found.some(({ label }) => label.toLowerCase() === typed.toLowerCase()) ? [] : found;
 }

@@ -29,7 +29,7 @@ export function startParser(listener) {
   onLoaded = listener;
 }
 
-/** Loads the library if a text has needed it. Call it again when the connection returns. */
+/** Loads the library if any text so far has needed it. Call this function again after a reconnect, to retry. */
 export async function loadParser() {
   if (!isWanted || !onLoaded || !(await library.load())) return;
   const listener = onLoaded;

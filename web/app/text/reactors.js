@@ -14,10 +14,11 @@ const PAGES_MAX = 10;
 const reactionKey = (reaction) => reaction.replace(/\ufe0e|\ufe0f/g, '');
 
 /**
- * Returns the users behind each reaction. `unknown` counts those who were not found within the page limit.
+ * Returns the users who chose each reaction. `unknown` counts the users who were not found within PAGES_MAX pages of
+ * the chat's history.
  *
- * Half of the pages are read forward from the message, where most reactions are. The others are read backward from
- * the end of the chat, where a new reaction to an old message is.
+ * Half of the pages are read forward from the message, because most reactions follow it closely. The other half are
+ * read backward from the end of the chat, to find new reactions to an old message.
  * @param {Message} message
  * @param {string} me
  * @param {(where: {after?: number, before?: number, limit: number}) => Promise<{messages?: Message[], hasMore?: boolean}>} readPage
@@ -48,8 +49,8 @@ export async function findReactors({ seq, reactions = [] }, me, readPage) {
       else others.add(sender);
     }
     const users = [...(mine ? [me] : []), ...others];
-    // If more users were found than the count allows, one of them removed the reaction in an entry that was not
-    // fetched. That could be any of the other users, so list none of them.
+    // If more users were found than `count`, one of them removed the reaction in an entry that was not fetched. That
+    // could be any of `others`, so list at most the current user.
     const certain = users.length > count ? users.slice(0, Number(Boolean(mine))) : users;
     return { reaction, users: certain, unknown: count - certain.length };
   });

@@ -19,7 +19,7 @@ const ELEMENTS = {
   ul: (inside) => html`<ul>${inside}</ul>`,
   ol: (inside) => html`<ol>${inside}</ol>`,
   li: (inside, number) => html`<li value=${number || nothing}>${inside}</li>`,
-  // `dir` isolates the address, so that a bidirectional override before it cannot reverse it.
+  // `dir` isolates the link text, so that a right-to-left override character before the link cannot reverse it.
   a: (inside, href) => html`<a href=${href} dir="ltr" target="_blank" rel="noopener noreferrer">${inside}</a>`,
 };
 const VERBATIM = new Set(['code', 'pre', 'a']);
@@ -65,7 +65,7 @@ export function richText(text, { mentions = [], mentionAll } = {}) {
 
 export function startRichText() {
   startParser(() => {
-    model.names.version++; // every cached row that shows a message depends on this counter
+    model.names.version++; // invalidates every cached row that shows a message, so that it is formatted
     model.changed();
   });
   model.client.on('connection', ({ live }) => void (live && loadParser()));

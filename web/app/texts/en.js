@@ -1,5 +1,5 @@
-// English UI strings. Every other table in this folder has the same keys. User-supplied text is passed as an argument,
-// and ../texts.js isolates it if it runs in the opposite direction.
+// English UI strings. Every other table in this folder has the same keys. User-supplied text is passed as an argument.
+// If that text is written right to left, ../texts.js wraps it so that the surrounding words keep their order.
 
 /**
  * @param {number} n

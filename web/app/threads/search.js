@@ -1,5 +1,5 @@
 // The search panel: finds chats by name, and messages by text and file name, in all chats or in the open one. Results
-// from the device appear at once, also offline. The server's results are merged in when the user stops typing.
+// from data on this device appear at once, even offline. The server's results are merged in when the user stops typing.
 import { marks } from '../../client/index.js';
 import { truncate } from '../../client/text.js';
 import { icon } from '../icons.js';
@@ -30,7 +30,7 @@ let limit = PAGE;
 let found = [];
 /** @type {import('../../client/index.js').Chat[]} Chats whose title matches. */
 let foundChats = [];
-let foundFor = ''; // key of the query that the results belong to
+let foundFor = ''; // the scope and words of the search that produced the current results
 let problem = '';
 /** Progress of the search on the server. `after` is its cursor, and `count` the number of its results so far. */
 let remote = { isBusy: false, isDone: true, isOffline: false, after: '', count: 0 };
@@ -78,7 +78,7 @@ async function searchDevice(isFirst) {
   model.changed();
 }
 
-/** Continues the search on the server until the page is full. A response can be empty even if more results follow. */
+/** Requests results from the server until `limit` is reached. A response can be empty even if more results follow. */
 async function searchServer() {
   const mine = remote;
   Object.assign(mine, { isBusy: true, isOffline: false });
@@ -139,7 +139,7 @@ function setQuery(change) {
 
 /** @param {boolean} inChat True to search only the open chat. */
 export function openSearch(inChat) {
-  foundFor = ''; // there may be new messages since the last search
+  foundFor = ''; // force a new search, because messages may have arrived since the last one
   setQuery({ isHere: inChat });
   openPanel('search');
 }
@@ -175,7 +175,7 @@ function result({ chat: id, seq, sender, tsMs = 0, body = '', attachments = [] }
     .map(({ name = '', preview }) => (preview ? '' : sanitizeName(name)))
     .filter((name) => marks(name, words).length > 0)
     .map((name) => html`<span class="found-file">${icon('paperclip')} <bdi>${marked(name)}</bdi></span>`);
-  // For a long message, plainText() returns only the start, which may not contain the match.
+  // For a long message, plainText() returns only the start. If that lacks the match, use the raw body.
   const plain = plainText(body);
   const isMatchLost = marks(plain, words).length === 0 && marks(body, words).length > 0;
   const text = body ? marked(isMatchLost ? body : plain) : files.shift();

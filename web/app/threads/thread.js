@@ -1,5 +1,5 @@
-// The thread panel: a message and all replies to it. The replies also stay in the chat. The panel of the thread that
-// starts at seq 12 has the name "thread-12".
+// The thread panel: a message and all replies to it. The replies also stay in the chat. `model.panel` is "thread-12"
+// while the thread that starts at seq 12 is open.
 import { icon } from '../icons.js';
 import { linesOf } from '../lines.js';
 import { html, nothing } from '../lit.js';
@@ -25,7 +25,7 @@ let isFollowed = true; // the list is scrolled to the end
 export const openRoot = () => Number(/^thread-(\d+)$/.exec(model.panel)?.[1] ?? 0);
 
 /**
- * Returns the seq of the open thread's first message if the unsent message replies in that thread, and 0 otherwise.
+ * If the unsent message is a reply in the open thread, returns the seq of that thread's first message. Otherwise 0.
  * @param {import('../../client/index.js').Pending} item
  */
 export const openRootOf = ({ fields: { replyTo } }) =>
@@ -66,7 +66,9 @@ async function load(where = {}) {
   if (box && where.before) queueMicrotask(() => (box.scrollTop = box.scrollHeight - below)); // after the render
 }
 
-/** Makes model.thread hold the open thread. It starts with the replies that are loaded in the chat. */
+/**
+ * Loads the open thread into model.thread. Until the server responds, it holds the replies already loaded in the chat.
+ */
 function follow() {
   const root = openRoot();
   const chat = root ? model.openId : '';
@@ -89,7 +91,7 @@ export function startThreads() {
   client.on('reset', () => void (shown.root && load()));
   addEventListener('beforeunload', (e) => hasThreadDraft() && e.preventDefault());
   model.onChange(() => {
-    follow(); // releases the messages of a closed thread
+    follow(); // if the thread was closed, this releases its messages
     resizeThreadComposer();
     const box = $('thread-messages');
     if (box && isFollowed) box.scrollTop = box.scrollHeight;

@@ -1,4 +1,5 @@
-// The composer of the thread panel. Its drafts stay in this tab, because the server keeps one draft per chat.
+// The composer of the thread panel. Its drafts stay in this tab, because the server keeps only one draft per chat,
+// which belongs to the chat's main composer.
 import { newId } from '../../client/id.js';
 import { secondsLeft } from '../channels/slow_mode.js';
 import { isSendKey } from '../composer.js';

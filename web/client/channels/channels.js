@@ -1,5 +1,6 @@
-// The engine's support for channels. A subscriber's inbox has only notices, so this module gets the rest from other
-// sources: posts from live events and `history` (feed.js), and counts and settings from `heads` (heads.js).
+// The engine's support for channels. For a channel, a subscriber's inbox receives only notices, such as "there are new
+// posts". The posts come from live `posts` events and `history` requests (feed.js). The counts and settings come from
+// `heads` requests (heads.js).
 import { applySummary, isDisplayed, newChat, toPublicChat, toPublicMessage } from '../chats.js';
 import { isOffline, ParleyError, report } from '../errors.js';
 import { Feed } from './feed.js';
@@ -61,12 +62,13 @@ export class Channels {
   }
 
   /**
-   * Returns the optional fields of a chat's `focus` frame, or null to send no frame. `known` is the last seq that the
-   * client has. It stops the server from repeating its initial `posts` event, which would make every long poll that
-   * starts a new session return at once. After a lost connection `known` is omitted, because the client needs the
-   * member count in that initial event.
-   * @param {string} id
-   */
+ * Returns the optional fields of a chat's `focus` frame, or null to send no frame.
+ *
+ * The server normally answers `focus` with an initial `posts` event. Long polling sends `focus` in each new session,
+ * so each such poll would return at once. `known`, the last seq that the client has, suppresses the event if there is
+ * nothing newer. After a lost connection `known` is omitted, because the client needs the event's member count.
+ * @param {string} id
+ */
   focusFields(id) {
     const latest = this.#latest.get(id);
     const chat = this.#options.cache.get(id);
@@ -112,9 +114,9 @@ export class Channels {
   }
 
   /**
-   * Runs work that no caller waits for. After a failed request, the next live event or query repeats the work.
-   * @param {Promise<unknown>} work
-   */
+ * Runs work that no caller waits for. A failed request is ignored: the next live event or query repeats the work.
+ * @param {Promise<unknown>} work
+ */
   #background(work) {
     work.catch((error) => error instanceof ParleyError || this.#options.failed(error));
   }
@@ -142,7 +144,8 @@ export class Channels {
    */
   entriesApplied(entries) {
     for (const { chat, kind } of entries) {
-      // A subscriber's `state` update for a deleted post can take 10 s or more, so fetch the unread count now.
+      // Deleting a post can lower a subscriber's unread count. The server's `state` frame with the correction can take
+      // 10 s or more, so fetch the channel's summary now.
       const record = this.#options.cache.get(chat);
       if (kind === 'deleted' && record && readsLog(record) && record.count > record.seen) this.#heads.expire(chat);
       else if (kind !== 'text') this.#heads.touch(chat);
@@ -251,10 +254,10 @@ export class Channels {
   }
 
   /**
-   * Discards the cached copy of a channel's entries, and starts an empty copy after the entry `head`.
-   * @param {string} id
-   * @param {number} head 0 to keep no copy.
-   */
+ * Discards the cached copy of a channel's entries, and starts an empty copy.
+ * @param {string} id
+ * @param {number} head The seq after which the new copy starts, or 0 to keep no copy.
+ */
   async #restart(id, head) {
     const { cache, messages, emit, skipped } = this.#options;
     const hadCopy = Boolean(cache.get(id)?.head);

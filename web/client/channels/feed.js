@@ -1,6 +1,6 @@
-// Keeps the cached copy of one channel equal to the channel's log. The copy's cursor is the `head` of the chat record.
-// Live entries that follow the cursor are applied directly. Any gap is filled with `history`, which also returns the
-// edits and deletions of older posts.
+// Keeps the cached copy of one channel in sync with the channel's log. `head` in the chat record is the seq up to which
+// the copy is current. Live entries that directly follow `head` are applied at once. A gap is filled with a `history`
+// request, which also returns the edits and deletions of older posts.
 import { readsLog } from './records.js';
 
 /** @typedef {import('../internal.js').StoredMessage} StoredMessage */
@@ -40,8 +40,8 @@ export class Feed {
    */
   take({ messages = [], lastSeq = 0, reactions = [] }) {
     this.isLive = true;
-    // The reply count of a post already includes the replies that follow it in this event. Set `asOf` on such a
-    // post, so that those replies are not counted again when they are applied.
+    // A post's reply count already includes the replies that follow it in this event. `asOf` marks the post as current
+    // up to `lastSeq`, so that those replies are not counted again when they are applied.
     const entries = messages.map((entry) => (entry.replies ? { ...entry, asOf: lastSeq } : entry));
     this.#entries = [...this.#entries, ...entries].slice(-BEHIND_MAX);
     this.#lastSeq = Math.max(this.#lastSeq, lastSeq);

@@ -1,4 +1,4 @@
-// Fetches the summaries of channels with `heads`: on request, and automatically for channels marked as outdated.
+// Fetches channel summaries with the `heads` request: on demand, and automatically for channels marked as outdated.
 import { backoff } from '../backoff.js';
 import { isOffline } from '../errors.js';
 

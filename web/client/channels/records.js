@@ -19,8 +19,8 @@ export function applyRemoval(chat) {
 }
 
 /**
- * Applies a channel notice from the inbox. A notice does not contain the new posts, and later posts may cause no
- * further notice, so it gives only a lower bound of the unread count.
+ * Applies a channel notice from the inbox. A notice carries a count, not the new posts. Later posts may cause no
+ * further notice, so the resulting unread count is only a lower bound.
  * @param {ChatRecord} chat Modified in place.
  * @param {import('../protocol.js').ChannelNotice} notice
  * @param {number} inboxSeq
@@ -39,8 +39,8 @@ export function applyNotice(chat, { reason, name, role = 'none', count = 0, memb
 }
 
 /**
- * Applies the summary of a channel. A group's summary is fetched again if newer entries arrived in the meantime. A
- * channel's summary is applied anyway, because in a busy channel there are always newer entries.
+ * Applies the summary of a channel, even if newer entries arrived while it was being fetched. A group's summary would
+ * be fetched again in that case, but a busy channel always has newer entries.
  * @param {ChatRecord} chat Modified in place.
  * @param {import('../protocol.js').Summary} summary
  * @param {boolean} isBehind True if entries arrived while the summary was being fetched.
@@ -50,7 +50,8 @@ export function applyChannelSummary(chat, summary, isBehind) {
   const count = last?.count ?? 0;
   const isNewer = (last?.seq ?? 0) >= (chat.last?.seq ?? 0) + Number(isBehind);
   const hasReadMore = !isNewer || (chat.own.readSeq ?? 0) > readSeq;
-  // A `state` frame that reports a deleted post can overtake the summary.
+  // When an unread post is deleted, the server raises `readCount` in a `state` frame. That frame can arrive before an
+  // older summary, so `seen` must not fall below `readCount`.
   chat.seen = Math.max(count - unread, chat.own.readCount ?? 0, hasReadMore ? chat.seen : 0);
   chat.own = { ...chat.own, readSeq: Math.max(chat.own.readSeq ?? 0, readSeq) };
   if (!hasReadMore) chat.own.mentions = summary.mentions;
