@@ -36,22 +36,22 @@ export class Accounts {
     return this.#request('account.login', { user, password, tenant });
   }
   /**
- * Logs in with a single-use code. Retries are safe: they send the same `clientMsgId`, and the server accepts a used
- * code again only with that ID.
- * @param {string} code
- * @returns {Promise<Account>}
- */
+   * Logs in with a single-use code. Retries are safe: they send the same `clientMsgId`, and the server accepts a used
+   * code again only with that ID.
+   * @param {string} code
+   * @returns {Promise<Account>}
+   */
   enter(code) {
     return this.#request('account.code', { code, clientMsgId: newId() }, { retryOn: OUTCOME_UNKNOWN });
   }
 
   /**
- * Changes the password and logs in again, because the change revokes all tokens. If the response to the change is
- * lost, the login with the new password shows whether the change took effect.
- * @param {string} token
- * @param {{user: string, password: string, newPassword: string, tenant?: string}} change
- * @returns {Promise<Account>}
- */
+   * Changes the password and logs in again, because the change revokes all tokens. If the response to the change is
+   * lost, the login with the new password shows whether the change took effect.
+   * @param {string} token
+   * @param {{user: string, password: string, newPassword: string, tenant?: string}} change
+   * @returns {Promise<Account>}
+   */
   async setPassword(token, { user, password, newPassword, tenant }) {
     const unknownOutcome = await this.#request('account.password', { password, newPassword }, { token }).then(
       () => undefined,

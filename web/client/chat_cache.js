@@ -144,11 +144,11 @@ export class ChatCache {
     return chat !== undefined && seq <= Math.max(chat.noted, chat.last?.seq ?? 0);
   }
   /**
- * Adds a chat to the cache without waiting for its first inbox entry. Called when the server confirms the request
- * that created the chat, or a message sent to the chat.
- * @param {string} id
- * @param {OutboxItem} item
- */
+   * Adds a chat to the cache without waiting for its first inbox entry. Called when the server confirms the request
+   * that created the chat, or a message sent to the chat.
+   * @param {string} id
+   * @param {OutboxItem} item
+   */
   begin(id, { type, fields }) {
     const isDirect = fields.kind === 'direct' || Boolean(fields.to);
     if (isDirect) this.setPeer(id, fields.to ?? fields.members?.[0]);

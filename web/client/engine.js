@@ -273,11 +273,11 @@ export class Engine {
   }
 
   /**
- * Handles an error response after which the session retries the request. If the request is a query that would time
- * out before the retry, the query fails at once with this error.
- * @param {number} key
- * @param {Frame} frame
- */
+   * Handles an error response after which the session retries the request. If the request is a query that would time
+   * out before the retry, the query fails at once with this error.
+   * @param {number} key
+   * @param {Frame} frame
+   */
   #delayed(key, frame) {
     const end = this.#deadlines.get(key) ?? Infinity;
     if (frame.retry !== 'same' || this.#options.clock.now() + frame.afterMs < end)
@@ -407,12 +407,12 @@ export class Engine {
   }
 
   /**
- * Stores entries from the inbox or from a channel's log, and reports what they changed.
- * @param {Message[]} entries
- * @param {() => boolean | Promise<boolean>} emitMessages Emits the `message` events, and returns false if the engine
- *   stopped first. It must follow the `pending` event with no `await` in between. Otherwise a UI would briefly show a
- *   sent message neither as pending nor in the chat.
- */
+   * Stores entries from the inbox or from a channel's log, and reports what they changed.
+   * @param {Message[]} entries
+   * @param {() => boolean | Promise<boolean>} emitMessages Emits the `message` events, and returns false if the engine
+   *   stopped first. It must follow the `pending` event with no `await` in between. Otherwise a UI would briefly show a
+   *   sent message neither as pending nor in the chat.
+   */
   async #store(entries, emitMessages) {
     const own = entries.filter(({ sender }) => sender === this.#options.user);
     for (const entry of own) this.#mutations.arriving(entry);
@@ -430,12 +430,12 @@ export class Engine {
   }
 
   /**
- * Emits `message` events. The cursor moves past a message when its listener has finished, so a restart redelivers
- * only unprocessed messages. The next message is emitted without waiting for the cursor to reach the disk. This is
- * safe because storage writes are ordered: any write that the next listener causes is stored after the cursor.
- * @param {Message[]} entries
- * @returns {Promise<boolean>} False if the engine stopped first.
- */
+   * Emits `message` events. The cursor moves past a message when its listener has finished, so a restart redelivers
+   * only unprocessed messages. The next message is emitted without waiting for the cursor to reach the disk. This is
+   * safe because storage writes are ordered: any write that the next listener causes is stored after the cursor.
+   * @param {Message[]} entries
+   * @returns {Promise<boolean>} False if the engine stopped first.
+   */
   async #emitMessages(entries) {
     let moved = Promise.resolve();
     // `before` is the cursor just after the previous message. If the current message's listener fails, delivery
@@ -462,12 +462,12 @@ export class Engine {
   }
 
   /**
- * Handles an error that a message listener threw, which normally ends the program. The message is redelivered after
- * the restart. If the listener fails on it again, the message is skipped, so that it cannot block every start.
- * @param {Message} entry
- * @param {import('./internal.js').Cursor} before
- * @param {unknown[]} errors
- */
+   * Handles an error that a message listener threw, which normally ends the program. The message is redelivered after
+   * the restart. If the listener fails on it again, the message is skipped, so that it cannot block every start.
+   * @param {Message} entry
+   * @param {import('./internal.js').Cursor} before
+   * @param {unknown[]} errors
+   */
   async #failed({ era, inboxSeq }, before, errors) {
     const place = `${era} ${inboxSeq}`;
     if (!this.#isClosed && this.#failedAt === place) await this.#moveCursor({ era, inboxSeq });
@@ -527,10 +527,10 @@ export class Engine {
   }
 
   /**
- * Fetches the current version of a message. This is needed when an entry reports that the message's text or quote has
- * changed, but does not include the new text.
- * @param {import('./protocol.js').MessageAt} place
- */
+   * Fetches the current version of a message. This is needed when an entry reports that the message's text or quote has
+   * changed, but does not include the new text.
+   * @param {import('./protocol.js').MessageAt} place
+   */
   async #refetch({ chat, seq }) {
     try {
       const message = await this.#history.again(chat, seq);

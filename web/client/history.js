@@ -101,11 +101,11 @@ export class History {
   }
 
   /**
- * Fetches a page from the server, for example one that is not adjacent to the locally stored range. Edits, deletions
- * and reactions count toward `limit`. If a page holds only such entries, the next page is fetched with `messagesOnly`.
- * @param {Record<string, any>} fields
- * @returns {Promise<Found>}
- */
+   * Fetches a page from the server, for example one that is not adjacent to the locally stored range. Edits, deletions
+   * and reactions count toward `limit`. If a page holds only those, the next page is fetched with `messagesOnly`.
+   * @param {Record<string, any>} fields
+   * @returns {Promise<Found>}
+   */
   async #remote(fields) {
     // The server treats `after: 0` as absent, so request the start of the chat with `fromStart` instead.
     const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);

@@ -66,11 +66,11 @@ export class Listeners {
   }
 
   /**
- * Resolves with the next event of this type. A running `message` listener may itself await the next `message` event,
- * which would deadlock. Waiting for `message` therefore lets the next message be delivered before that listener ends.
- * @param {keyof Events} event
- * @returns {Promise<any>} Rejects when the connection is closed.
- */
+   * Resolves with the next event of this type. A running `message` listener may itself await the next `message` event,
+   * which would deadlock. Waiting for `message` therefore lets the next message be delivered before that listener ends.
+   * @param {keyof Events} event
+   * @returns {Promise<any>} Rejects when the connection is closed.
+   */
   next(event) {
     check(event, () => {});
     const result = new Promise((done, fail) => {
@@ -113,14 +113,14 @@ export class Listeners {
   }
 
   /**
- * Calls all listeners of an event. A listener that fails does not affect the others.
- * @param {keyof Events} event
- * @param {any} detail
- * @param {(error: any) => boolean} [isExpected] Returns true for errors that do not count as a listener failure.
- * @returns {Promise<unknown[]> | undefined} Undefined if there is nothing to wait for. Otherwise resolves with the
- *   listeners' errors when all listeners have finished. The caller first arranges for the message to be redelivered
- *   on the next start, and then reports the errors.
- */
+   * Calls all listeners of an event. A listener that fails does not affect the others.
+   * @param {keyof Events} event
+   * @param {any} detail
+   * @param {(error: any) => boolean} [isExpected] Returns true for errors that do not count as a listener failure.
+   * @returns {Promise<unknown[]> | undefined} Undefined if there is nothing to wait for. Otherwise resolves with the
+   *   listeners' errors when all listeners have finished. The caller first arranges for the message to be redelivered
+   *   on the next start, and then reports the errors.
+   */
   emit(event, detail, isExpected = () => false) {
     /** @type {unknown[]} */
     const errors = [];

@@ -19,9 +19,9 @@ export class OnDemand {
   #loading;
 
   /**
- * @param {(query: string) => Promise<T>} fetch Loads the library, and must append `query` to each module URL.
- *   Browsers remember a failed import(), so a retry needs a new URL.
- */
+   * @param {(query: string) => Promise<T>} fetch Loads the library, and must append `query` to each module URL.
+   *   Browsers remember a failed import(), so a retry needs a new URL.
+   */
   constructor(fetch) {
     this.#fetch = fetch;
   }

@@ -62,13 +62,13 @@ export class Channels {
   }
 
   /**
- * Returns the optional fields of a chat's `focus` frame, or null to send no frame.
- *
- * The server normally answers `focus` with an initial `posts` event. Long polling sends `focus` in each new session,
- * so each such poll would return at once. `known`, the last seq that the client has, suppresses the event if there is
- * nothing newer. After a lost connection `known` is omitted, because the client needs the event's member count.
- * @param {string} id
- */
+   * Returns the optional fields of a chat's `focus` frame, or null to send no frame.
+   *
+   * The server normally answers `focus` with an initial `posts` event. Long polling sends `focus` in each new session,
+   * so each such poll would return at once. `known`, the last seq that the client has, suppresses the event if there is
+   * nothing newer. After a lost connection `known` is omitted, because the client needs the event's member count.
+   * @param {string} id
+   */
   focusFields(id) {
     const latest = this.#latest.get(id);
     const chat = this.#options.cache.get(id);
@@ -114,9 +114,9 @@ export class Channels {
   }
 
   /**
- * Runs work that no caller waits for. A failed request is ignored: the next live event or query repeats the work.
- * @param {Promise<unknown>} work
- */
+   * Runs work that no caller waits for. A failed request is ignored: the next live event or query repeats the work.
+   * @param {Promise<unknown>} work
+   */
   #background(work) {
     work.catch((error) => error instanceof ParleyError || this.#options.failed(error));
   }
@@ -254,10 +254,10 @@ export class Channels {
   }
 
   /**
- * Discards the cached copy of a channel's entries, and starts an empty copy.
- * @param {string} id
- * @param {number} head The seq after which the new copy starts, or 0 to keep no copy.
- */
+   * Discards the cached copy of a channel's entries, and starts an empty copy.
+   * @param {string} id
+   * @param {number} head The seq after which the new copy starts, or 0 to keep no copy.
+   */
   async #restart(id, head) {
     const { cache, messages, emit, skipped } = this.#options;
     const hadCopy = Boolean(cache.get(id)?.head);
