@@ -122,7 +122,7 @@ TEST(a_silent_peer_goes_down_and_comes_back)
     static node edge, router;
     pair(&edge, &router);
     edge.frozen = true;
-    /* Queued now, but sent only after the link has timed out, so it is never delivered. */
+    /* The edge sends this message only after the router has timed out the link, so the router drops it. */
     put_deliver(edge.out, ROUTER1, 0);
     router.skew += LINK_DEAD_MS;
     TURN_UNTIL(&edge, &router, router.downs == 1);
@@ -147,7 +147,7 @@ TEST(lost_connection_is_detected_immediately)
     static node edge, router;
     pair(&edge, &router);
     stop(&router);
-    /* The edge's clock stands still, so the idle timeout cannot fire. */
+    /* The edge's clock is stopped, so the idle timeout cannot fire. */
     for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; edge.downs == 0; poll(NULL, 0, 1)) {
         assert_true(mesh_clock_now().mono < give_up);
         link_turn(&edge);

@@ -65,8 +65,9 @@ TEST(control_messages_are_sent_first_in_their_own_frame)
     mesh_out_destroy(&out);
 }
 
-/* The receiver has frames queued when a lease, which is a control message, arrives. Until then it handles one frame per
- * turn, so its queue outlasts WAIT_MS, and the result does not depend on how soon the lease arrives. */
+/* A lease, which is a control message, must overtake 250 queued frames. The receiver is slowed so that handling all of
+ * them would take longer than the test's timeout, WAIT_MS. Frames are therefore still queued even if the lease arrives
+ * late. */
 TEST(busy_receiver_handles_control_messages_first)
 {
     static node edge, router;
@@ -88,8 +89,8 @@ TEST(busy_receiver_handles_control_messages_first)
     stop(&router);
 }
 
-/* When zmq accepts no more frames for the router, control messages move ahead of the frames in the edge's queue. The
- * link is inproc, because there no I/O thread frees space in zmq's pipe at an arbitrary time. */
+/* When zmq accepts no more frames for the router, frames wait in the edge's queue, and control messages move ahead of
+ * them. The test uses inproc, which has no I/O thread that could free space in zmq's pipe at an arbitrary time. */
 TEST(control_messages_overtake_queued_frames)
 {
     enum { QUEUED = 20, LEASES = 2 };

@@ -1,5 +1,5 @@
-/* Tests links in real event loops, where each lost wake-up would cost a ping interval, and the events that wake a
- * loop. */
+/* Tests links in real event loops, where each lost wake-up would delay a message by a ping interval. Also tests the
+ * events that wake a loop. */
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -14,7 +14,9 @@ typedef struct looped {
     mesh_peer self, to;
     uint64_t rounds;
     bool up;
-    mesh_time now; /* the link's clock; stops once the link is up, so that a pause cannot time out the peer */
+    /* The time passed to the link. It stops once the link is up, so that a paused thread cannot cause a peer
+     * timeout. */
+    mesh_time now;
     atomic_bool done;
 } looped;
 
@@ -89,7 +91,8 @@ static void ping_pong(mesh_conf *c)
     mesh_ms before = mesh_clock_now().mono;
     looped_run(&edge);
     mesh_ms took = mesh_clock_now().mono - before;
-    router.done = true; /* only now, because closing its socket could discard the last echo */
+    /* Stop the router only after the edge has finished. Closing its socket earlier could discard the last echo. */
+    router.done = true;
     mesh_loop_wake(router.loop);
     pthread_join(thread, NULL);
     mesh_loop_destroy(&edge.loop);

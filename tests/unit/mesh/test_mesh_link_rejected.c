@@ -54,7 +54,7 @@ TEST(known_key_cannot_impersonate_another_node)
     raw_deliver(s, "", 0);
     TURN_UNTIL(&router, &edge, stat_of(router.link, DROPPED_IN) == 1);
     void *t = raw_dialer("edge10.00000000000000c8.1", &keys);
-    raw_hello(t, "edge10", 201, "parley"); /* the routing ID of another boot */
+    raw_hello(t, "edge10", 201, "parley"); /* the routing ID has boot ID 200 (0xc8), not 201 */
     TURN_UNTIL(&router, &edge, stat_of(router.link, REFUSED_NAME) == 3);
     assert_int_equal(router.ups, 1);
     assert_int_equal(router.downs, 0);
@@ -112,7 +112,8 @@ TEST(node_of_another_cluster_is_rejected)
     stop(&router);
 }
 
-/* A link needs a protocol version that both nodes support. Without one, both sides can log the reason. */
+/* A link needs a protocol version that both nodes support. If there is none, each node must learn enough to log the
+ * reason. */
 TEST(link_requires_a_common_protocol_version)
 {
     static node router, nobody;

@@ -1,4 +1,4 @@
-/* Tests that a socket is not polled while it is idle, and that no input is missed because of that. */
+/* Tests that a link socket is not checked for input while it is idle, and that this optimization loses no input. */
 #include "tests/fixtures/mesh/link.h"
 
 #define ENDPOINT "inproc://test-sock"
@@ -48,7 +48,8 @@ static void close_sockets(void *arg)
     mesh_loop_destroy(&s->loop);
 }
 
-/* Returns an idle listener, to which a frame has been sent since the loop last polled. */
+/* Returns a pair of sockets whose listener is idle. A frame is waiting for the listener, but the event loop has not
+ * polled since the frame was sent. */
 static sockets *with_unnoticed_frame(const char *endpoint, mesh_loop_turn *turn)
 {
     static sockets s;
@@ -74,7 +75,8 @@ TEST(idle_socket_is_read_once_its_descriptor_fires)
     close_sockets(s);
 }
 
-/* The send may consume the descriptor's signal, so the loop would never report the frame. */
+/* ZMQ_FD is edge-triggered, and a send may consume the event for a waiting frame. The loop would then never report that
+ * frame, so the socket must be checked for input after a send. */
 TEST(idle_socket_is_checked_after_a_send)
 {
     sockets *s = with_unnoticed_frame(ENDPOINT "2", never_sleep);
@@ -93,7 +95,8 @@ static mesh_ms receive_in_turn(void *arg, mesh_time now)
     return now.mono;
 }
 
-/* A process can be suspended between the poll and the turn. */
+/* A process can be suspended between the poll and the turn, and frames can arrive in the meantime. After a pause, the
+ * turn must therefore also read the sockets that the poll found idle. */
 TEST(first_turn_after_a_pause_reads_idle_sockets)
 {
     sockets *s = with_unnoticed_frame(ENDPOINT "3", receive_in_turn);

@@ -17,7 +17,8 @@
 
 static atomic_int closes, bad_closes, failures;
 
-/* Replaces close() for the whole process, including libwebsockets. */
+/* Replaces close() for the whole process, including libwebsockets, to count attempts to close a descriptor that is not
+ * open. */
 int close(int fd)
 {
     int rc = (int)syscall(SYS_close, fd);

@@ -199,7 +199,8 @@ TEST(map_assigns_slots_to_shards)
     mesh_conf_destroy(&conf);
 }
 
-/* Every slot is in exactly one range, range sizes differ by at most one, and a ring with this map agrees. */
+/* Every slot is in exactly one range, and range sizes differ by at most one. A ring with this map assigns each range to
+ * the expected shard. */
 TEST(even_map_divides_the_slots_equally)
 {
     mesh_conf *conf = conf_new(false);
@@ -265,8 +266,8 @@ TEST(only_the_first_ring_has_the_map)
     mesh_conf_destroy(&conf);
 }
 
-/* The recipients are split into shares, one for each pair of a router and a shard. Every user is in exactly one
- * share. */
+/* store_split divides a message's recipients into groups ("shares"), one for each pair of a router and a shard. Every
+ * user is in exactly one share. */
 TEST(each_share_has_one_router_and_one_shard)
 {
     mesh_conf *conf = conf_new(false);
@@ -275,7 +276,8 @@ TEST(each_share_has_one_router_and_one_shard)
     const uint64_t eras[MESH_SLOTS] = { 0 };
     store_split *split = store_split_new(ring, eras);
     char users[100][24];
-    for (int round = 0; round < 2; round++) { /* round 0 has no ring: no router, shard 0 */
+    /* Round 0 runs without a ring, so all users have no router and belong to shard 0. */
+    for (int round = 0; round < 2; round++) {
         size_t n;
         size_t seen = 0;
         store_split_begin(split, STORE_SPLIT_ALL);

@@ -183,7 +183,7 @@ TEST_WITH(duplicate_fields_are_rejected, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     REFUSED(mesh__msg__descriptor, "\x10\x01\x10\x01");
-    REFUSED(mesh__msg__descriptor, "\x5a\x00\x5a\x00"); /* node_ping twice: the library would merge them */
+    REFUSED(mesh__msg__descriptor, "\x5a\x00\x5a\x00"); /* node_ping twice, which protobuf-c would merge */
     REFUSED(mesh__msg__descriptor, "\x5a\x00\x62\x00"); /* ping and pong */
     TAKEN(mesh__heads__descriptor, "\x12\x00\x12\x00"); /* a repeated field may occur twice */
 }

@@ -37,13 +37,14 @@ static size_t below(size_t limit)
 
 /* ---- random messages ---- */
 
-/* Returns numbers of every encoded length. It often picks the boundary values at which the length changes. */
+/* Returns a random number whose varint encoding may have any length. It often picks a boundary value at which that
+ * length changes. */
 static uint64_t random_number(void)
 {
     return below(2) == 0 ? mesh_rand_next(&rng) >> below(64) : (UINT64_C(1) << 7 * below(10)) - below(2);
 }
 
-/* Returns lengths whose prefix has one, two or three bytes. */
+/* Returns a random length for a string or bytes field. Its varint encoding takes one, two or three bytes. */
 static size_t random_length(void)
 {
     if (below(1000) == 0) {
@@ -250,7 +251,8 @@ static void check_registered(const ProtobufCMessageDescriptor *desc)
     }
 }
 
-/* Without generated code, protobuf-c would pack the type, and the other tests would compare protobuf-c with itself. */
+/* The codec falls back to protobuf-c for a type without generated code. For such a type, the other tests would compare
+ * protobuf-c with itself. */
 TEST(every_type_has_generated_code)
 {
     for_each_type(check_registered);

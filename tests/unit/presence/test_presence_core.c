@@ -166,7 +166,8 @@ static void compare(scenario *s)
             assert_true(u->state <= PRESENCE_OFFLINE);
         }
         presence_core_release(s->core, presence_core_get(s->core, u->id, s->now));
-        if (presence_core_find(s->core, u->id) == NULL) { /* a later watch starts from the unknown state */
+        /* The core has forgotten the user, so a later watch starts from the unknown state. */
+        if (presence_core_find(s->core, u->id) == NULL) {
             u->reported = u->state = PRESENCE_UNKNOWN;
             u->gone_at = PRESENCE_LONG_AGO;
         }
@@ -249,7 +250,8 @@ TEST(reconnect_without_activity_does_not_set_online)
 {
     presence_core *core = core_of_all(0);
     presence_core_get(core, "default/ann", 0)->watched = (struct router_watched *)(void *)core;
-    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* unknown, because the user's slot was only just acquired */
+    /* The core has only just acquired the user's slot, so it does not know the user's state yet. */
+    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN);
     for (mesh_ms t = 0; t <= PRESENCE_GRACE_MS; t += 500) {
         assert_int_equal(state_at(core, t), t < PRESENCE_GRACE_MS ? PRESENCE_UNKNOWN : PRESENCE_OFFLINE);
     }

@@ -22,7 +22,8 @@ TEST(grant_is_cached_until_the_version_changes)
     presence_permit_put(permits, 1, "default/bob", PRESENCE_MAY_ALL, 0);
     assert_int_equal(known(permits, 1, "default/ann", 1000 * PRESENCE_DENIAL_TTL_MS), PRESENCE_MAY_ONLINE);
     assert_int_equal(known(permits, 1, "default/bob", 1000 * PRESENCE_DENIAL_TTL_MS), PRESENCE_MAY_ALL);
-    /* a permission cached for version 1 is not used for version 2 */
+    /* The version identifies the watched user's visibility settings. A permission cached for version 1 is not used for
+     * version 2. */
     assert_int_equal(known(permits, 2, "default/ann", 0), UINT32_MAX);
     presence_permit_destroy(&permits);
 }

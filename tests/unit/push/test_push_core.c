@@ -92,7 +92,8 @@ TEST(stalled_sender_does_not_block_other_senders)
     warm_up(f);
     push_fixture_wait(f, PUSH_STALE_MS - 1);
     assert_null(push_fixture_fates(f));
-    push_fixture_wait(f, 1); /* returned to the store, which resubmits it with fresh content */
+    /* The queued job is now too old. It is returned to the store, which resubmits it with up-to-date content. */
+    push_fixture_wait(f, 1);
     assert_int_equal(push_fixture_fate(f)->verdict, HELD);
     push_fixture_trouble(f, stalled.ticket, PUSH_TIMEOUT);
     const Mesh__PushFate *fate = push_fixture_fate(f);
@@ -100,7 +101,7 @@ TEST(stalled_sender_does_not_block_other_senders)
     assert_in_range(fate->until_ms, f->now.wall + 10000, f->now.wall + 60000);
 }
 
-/* Asserts that all available results are HELD, and returns their number. */
+/* Asserts that all available results are HELD (to be retried later), and returns their number. */
 static unsigned expect_held(push_fixture *f)
 {
     unsigned n = 0;
@@ -223,7 +224,8 @@ TEST(late_rejection_of_an_old_token_keeps_the_new_token)
     push_fixture_job(f);
     push_fixture_answer(f, push_fixture_task(f).ticket, 200, ""); /* answer the request for a new access token */
     push_core_answered(f->core, second.ticket, &refused, 0, f->now, f->out);
-    assert_non_null(push_fixture_task(f).device); /* no pause, and no request for a third access token */
+    /* The second 401 was also for the old token, so the sender neither pauses nor requests a third token. */
+    assert_non_null(push_fixture_task(f).device);
 }
 
 TEST(jobs_of_a_disconnected_store_are_dropped)

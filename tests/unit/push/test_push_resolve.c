@@ -26,7 +26,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (a->answers > 0) {
         mesh_loop_stop(a->loop);
     }
-    return now.mono + 5; /* poll, because the resolver does not trigger turns */
+    return now.mono + 5; /* wake up every 5 ms, because the resolver does not trigger turns */
 }
 
 static void end(void *object)

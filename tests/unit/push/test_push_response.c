@@ -24,8 +24,9 @@ static const char *word(const json_t *object, const char *name)
     return value ? value : "";
 }
 
-/* For a row without a response, returns the push_transport_error that push/http/http.c reports. Returns -1 if http.c
- * handles the case internally, in which case the row is skipped. */
+/* Some rows describe a network failure instead of an HTTP response. Returns the push_transport_error that
+ * push/http/http.c reports for such a row. Returns -1 if http.c handles the failure itself; the test then skips the
+ * row. */
 static int trouble_of(const char *id)
 {
     static const struct {
@@ -109,12 +110,13 @@ static void check(const json_t *row, const push_response_context *facts, const p
     const json_t *given = json_object_get(row, "given");
     const json_t *wait = json_object_get(must, "wait_s");
     if (number(given, "number_sent", 0) != number(given, "number_now", 0)) {
-        /* The device has registered again since the job was created. `gone` refers only to the old registration, and
-         * the store keeps the new one. */
+        /* The device has registered again since the job was created. The response asks to remove only the old
+         * registration, and the store keeps the new one. */
         assert_true(meaning->remove_registration);
         return;
     }
-    /* For access token requests, the row's outcome describes the waiting jobs and not the response itself. */
+    /* For an access token request, the row's outcome applies to the jobs that wait for the token, not to the token
+     * request itself. */
     if (facts->credentials && meaning->outcome != PUSH_AFTER_PAUSE) {
         assert_int_equal(meaning->outcome, strcmp(id, "oauth-down") == 0 ? PUSH_RETRY : PUSH_ACCEPTED);
         return;
@@ -179,8 +181,8 @@ TEST(every_known_response_has_the_expected_outcome)
         if (any || strcmp(provider, "apns") == 0) {
             try_row(row, APNS);
         }
-        /* Skip the row any-refused-for-days for FCM. There, a 403 without an error code affects the whole sender, and
-         * another row covers that case. */
+        /* Skip the row "any-refused-for-days" for FCM. Its response is a 403 without an error code, which FCM uses for
+         * problems that affect the whole sender. Another row covers that case. */
         bool refused = strcmp(word(row, "id"), "any-refused-for-days") == 0;
         if ((any && !refused) || strcmp(provider, "fcm") == 0 || strstr(provider, "oauth")) {
             try_row(row, FCM);
@@ -233,8 +235,8 @@ TEST(service_error_text_is_truncated_and_sanitized)
     assert_true(strlen(meaning.reason) <= PUSH_REASON_MAX);
 }
 
-/* libcurl accepts status codes of more than three digits. A client can provoke one, because it chooses its own Web Push
- * server. */
+/* libcurl accepts status codes of more than three digits. A client chooses its own Web Push server, so it can make the
+ * push node receive such a code. */
 TEST(status_above_999_ends_the_notification)
 {
     const push_response_context cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };

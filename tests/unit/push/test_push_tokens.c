@@ -74,7 +74,8 @@ TEST(apns_token_is_reused_for_half_an_hour)
         now.mono += MINUTE;
         now.wall += MINUTE;
     }
-    /* APNs rejects tokens that are older than an hour. It also rejects more than one new token in 20 minutes. */
+    /* The token is renewed every 30 minutes. APNs rejects tokens that are older than an hour, and also rejects more
+     * than one new token in 20 minutes. */
     assert_int_equal(tokens, 10);
     push_apns_destroy(&apns);
     push_request_fini(&request);

@@ -233,7 +233,7 @@ TEST(hidden_message_is_not_reported_as_deleted)
     mesh_buf_fini(&out);
 }
 
-/* This lets a backend notify users without further requests. */
+/* With the members and quoted messages in the webhook body, a backend can notify users without further requests. */
 TEST(body_includes_members_and_quoted_messages)
 {
     char hook[] = "app", chat[] = "default/d:1", ann[] = "default/ann", bob[] = "default/bob", name[] = "Ann";

@@ -95,7 +95,8 @@ TEST_WITH(later_hello_cancels_an_earlier_attach, setup, router_teardown)
     hello(f, EDGE2, 2, 0);
     const Mesh__Replaced *replaced = router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced;
     assert_int_equal(replaced->session, 1);
-    /* The error is retryable, because the later hello's token may turn out to be revoked. */
+    /* The earlier session gets a retryable error, because the store may still reject the later session's token as
+     * revoked. */
     assert_int_equal(replaced->code, FAULT_BUSY);
     change_store(f);
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 2);
@@ -117,7 +118,8 @@ TEST_WITH(sockets_of_similar_age_must_attach_again, setup, router_teardown)
     MESH_MSG(response, ATTACHED, attached, &accepted);
     response.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
     router_feed(f, STORE1, &response);
-    ask(f, EDGE1, 1, 1500); /* this socket is one second older than it first seemed */
+    /* Socket 1 now reports an age about one second above that of socket 2, so it is clearly the older one. */
+    ask(f, EDGE1, 1, 1500);
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_REPLACED);
 }

@@ -1,6 +1,6 @@
-/* Tests the quota checks for a new chat. If members are stored on other shards, the router asks their stores whether
- * they are below the per-user chat limit. If daily quotas apply, the creator's store counts the request before that
- * check. */
+/* Tests the quota checks for a new chat. If daily quotas apply, the creator's store first counts the request. If
+ * members are stored on other shards, the router then asks their stores whether those members are below the per-user
+ * chat limit. */
 #include "tests/fixtures/router/shards.h"
 
 /* ann creates a group on her own shard 0, with one member on shard 1 and two on shard 2. */
@@ -119,7 +119,8 @@ TEST_WITH(member_at_the_chat_limit_fails_the_request, shards_fixture_setup, rout
     assert_int_equal(answer->fault->code, FAULT_TOO_MANY_CHATS);
 }
 
-/* If the store requests a check but lists no valid user ID, the client is told to retry. The router must not loop. */
+/* If the store requests a chat limit check but lists no valid user ID, the router returns a retryable error to the
+ * client. The router must not resend the request in a loop. */
 TEST_WITH(limit_check_without_valid_users_returns_unavailable, shards_fixture_setup, router_teardown)
 {
     static char bad[] = "no id";
@@ -133,7 +134,8 @@ TEST_WITH(limit_check_without_valid_users_returns_unavailable, shards_fixture_se
     }
 }
 
-/* Asserts the quota request to ann's store, which also stores the chat. */
+/* Asserts that the router asks ann's store to count `amount` toward her daily quota. The same store also holds the
+ * chat. */
 static void expect_spend(fixture *f, const people *p, Mesh__SpendKind kind, uint64_t amount, uint64_t limit)
 {
     const Mesh__Msg *msg = router_only(f, S0A, MESH__MSG__BODY_SPEND);
@@ -178,7 +180,7 @@ TEST_WITH(daily_quota_is_counted_before_the_chat_limit_check, shards_fixture_set
 }
 
 /* After the quota checks have passed, the router resends the request to the chat's store. The request must still list
- * the app users, who are exempt from the chat limit. */
+ * the API key users (`apps`), who are exempt from the chat limit. */
 TEST_WITH(resent_request_keeps_the_list_of_app_users, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -197,7 +199,8 @@ TEST_WITH(resent_request_keeps_the_list_of_app_users, shards_fixture_setup, rout
     assert_string_equal(again->begin->apps[0], app);
 }
 
-/* A retry has the same request ID, so the user's store counts it once. A request with other members has another ID. */
+/* A retry has the same quota request ID as the original, so the user's store counts it once. A request with different
+ * members has a different ID. */
 TEST_WITH(retried_request_has_the_same_quota_request_id, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -277,7 +280,8 @@ TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardow
     page.n_entries = 1;
     MESH_MSG(read, PAGE, page, &page);
     read.corr = router_only(f, S1, MESH__MSG__BODY_HISTORY)->corr;
-    /* The fixture cannot unpack the resulting request, so read its corr from the frame, where it is the first field. */
+    /* The resulting request is too large for the fixture to unpack. Read its correlation ID (corr) directly from the
+     * frame, where it is the first field. */
     router_core_message(f->core, S1, &read, (mesh_slice){ NULL, 0 }, f->now, f->out);
     mesh_peer to;
     mesh_buf frame = { 0 };

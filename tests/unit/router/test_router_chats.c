@@ -74,7 +74,8 @@ static void respond_fault(fixture *f, mesh_peer store, uint64_t corr, uint32_t c
     router_feed(f, store, &msg);
 }
 
-/* Checks the list. `known` has one character per chat: '?' if it is unavailable, otherwise 'n'. */
+/* Checks the chat list. `known` has one character per chat: '?' if the chat must be marked unavailable, otherwise
+ * 'n'. */
 static void expect_list(Mesh__Summary *const *list, size_t n, char *const *chats, const char *known)
 {
     assert_int_equal(n, strlen(known));
@@ -231,7 +232,9 @@ TEST_WITH(resync_completes_without_an_unresponsive_shard, shards_fixture_setup, 
     respond_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, chats, 2);
     respond_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
     hello.corr = 10;
-    router_feed(f, EDGE, &hello); /* the edge retries and waits for the same response */
+    /* The edge retries the attach. The router responds to the retry when the pending chat list is complete or times
+     * out. */
+    router_feed(f, EDGE, &hello);
     assert_int_equal(f->n_sent, 0);
     router_advance(f, ROUTER_LIST_WAIT_MS);
     const Mesh__Msg *welcome = router_only(f, EDGE, MESH__MSG__BODY_ATTACHED);

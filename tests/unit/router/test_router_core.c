@@ -54,9 +54,10 @@ TEST_WITH(timeout_or_down_store_returns_unavailable, steps_setup, router_teardow
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_SEND)->corr;
     router_core_down(f->core, STORE1, f->now, f->out);
     router_collect(f);
-    assert_int_equal(f->n_sent, 0); /* the store may recover before the deadline */
+    /* The pending request does not fail yet, because the store may recover before its deadline. */
+    assert_int_equal(f->n_sent, 0);
     send_request(f, 44);
-    expect_fault(f, EDGE1, 44, FAULT_UNAVAILABLE); /* the shard's only store is down */
+    expect_fault(f, EDGE1, 44, FAULT_UNAVAILABLE); /* a new request fails, because the shard's only store is down */
     f->now.mono += 100;
     router_core_up(f->core, STORE1, 7, f->now, f->out);
     router_collect(f);
@@ -81,7 +82,8 @@ static void ask_with_ttl(fixture *f, uint64_t corr, uint32_t ttl_ms)
     router_feed(f, EDGE1, &msg);
 }
 
-/* The deadline is the earlier of the edge's TTL and the router's limit, regardless of arrival order. */
+/* Each request expires after the TTL that the edge set or after the router's limit, whichever is shorter. The order in
+ * which requests arrive does not matter. */
 TEST_WITH(requests_expire_at_their_own_deadlines, steps_setup, router_teardown)
 {
     static const struct {
@@ -260,7 +262,8 @@ TEST_WITH(user_is_limited_to_twenty_sessions, steps_setup, router_teardown)
     }
     f->now.mono++;
     Mesh__Msg *ask = steps_start_attach(f, EDGE2, 99, "one-more", 10);
-    assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0); /* the new token is not validated yet */
+    /* No session is evicted yet, because the store has not validated the new session's token. */
+    assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0);
     steps_attached(f, ask->corr, 99, 1, 10, 10, false);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
 }
@@ -346,8 +349,8 @@ TEST_WITH(socket_age_decides_if_attempts_are_equal_or_absent, steps_setup, route
     hello(f, EDGE1, 3, 0, 0, 0);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_REPLACED)->replaced->session, 2);
-    /* The current session has no attempt number, so the router compares socket ages. It cannot trust them yet, because
-     * the current session's socket may be older than it reported, so the new attach must be retried. */
+    /* Session 3 has no attempt number, so the router compares socket ages. Session 3 has reported its age only once,
+     * and its socket may really be older. The router therefore makes session 4 retry its attach. */
     hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0);
     expect_fault(f, EDGE2, 504, FAULT_BUSY);
     hello(f, EDGE1, 3, 0, 100, 3);

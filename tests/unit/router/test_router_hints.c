@@ -118,7 +118,8 @@ TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
     }
     assert_int_equal(membership_checks(f, ROUTER_FOCUS_VALID_MS), 1);
     send_typing(f, EDGE1, 1, "default/ann", false);
-    assert_int_equal(hints(f, 0), 1); /* ann still counts as a member while the check is pending */
+    /* The cached membership has expired, but ann still counts as a member while the new check is pending. */
+    assert_int_equal(hints(f, 0), 1);
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
@@ -239,7 +240,7 @@ TEST_WITH(typing_is_hidden_while_a_message_request_is_pending, steps_setup, rout
     assert_int_equal(typing_updates(f, EDGE1, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", false);
     hints(f, ROUTER_HINTS_MS);
-    /* bob does not see the typing of ann, a non-contact, either */
+    /* While the message request is pending, bob does not see ann's typing either. */
     assert_int_equal(typing_updates(f, EDGE2, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", true);
     send_members(f, corr, 2);
@@ -325,7 +326,8 @@ TEST_WITH(removing_a_member_stops_their_hints_immediately, steps_setup, router_t
     const Mesh__TypingNow *nothing;
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
     assert_int_equal(typing_updates(f, EDGE2, &nothing), 0);
-    assert_int_equal(membership_checks(f, 0), 0); /* the store has not applied the removal yet */
+    /* The router does not check the membership again yet, because the store has not applied the removal. */
+    assert_int_equal(membership_checks(f, 0), 0);
     Mesh__Sent sent = MESH__SENT__INIT;
     MESH_MSG(msg, SENT, sent, &sent);
     msg.corr = corr;
@@ -458,7 +460,7 @@ static void send_follow(fixture *f, mesh_peer edge, bool off)
     router_feed(f, edge, &msg);
 }
 
-/* Passes a post through the router, which the store acknowledges with this seq. */
+/* Sends a channel post through the router, and acknowledges it as the store with this seq. */
 static void post(fixture *f, uint64_t seq)
 {
     Mesh__Send send = MESH__SEND__INIT;

@@ -52,7 +52,8 @@ TEST_WITH(next_entry_is_delivered_live, steps_setup, router_teardown)
     assert_int_equal(done->n_gaps, 0);
 }
 
-/* Delivers an entry to bob and cid. A nonzero inbox_seq means that the store has already appended it for that user. */
+/* Delivers an entry to bob and cid. The arguments are the entry's inbox_seq for each user, or 0 if the store has not
+ * appended it to that user's inbox yet. */
 static void deliver_to_two(fixture *f, uint64_t bob, uint64_t cid)
 {
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -227,7 +228,7 @@ TEST_WITH(gap_in_a_page_causes_a_resync, steps_setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_RESYNC);
 }
 
-/* A group on one edge has more sessions than fit in one Live message. */
+/* A group's members have more sessions on one edge than one Live message can address. */
 TEST_WITH(many_targets_are_split_across_messages, steps_setup, router_teardown)
 {
     fixture *f = *state;

@@ -41,7 +41,9 @@ TEST_WITH(leader_hint_is_followed_if_usable, retry_fixture_table_setup, retry_fi
     router_leaders_up(f->leaders, S1);
     router_leaders_up(f->leaders, S2);
     router_leaders_up(f->leaders, LONE);
-    router_leaders_refused(f->leaders, S1, S3, at(0)); /* S3 is down, so the next live store is used */
+    /* S1 rejects a request and suggests S3 as the leader (the leader hint). S3 is down, so the router tries the next
+     * store that is up. */
+    router_leaders_refused(f->leaders, S1, S3, at(0));
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     router_leaders_up(f->leaders, S3);
     router_leaders_refused(f->leaders, S2, S1, at(0));
@@ -199,7 +201,8 @@ TEST_WITH(lease_moves_on_from_an_unresponsive_store, retry_fixture_setup, router
     assert_int_equal(to_s2, 1);
 }
 
-/* A store that reopens its database while its link stays up has no other way to learn the ring. */
+/* A router that receives an outdated ring from a store responds with the current ring. A store that reopens its
+ * database while its link stays up has no other way to learn the ring. */
 TEST_WITH(a_store_with_an_old_ring_gets_the_new_one, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;

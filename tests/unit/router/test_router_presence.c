@@ -155,7 +155,8 @@ TEST_WITH(user_goes_from_online_to_away_to_offline, steps_setup, router_teardown
     fixture *f = *state;
     ann_sees_bob(f, 3);
     activity(f, EDGE1, 1, OPEN, 1);
-    assert_int_equal(updates_within(f, EDGE2, 10 * MINUTE - 1000).people, 0); /* he was active within 10 minutes */
+    /* bob was active within the last 10 minutes, so he is not away yet. */
+    assert_int_equal(updates_within(f, EDGE2, 10 * MINUTE - 1000).people, 0);
     updates t = updates_within(f, EDGE2, 3000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, AWAY);
@@ -223,7 +224,8 @@ TEST_WITH(idle_edge_gets_a_heartbeat_every_5_s, steps_setup, router_teardown)
     assert_int_equal(t.people + t.answers + t.again, 0);
 }
 
-/* No updates are sent from the moment a visibility change goes to the store until the edge subscribes again. */
+/* When the router forwards bob's visibility change to the store, it stops sending updates about bob. They can resume
+ * only after the edge has subscribed again. */
 TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -257,8 +259,8 @@ TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
     assert_int_equal(t.people, 0);
 }
 
-/* bob's first message to ann lets her see his presence. While he is offline she has nothing new to learn, so her edge
- * is told to subscribe again only when he comes online. */
+/* bob's first message to ann lets her see his presence. While he is offline, she has nothing new to learn. The router
+ * therefore asks her edge to subscribe again only when he comes online. */
 TEST_WITH(first_message_of_an_offline_user_defers_the_resubscription, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -450,8 +452,9 @@ TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
     router_collect(f);
 }
 
-/* The router counts the connections of each edge, and the counter wraps around after ROUTER_LINK_GENERATIONS
- * reconnects. Old subscriptions that were not cleaned up in between must not become valid again. */
+/* Each subscription records the edge's connection count, so a reconnect makes it invalid. The count wraps around after
+ * ROUTER_LINK_GENERATIONS reconnects. An old subscription that has not been cleaned up yet must not become valid
+ * again. */
 TEST_WITH(edge_must_resubscribe_after_its_run_counter_wraps, steps_setup, router_teardown)
 {
     fixture *f = *state;

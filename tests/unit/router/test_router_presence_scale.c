@@ -36,8 +36,8 @@ TEST_WITH(frame_lists_the_slots_gained_since_the_previous_frame, steps_setup, ro
     }
     steps_set_ring(f, false);
     assert_gained(f, of_router2);
-    /* Between two frames, the slots move to another router and back. This router has dropped their subscriptions in the
-     * meantime. */
+    /* Between two frames, the slots move to another router and back. This router dropped their subscriptions in the
+     * meantime, so it must report the slots as gained. */
     steps_set_ring(f, true);
     steps_set_ring(f, false);
     steps_set_ring(f, false);

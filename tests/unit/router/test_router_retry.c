@@ -35,7 +35,8 @@ TEST_WITH(rejected_request_follows_the_leader_hint, retry_fixture_setup, router_
     router_advance(f, 1);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
-    assert_int_not_equal(f->sent[0].msg->corr, corr); /* resent in order, with the remaining TTL */
+    /* The requests are resent in order, each with a new correlation ID and its remaining TTL. */
+    assert_int_not_equal(f->sent[0].msg->corr, corr);
     corr = f->sent[0].msg->corr;
     assert_int_equal(f->sent[0].msg->ttl_ms, 3000 - FIRST_PAUSE);
     assert_int_equal(f->sent[0].msg->send->body.len, 10);
@@ -216,8 +217,8 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
-    /* The bytes available to one shard. Half of the limit is shared by all shards. The other half is reserved, and this
-     * shard gets an eighth of it. */
+    /* The bytes available to one shard: the half of the limit that all shards share, plus this shard's eighth of the
+     * other half. */
     const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9;
     uint64_t n = 0;
     uint64_t first = 0;
@@ -358,7 +359,7 @@ static void append_pull_and_ack(fixture *f)
     done.corr = expect_resend(f, MESH__MSG__BODY_APPEND, 7);
     router_feed(f, S1, &done);
     router_advance(f, ROUTER_CONFIRM_DELAY_MS);
-    /* Delivered goes to the store that sent the delivery (S3), not to the current leader. */
+    /* The confirmation (Delivered) goes to S3, which sent the delivery, and not to the current leader. */
     assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
 }
 
@@ -368,8 +369,8 @@ TEST_WITH(every_request_type_is_retried, retry_fixture_setup, router_teardown)
     append_pull_and_ack(*state);
 }
 
-/* Each attempt of an attach may raise the device's generation at the store, so the response to an earlier attempt may
- * be out of date. */
+/* The store numbers a device's sessions (the generation), and each attempt of an attach may raise that number. The
+ * response to an earlier attempt may therefore have an outdated generation. */
 TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -421,7 +422,7 @@ TEST_WITH(shutdown_waits_for_pending_retries, retry_fixture_setup, router_teardo
     down(f, S1);
     assert_false(router_core_is_drained(f->core, f->now));
     router_advance(f, FIRST_PAUSE);
-    /* the next store is also told that the router is leaving */
+    /* the lease request to the next store also says that the router is leaving */
     assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving);
     corr = router_only(f, S2, MESH__MSG__BODY_SEND)->corr;
     retry_fixture_sent(f, S2, corr, 7);

@@ -126,7 +126,8 @@ TEST_WITH(failed_page_of_an_earlier_attach_is_ignored, setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 7);
 }
 
-/* Runs one whole scan of the sessions. Returns the age that it measured. */
+/* Runs one whole scan of the sessions. Returns the backlog age that the scan measured: the longest time that a session
+ * has waited for stored inbox entries. */
 static uint64_t backlog_age_after_scan(fixture *f)
 {
     for (mesh_ms end = f->now.mono + ROUTER_HEADS_MS; f->now.mono < end;) {

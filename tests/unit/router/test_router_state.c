@@ -112,8 +112,8 @@ TEST_WITH(session_heads_include_the_state_head, steps_setup, router_teardown)
     assert_int_equal(unsure, 0);
 }
 
-/* Counts how often session 1 is told to read its state. Runs two rounds, because the first may come before the stores
- * have settled. */
+/* Counts how often the router asks the edge to read the state for session 1. Runs two rounds, because the router waits
+ * ROUTER_STATE_SETTLE_MS after a ring or leader change before it asks. */
 static unsigned two_rounds(fixture *f)
 {
     unsigned one, two;

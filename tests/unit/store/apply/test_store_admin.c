@@ -1,4 +1,5 @@
-/* Tests what the store derives from the API key of a request: admin access, the app's receipts, and assigned chats. */
+/* Tests how a request's API key affects the store: admin access, receipts for the key's user, and chats to which the
+ * key added a user (assigned chats). */
 #include "tests/fixtures/store/blocks.h"
 
 #include "store/core_state.h"
@@ -68,7 +69,7 @@ TEST(admin_access_needs_an_admin_key_of_the_chats_tenant_and_its_own_user)
         history.chat = read.key = write.key = send.chat;
         assert_int_equal(call_with_key(r, &read, cases[i].key_user, cases[i].admin)->body_case,
                          cases[i].allowed ? MESH__MSG__BODY_PAGE : MESH__MSG__BODY_FAULT);
-        ASSERT_KIND(fixture_call(r, &read), FAULT); /* an API key grants access only to its own request */
+        ASSERT_KIND(fixture_call(r, &read), FAULT); /* the same request without the API key is denied */
         assert_int_equal(call_with_key(r, &write, cases[i].key_user, cases[i].admin)->body_case,
                          cases[i].allowed ? MESH__MSG__BODY_SENT : MESH__MSG__BODY_FAULT);
     }

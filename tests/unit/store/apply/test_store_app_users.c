@@ -23,7 +23,8 @@ static Mesh__Msg *send_with_app(harness *r, const char *from, const char *to)
     return fixture_call(r, &msg);
 }
 
-/* Adds the chats c0 to cN to the app's inbox. The app itself created the first STORE_USER_CHATS_MAX. */
+/* Adds `chats` chats (c0, c1, ...) to the app user's inbox. The app user itself created the first
+ * STORE_USER_CHATS_MAX. */
 static void fill(harness *r, unsigned chats)
 {
     for (unsigned i = 0; i < chats; i++) {
@@ -80,8 +81,8 @@ TEST(app_user_has_no_chat_limit)
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);
-    /* The app must not be stored as a placeholder user (`is_placeholder`), because loading a placeholder user reads all
-     * its chats. */
+    /* The app user must not be marked as a placeholder (a user who has never attached a device), because loading a
+     * placeholder user reads all its chats. */
     assert_false(app_of(r)->is_placeholder);
     ASSERT_FAULT(fixture_send(r, "app", fixture_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);
@@ -90,7 +91,8 @@ TEST(app_user_has_no_chat_limit)
     assert_newest_first(r, MANY + 2);
     assert_in_range(rows_read(r), 1, MANY);
 
-    char *before = fixture_qualify(r, "c9999"); /* not in the cached list until its next message */
+    /* This chat is too old to be in the cached list of recent chats, until it gets the message below. */
+    char *before = fixture_qualify(r, "c9999");
     uint64_t rows = rows_read(r);
     Mesh__Entry entry = fixture_entry(r, before, 2, "ann", "again");
     ASSERT_KIND(fixture_append(r, &entry, 1, "app"), APPENDED);

@@ -23,7 +23,7 @@ typedef struct cache {
     mesh_stats *stats;
 } cache;
 
-/* Uses the caches of a state machine, because it takes their limits from the settings. */
+/* Creates a state machine and uses its caches, because the state machine reads the cache limits from the settings. */
 static cache cache_new(void)
 {
     cache c = { .r = fixture_ready(), .stats = store_metrics_new() };
@@ -317,7 +317,8 @@ TEST(row_cache_evicts_beyond_its_limit)
     assert_true(is_hot(fsm->rows, 3, false));
     (void)store_rows_commit(fsm->rows);
     for (unsigned i = 0; i < 4; i++) {
-        assert_int_equal(is_hot(fsm->rows, i, false), i != 2); /* 2 is cached with the value from disk */
+        /* Row 2 is cached too, but is_hot returns false because the row was reloaded with the value from disk. */
+        assert_int_equal(is_hot(fsm->rows, i, false), i != 2);
     }
     assert_true(is_hot(fsm->rows, CACHE_ROWS, false));
     cache_destroy(&c);

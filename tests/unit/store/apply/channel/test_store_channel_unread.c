@@ -60,7 +60,7 @@ TEST(a_burst_of_deletions_costs_an_unread_subscriber_one_recount)
     audience_run_pass(&c);
     assert_int_equal(read_count(&c), 3);
     assert_int_equal(audience_metric(c.chats, STORE_M_MARKS_OWED) - sent, 1);
-    /* Only an inbox entry can trigger a push notification or reorder the chat list. */
+    /* The inbox is unchanged, so the recount cannot trigger a push notification or reorder the chat list. */
     assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 50)->head, inbox_head);
     assert_int_equal(fixture_rows(c.chats, "N"), 0);
 }
@@ -80,7 +80,8 @@ TEST(a_deletion_sends_nothing_to_a_subscriber_who_has_read_the_post)
     assert_int_equal(read_count(&c), 2);
 }
 
-/* bob is on the channel's shard, so the recount needs no router. The roster notice does. */
+/* The roster notice reports bob's new subscription to his shard. It travels through a router, which drops it here. The
+ * recount needs no router, because bob is on the channel's shard, so it arrives first. */
 TEST(a_recount_that_overtakes_the_roster_notice_is_repeated)
 {
     for (unsigned promoted = 0; promoted < 2; promoted++) {
@@ -190,7 +191,7 @@ TEST(recounts_are_paced_and_survive_a_restart_and_a_slot_move)
     audience_add_many(&c);
     post_many(&c, 3);
     audience_run_pass(&c);
-    audience_run_pass(&c); /* the next pass may start at once */
+    audience_run_pass(&c); /* waits out the interval between passes, so the next can start at once */
     uint64_t before = audience_metric(c.chats, STORE_M_MARKS_OWED);
     delete_post(&c, 2);
     fixture_sleep(c.chats, 2 * STORE_PASS_STEP_MS);
@@ -207,7 +208,7 @@ TEST(recounts_are_paced_and_survive_a_restart_and_a_slot_move)
     assert_int_equal(fixture_rows(c.chats, "N") + fixture_rows(c.bobs, "N"), 0);
 }
 
-/* A restore can rewind the users' rows to before their recounts. */
+/* A restore can return users' rows to a state from before their deleted unread posts were recounted. */
 TEST(the_scan_after_a_restore_repeats_the_recounts)
 {
     audience c = audience_new();
@@ -254,7 +255,7 @@ TEST(notices_do_not_wait_for_recounts_and_do_not_stop_them)
     post_many(&c, 2); /* seqs 3 and 4 */
     audience_run_pass(&c);
     audience_run_pass(&c);
-    audience_run_pass(&c); /* the next pass may start at once */
+    audience_run_pass(&c); /* waits out the interval between passes, so the next can start at once */
     uint64_t before = audience_metric(c.chats, STORE_M_CHANNEL_NOTICES);
     delete_post(&c, 3);
     fixture_sleep(c.chats, STORE_PASS_STEP_MS);

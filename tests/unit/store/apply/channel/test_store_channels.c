@@ -300,7 +300,8 @@ static census take_census(harness *r)
     return c;
 }
 
-/* Describes the log entry of one post: the tables that it changes, with the number of new rows, and its reads. */
+/* Applies one post and describes its cost in `text`: the number of disk reads, and the number of new rows in each table
+ * that changed. */
 static void describe_post(unsigned subscribers, mesh_buf *text)
 {
     harness *r = channel_with("");
@@ -343,7 +344,7 @@ TEST(no_request_loads_all_subscribers)
     harness *r = channel_with("");
     Mesh__Rules rules = MESH__RULES__INIT;
     rules.post = MEMBER;
-    /* Notifying subscribers would read the row of each one that waits for a notice. */
+    /* Notify only on mentions. Otherwise a post would cause a read of every waiting subscriber's row. */
     rules.notify = MESH__NOTIFY__NOTIFY_MENTIONS;
     ASSERT_KIND(change_rules(r, "ann", "c", rules), SENT);
     add_numbered(r, 1000);

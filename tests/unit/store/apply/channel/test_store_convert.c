@@ -1,6 +1,6 @@
-/* Tests conversions between groups and channels, and promotions. In most tests the members are not on the chat's shard.
- * Their inboxes then depend on the gap check (`prev`, the seq of the previous entry) and on their shard's copies of the
- * messages. */
+/* Tests promotions, and conversions between groups and channels. In most tests, the members are not on the chat's
+ * shard. Their inboxes then depend on their shard's copies of the messages, and on the check for missing entries. That
+ * check uses `prev`, the seq of the previous entry. */
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/subscribers.h"
 
@@ -37,7 +37,7 @@ static void set_role(const cast *c, const char *user, Mesh__Role role)
     cast_done(c, change_role(c->home, c->ann, c->group, user, role));
 }
 
-/* Runs a group through both conversions. If `delayed` is set, no delivery arrives until the end. */
+/* Converts a group to a channel and back. If `delayed` is set, no delivery arrives until the end. */
 static void check_round_trip(unsigned shard, bool delayed)
 {
     cast c = cast_new(2, shard);
@@ -210,7 +210,8 @@ TEST(a_growth_with_large_notices_adds_the_users_on_the_retry)
     fixture_destroy(r);
 }
 
-/* A scan of the subscribers does not see rows that the current log entry wrote, so the scan would miss cat. */
+/* Converting a channel back to a group scans its subscribers. The scan does not see rows that the current log entry
+ * wrote, so it would miss cat, who is added in the same log entry. */
 TEST(converting_back_is_retried_if_the_same_log_entry_added_a_subscriber)
 {
     harness *r = fixture_ready();

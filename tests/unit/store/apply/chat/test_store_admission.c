@@ -57,7 +57,7 @@ static void set_role(harness *r, const char *user, Mesh__Role role)
     edit_more(r, edit);
 }
 
-/* Returns the hash of the link with this number. Link 0 is no link. */
+/* Returns the hash of the invite link with this number, or an empty hash if `link` is 0. */
 static ProtobufCBinaryData hash_of(harness *r, uint8_t link)
 {
     return (ProtobufCBinaryData){ link > 0 ? MESH_INVITE_HASH : 0,
@@ -336,8 +336,8 @@ TEST(ban_deletes_only_the_users_messages_in_several_steps)
         set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
         set_role(r, "bob", MESH__ROLE__ROLE_ADMIN); /* exempt from the post rate */
         uint64_t other = post(r, "cat")->sent->seq;
-        /* This request changes nothing, so its deduplication row refers to the chat's last entry, which is cat's
-         * message. */
+        /* Removing a non-member adds no entry, so the deduplication row for bob's request refers to the chat's last
+         * entry, which is cat's message. Banning bob must not delete that message. */
         ASSERT_KIND(fixture_edit(r, "bob", "g", fixture_id(r), MESH__EDIT_OP__EDIT_REMOVE, "zoe"), SENT);
         for (size_t i = 0; i < sizeof seqs / sizeof *seqs; i++) {
             seqs[i] = post(r, "bob")->sent->seq;

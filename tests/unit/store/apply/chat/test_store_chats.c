@@ -74,7 +74,7 @@ TEST(group_is_limited_to_1000_members)
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_TOO_MANY_MEMBERS);
     assert_int_equal(fixture_edit(r, "ann", "g1", "f", MESH__EDIT_OP__EDIT_REMOVE, "u0000")->sent->seq, 2);
     assert_int_equal(fixture_edit(r, "ann", "g1", "g", MESH__EDIT_OP__EDIT_ADD, "bob")->sent->seq, 3);
-    /* The inbox returns the entry with its full user list, although inbox rows do not store the list. */
+    /* Inbox rows do not store an entry's user list, but reading the inbox must still return the full list. */
     Mesh__Page *page = fixture_history(r, "ann", "g1", (Mesh__History)MESH__HISTORY__INIT)->page;
     Mesh__Entry *created = page->entries[0];
     ASSERT_KIND(fixture_append(r, created, 0, "ann"), APPENDED);

@@ -171,7 +171,7 @@ TEST(text_stays_unreadable_when_a_half_deleted_chat_moves_to_the_shard_of_an_inb
     cast c = cast_new(1, 1);
     cast_post(&c, CANARY);
     cast_done(&c, subscribers_convert(c.home, c.ann, c.group, true));
-    for (unsigned i = 0; i < 4; i++) { /* the subscribers' rows take several steps to delete */
+    for (unsigned i = 0; i < 4; i++) { /* Add enough subscribers that deleting their rows takes several steps. */
         cast_done(&c, subscribers_add(c.home, c.ann, c.group, subscribers_numbered(c.home, i * 1000, 1000)));
     }
     assert_int_equal(texts_in_inbox(&c, c.members[0]), 1);

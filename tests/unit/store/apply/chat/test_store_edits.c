@@ -60,7 +60,7 @@ TEST(changes_require_the_author_and_respect_the_time_limit)
     ASSERT_FAULT(change_edit(r, "bob", "g", 2, "again"), FAULT_NOT_FOUND);
 }
 
-/* Inbox entries that were not fetched yet show the current text. */
+/* If a message is edited before a device fetches it from the inbox, the device gets the edited text. */
 TEST(offline_device_gets_the_edited_text)
 {
     harness *r = fixture_ready();

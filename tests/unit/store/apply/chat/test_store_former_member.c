@@ -50,7 +50,8 @@ TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
 {
     harness *r = fixture_ready();
     remove_bob(r, "bob cat");
-    for (uint64_t seq = 4; seq <= 5; seq++) { /* message 4 exists, 5 does not; bob gets the same response */
+    /* Message 4 exists and message 5 does not, but bob must get the same response for both. */
+    for (uint64_t seq = 4; seq <= 5; seq++) {
         Mesh__Change hide = change_of(r, "bob", "g", HIDE, seq);
         hide.client_msg_id = fixture_id(r);
         ASSERT_FAULT(change_request(r, &hide), FAULT_NOT_FOUND);
@@ -95,7 +96,8 @@ TEST(leaving_a_direct_chat_again_names_the_last_received_message)
     }
 }
 
-/* In a large group, inbox rows refer to the message instead of copying it. */
+/* Uses a large group, whose inbox rows refer to the message instead of copying it. A later edit could therefore show
+ * through in a former member's inbox. */
 TEST(time_of_a_later_edit_is_withheld)
 {
     harness *r = fixture_ready();

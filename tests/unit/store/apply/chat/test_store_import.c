@@ -102,7 +102,8 @@ TEST(batch_import_keeps_the_order)
         sends[i].past_ms = LONG_AGO + i;
         list[i] = &sends[i];
     }
-    ASSERT_KIND(ask(r, &sends[1]), SENT); /* this message is also imported on its own first */
+    /* Import one message on its own first, so that the batch contains a duplicate. */
+    ASSERT_KIND(ask(r, &sends[1]), SENT);
     char *user = sends[2].user;
     sends[2].user = fixture_qualify(r, "cat"); /* not a member */
     Mesh__Msg *refused = ask_many(r, list, 4);
@@ -153,8 +154,8 @@ TEST(invalid_import_changes_nothing)
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m1", "text");
     send.past_ms = LONG_AGO;
-    /* A `send_more` request must not set past_ms, because an older release would ignore that field and store
-     * the message. */
+    /* Only an import may set past_ms, the original send time. In a `send_more` request, an older release would ignore
+     * that field and store the message anyway. */
     ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID);
     send.n_mentions = 1;
     send.mentions = &bob;

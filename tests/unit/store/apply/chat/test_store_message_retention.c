@@ -103,7 +103,7 @@ TEST(expired_messages_are_deleted_from_all_rows)
     fixture_destroy(r);
 }
 
-/* The chat list, the state feed and the push notification badge must agree. */
+/* The chat list, the state feed and the push notification badge must show the same unread count. */
 TEST(expired_messages_are_not_unread)
 {
     harness *r = fixture_with_phone();
@@ -322,7 +322,7 @@ TEST(inbox_handles_more_retention_rules_than_it_can_track)
     fixture_destroy(r);
 }
 
-/* Rows written by earlier builds do not record when a retention rule takes effect. */
+/* User rows written by earlier builds lack rule_from_ms, the time at which a retention rule takes effect. */
 TEST(retention_rules_in_old_rows_still_apply)
 {
     harness *r = fixture_ready();
@@ -381,7 +381,8 @@ static void pass_both(pair *p, unsigned days)
     pair_settle(p);
 }
 
-/* A shard's copies of a long text and of a short text are deleted together with the inbox rows that reference them. */
+/* The members' shard keeps its own copies of the chat's messages. Each copy, long or short, is deleted together with
+ * the inbox rows that reference it. */
 TEST(copies_on_other_shards_also_expire)
 {
     pair *p = pair_new();
@@ -406,7 +407,8 @@ TEST(copies_on_other_shards_also_expire)
     pass_both(p, 2);
     assert_int_equal(fixture_rows(p->shards[1], "X") + fixture_rows(p->shards[1], "Y"), 0);
     uint64_t entries = mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES);
-    fixture_sleep(p->shards[1], 60000); /* the table is now empty, so no more expiry entries are logged */
+    /* No copies are left, so the shard writes no more log entries to expire them. */
+    fixture_sleep(p->shards[1], 60000);
     assert_int_equal(mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES), entries);
     assert_int_equal(change_count_rows_with(p->shards[0], CANARY) + change_count_rows_with(p->shards[1], CANARY), 0);
     pair_destroy(p);

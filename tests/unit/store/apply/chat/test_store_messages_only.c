@@ -1,4 +1,4 @@
-/* Tests the history option messages_only. */
+/* Tests the history option messages_only, which omits entries that record a change, such as edits and reactions. */
 #include "store/apply/model/metrics.h"
 #include "tests/fixtures/store/edits.h"
 

@@ -39,8 +39,8 @@ TEST(retry_of_a_rewritten_message_gets_the_first_ack)
     char *chat = fixture_direct(r, "ann", "bob");
     sent(moderated_send(r, "m1", "damn", "d1"), 1, false);
     sent(moderated_send(r, "m1", "damn", "d2"), 1, true);
-    sent(fixture_send(r, "ann", chat, "bob", "m1", "damn"), 1, true); /* the webhook is down now */
-    sent(moderated_send(r, "m1", "damn", NULL), 1, true);             /* the webhook rejects it now */
+    sent(fixture_send(r, "ann", chat, "bob", "m1", "damn"), 1, true); /* a retry while the webhook is down */
+    sent(moderated_send(r, "m1", "damn", NULL), 1, true);             /* a retry that the webhook rejects */
     ASSERT_FAULT(moderated_send(r, "m1", "other", "d1"), FAULT_CONFLICT);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "m1", "d1"), FAULT_CONFLICT);
     Mesh__History all = MESH__HISTORY__INIT;

@@ -83,7 +83,8 @@ TEST(spellings_of_an_emoji_become_one_reaction_with_the_level)
 #define NFC "\xc3\xa9"
 #define NFD "e\xcc\x81"
 
-/* Sends what an edge sends for a reaction in decomposed Unicode form (NFD). */
+/* Sends a reaction that the client wrote in decomposed Unicode form (NFD). Like an edge, sends both the normalized and
+ * the original form. */
 static Mesh__Msg *react_in_nfd(harness *r, const char *user, bool off)
 {
     Mesh__Change change = change_of(r, user, "g", MESH__CHANGE_OP__CHANGE_REACT, 2);

@@ -45,7 +45,8 @@ TEST(no_receipt_rows_are_written_unless_requested)
     MESH_MSG(msg, READ, read, &read);
     msg.key = chat;
     ASSERT_KIND(fixture_call(r, &msg), DONE);
-    assert_int_equal(fixture_chat_state(r, "bob", chat)->read_seq, 1); /* the only row is the reader's own */
+    /* The read writes only bob's own read position, and no receipt for ann. */
+    assert_int_equal(fixture_chat_state(r, "bob", chat)->read_seq, 1);
     assert_int_equal(fixture_rows(r, "k"), 1);
     assert_int_equal(fixture_rows(r, "l"), 1);
     fixture_destroy(r);

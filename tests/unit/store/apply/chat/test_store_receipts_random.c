@@ -1,6 +1,6 @@
 /* Compares receipts with a model under random reads, acks, messages, joins and leaves in one group. An author must see
- * a receipt exactly when all other members have the message. The store restarts at random, so its cached state must
- * agree with its rows. */
+ * a receipt exactly when all other members have the message. Random restarts check that the store's cached state agrees
+ * with its rows. */
 #include "mesh/rand.h"
 #include "tests/fixtures/store/state.h"
 
@@ -31,7 +31,8 @@ static unsigned below(model *m, unsigned limit)
     return (unsigned)mesh_rand_below(&m->rand, limit);
 }
 
-/* Returns true if all other relevant members have received the message, or read it if `read` is set. */
+/* Returns true if all other current members have received the message, or read it if `read` is set. Members who joined
+ * after the message need not have it. With `read`, members who hide their read receipts are ignored. */
 static bool have_all(const model *m, uint64_t seq, bool read)
 {
     unsigned n = 0;

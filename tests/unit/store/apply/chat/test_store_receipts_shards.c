@@ -190,8 +190,8 @@ TEST(message_request_shows_no_receipt_if_its_notice_is_late)
     pair_destroy(c.p);
 }
 
-/* Covers two invalid cases for a notice (an update between shards): a router reports a gap for it, or it has the wrong
- * recipient. Neither case has any effect. */
+/* A notice is an update between shards. Covers a router that reports missing earlier entries (a gap) for a notice, and
+ * a notice with the wrong recipient. Neither has any effect. */
 TEST(invalid_notices_change_nothing)
 {
     cast c = cast_new();

@@ -40,7 +40,8 @@ TEST(forward_clock_jump_is_not_trusted)
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
     (void)fixture_send_direct(r, "ann", "bob", "what year is it?");
-    fixture_keep_days(r, "7"); /* The next leader does not trust the clock jump either. */
+    /* This call restarts the store. As the new leader, it must not trust the clock jump either. */
+    fixture_keep_days(r, "7");
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
     assert_int_equal(fixture_rows(r, "m"), 3);
@@ -78,8 +79,8 @@ TEST(expiry_continues_while_the_clock_is_not_trusted)
     fixture_destroy(r);
 }
 
-/* The database was written before the retention clock existed. The clock therefore starts from the time of the last
- * message. */
+/* The database has no retention clock yet, as if an earlier release had written it. The retention clock starts from the
+ * time of the last message, so a jump of the system clock is still detected. */
 TEST(initial_clock_is_checked_against_the_last_message)
 {
     harness *r = fixture_ready();
@@ -131,8 +132,8 @@ TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
     fixture_destroy(r);
 }
 
-/* Trimming an inbox removes its oldest rows, whichever chat they belong to, and forces an offline device to resync. It
- * must therefore wait until a shorter retention period takes effect. */
+/* A shorter retention period takes effect only after a delay. Inbox trimming must wait for the same delay, because it
+ * removes the oldest rows of every chat and forces an offline device to resync. */
 TEST(shorter_retention_trims_inboxes_only_after_the_same_delay)
 {
     harness *r = fixture_with_users("ann bob", NULL);

@@ -64,7 +64,8 @@ TEST(webhook_ends_with_the_latest_state_of_each_subscriber)
     edit(r, "bob", MESH__EDIT_OP__EDIT_LEAVE, "");
     job = fixture_wait_webhook_job(r, 1000);
     assert_only_event(job, MESH__HOOK_KIND__HOOK_LEFT, "default/bob");
-    /* bob rejoins at the same seq, while the `left` event is in flight. */
+    /* bob rejoins while the `left` event is in flight. Subscriptions add no chat entry, so both events have the same
+     * seq. */
     edit(r, "ann", MESH__EDIT_OP__EDIT_ADD, "bob");
     fixture_respond_webhook(r, job, true, "");
     job = fixture_wait_webhook_job(r, 1000);
