@@ -1,8 +1,8 @@
-/* Long polling for simulated clients. To sim_client.c this is an ordinary socket; here it is a sequence of poll
- * requests, as in a client library. Some responses are lost, and the client then sees only that the request failed.
+/* Long polling for simulated clients. sim_client.c sees an ordinary socket, which this file implements as a sequence of
+ * poll requests, as a client library does. Some responses are lost; the client sees only that the request failed.
  *
- * sim_poll_send -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer -> the next
- * poll */
+ * Call order: sim_poll_send -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer ->
+ * the next poll */
 #include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
@@ -176,7 +176,8 @@ void sim_poll_flush(sim_node *edge, mesh_time now)
 
 /* ---- back at the client ---- */
 
-/* Returns the offset of the final `polled` frame. *polled_p is that frame, allocated in `arena`. */
+/* Finds the `polled` frame that ends a poll response, and returns its offset. Sets *polled_p to the decoded frame,
+ * which is allocated in `arena`. */
 static size_t find_end(const sim_socket *k, mesh_slice bytes, mesh_arena *arena, Client__Polled **polled_p)
 {
     edge_codec_reader r;

@@ -1,6 +1,6 @@
-/* Requests of a simulated client, and the request ledger that check.c verifies. A request with `keep` is retried with
- * the same client_msg_id after each retryable error and each reconnect, until it has a final response. Other requests
- * are lost with their connection. */
+/* Requests of a simulated client, and the record of all requests (the ledger) that check.c verifies. If `keep` is set,
+ * a request is retried with the same client_msg_id after each retryable error and each reconnect, until it has a final
+ * response. Otherwise the request is lost when its connection closes. */
 #include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
@@ -118,7 +118,8 @@ static void check_sent(const sim_op *op, const Client__Sent *sent)
     /* The ack of a repeated chat.leave in a channel has no message ID, because a former subscriber may not see any
      * entry. */
     bool left = op->by->channels && sent->dup && op->request->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE;
-    /* If a former member's request changes nothing, its ack refers to an earlier entry. That entry may have expired. */
+    /* If a former member's request changes nothing, its ack refers to an earlier entry. If that entry has expired, the
+     * ack has no message ID either. */
     bool expired = s->aged && sent->dup && op->request->body_case != CLIENT__REQUEST__BODY_SEND;
     if (sent->state != CLIENT__SENT_STATE__SENT_STATE_SENT || !sent->seq || (!sent->message_id && !left && !expired)) {
         sim_violation(s, "%s got an ack without a seq or message ID", op->by->name);
@@ -156,8 +157,8 @@ void sim_op_answer(sim_client *c, const Client__Event *e)
     mesh_buf_fini(&bytes);
     op->answer = (Client__Event *)copy;
     op->answered = sim_now(c->s);
-    /* If the client connected before the last restore from a backup, this response is from before the restore too, so
-     * the request's effect may be lost. */
+    /* If this connection dates from before the last restore from a backup, so does the response. The restore may then
+     * have undone the request. */
     op->undone = c->connected <= c->s->restored;
     if (e->body_case == CLIENT__EVENT__BODY_ERROR) {
         on_fault(op, e->error);

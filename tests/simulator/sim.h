@@ -42,24 +42,31 @@ typedef struct sim_conf {
     /* Number of shards and of replicas per shard; 0 means 1. Stores are numbered shard by shard: with 2 shards of 3
      * replicas, shard 1 is store4 to store6. */
     unsigned shards, replicas;
-    unsigned log_trail_kib;            /* size of the applied Raft log that stores keep; 0 for the default */
-    unsigned copy_mib_s, log_hold_mib; /* snapshot rate and log retention limits; 0 for the defaults */
-    unsigned keep_days;                /* message retention period (store.keep_days) */
-    unsigned forget_s;                 /* seconds until deleted texts leave the Raft log; 0 for the default */
-    unsigned new_chats, invitations;   /* daily quotas per user; 0 means unlimited */
-    unsigned balance_leaders_s;        /* if not 0, replica n of each shard is in zone n, and leaders are balanced */
+    unsigned log_trail_kib; /* KiB of already applied Raft log entries that stores keep; 0 for the default */
+    /* Limits on the snapshot transfer rate, and on the Raft log that is retained for lagging replicas; 0 for the
+     * defaults. */
+    unsigned copy_mib_s, log_hold_mib;
+    unsigned keep_days;              /* message retention period (store.keep_days) */
+    unsigned forget_s;               /* seconds until deleted texts leave the Raft log; 0 for the default */
+    unsigned new_chats, invitations; /* daily quotas per user; 0 means unlimited */
+    /* Value of store.balance_leaders_s. If it is not 0, leaders are balanced, and replica n of each shard is in zone
+     * n. */
+    unsigned balance_leaders_s;
     uint64_t seed;
-    bool trace;             /* record a readable trace (slow); the hash is always computed */
-    bool echo;              /* also print the trace as it is recorded */
-    bool warm_later;        /* sim_new returns without waiting for the ring */
-    bool no_readers;        /* omit the checker's devices, so inboxes can be trimmed; sim_check is then unusable */
+    bool trace;      /* record a readable trace (slow); the hash is always computed */
+    bool echo;       /* also print the trace as it is recorded */
+    bool warm_later; /* sim_new returns without waiting for the ring */
+    /* Omit the extra device that the checker registers for each user, which prevents inbox trimming. sim_check cannot
+     * be used without these devices. */
+    bool no_readers;
     unsigned pushes;        /* number of simulated push nodes; see sim_notifications */
     bool hook;              /* configure an event webhook, called by the push nodes; see sim_hook_find */
     unsigned undelivered_s; /* seconds until the webhook reports an undelivered message; 0 disables the event */
     bool before;            /* configure a moderation webhook; see sim_moderation_silent */
-    bool known;             /* set cluster.users to "known" */
+    bool known;             /* set cluster.users to "known": only registered users can be messaged */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
-    /* Name of a node that runs an old release, one without cluster-wide feature levels, until sim_upgrade is called. */
+    /* Name of a node that runs an old release until sim_upgrade is called. That release predates cluster-wide feature
+     * levels. */
     const char *old_node;
 } sim_conf;
 
@@ -69,9 +76,10 @@ void sim_destroy(sim **s_p);
 mesh_ms sim_now(const sim *s); /* monotonic ms; starts at SIM_EPOCH_MS */
 uint64_t sim_random(sim *s, uint64_t below);
 void sim_run(sim *s, mesh_ms ms);
-bool sim_step(sim *s, mesh_ms until); /* runs one event due by `until`, or advances the clock and returns false */
-uint64_t sim_hash(const sim *s);      /* hash of all events; equal for two runs of the same seed */
-const char *sim_trace_text(sim *s);   /* borrowed until the next event */
+/* Runs the next event if it is due by `until`. Otherwise advances the clock to `until` and returns false. */
+bool sim_step(sim *s, mesh_ms until);
+uint64_t sim_hash(const sim *s);    /* hash of all events; equal for two runs of the same seed */
+const char *sim_trace_text(sim *s); /* borrowed until the next event */
 void sim_trace(sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Records a violated guarantee, up to a size limit. sim_violations returns all of them, or "" if there are none. */
 void sim_violation(sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -91,7 +99,7 @@ void sim_kill(sim *s, const char *node);    /* like kill -9; a store also loses 
 void sim_start(sim *s, const char *node);   /* restarts the node with a new boot ID and the same disk */
 void sim_upgrade(sim *s, const char *node); /* upgrades the stopped node sim_conf.old_node to this release */
 bool sim_alive(sim *s, const char *node);
-void sim_pause(sim *s, const char *node, mesh_ms ms); /* the node gets no turn for `ms` */
+void sim_pause(sim *s, const char *node, mesh_ms ms); /* stops the node's event loop for `ms` */
 void sim_busy(sim *s, const char *node, mesh_ms ms);  /* each message takes `ms` to process; 0 turns this off */
 void sim_cut(sim *s, const char *a, const char *b);   /* cuts the link in both directions */
 void sim_cut_one(sim *s, const char *from, const char *to);
@@ -131,8 +139,9 @@ bool sim_disk_flip_at(sim *s, const char *store, bool at_open);
 void sim_disk_keep_at(sim *s, const char *store); /* saves an image of the disk */
 /* Replaces a stopped store's disk with the image that sim_disk_keep_at saved. Returns false if there is no image. */
 bool sim_disk_stale_at(sim *s, const char *store);
-/* Restarts the store on its saved disk image. This requires one of two conditions:
- * - All other replicas are running and know that the store's log was longer. The stale disk must then be quarantined.
+/* Restarts the store on its saved disk image, provided that one of two conditions holds:
+ * - All other replicas are running and know that the store has confirmed log entries that the image lacks. In this
+ *   case, it is a violation if the store does not quarantine the stale data.
  * - All replicas are in sync.
  *
  * If neither holds, returns false without restarting the store. */
@@ -143,7 +152,7 @@ unsigned sim_disk_sound(sim *s, const char *store);
 bool sim_replicas_in_sync(sim *s, const char *store);        /* all replicas of its shard are running and in sync */
 unsigned sim_disk_quarantines_at(sim *s, const char *store); /* how often the store has quarantined its data */
 unsigned sim_switches_at(sim *s, const char *store);         /* number of snapshots installed */
-void sim_disk_hold_at(sim *s, const char *store, bool hold); /* nothing becomes durable while held */
+void sim_disk_hold_at(sim *s, const char *store, bool hold); /* while `hold` is set, no write becomes durable */
 void sim_space_at(sim *s, const char *store, bool enough);   /* sets the result of the free space check */
 void sim_disk_slow(sim *s, unsigned times);                  /* this and the next functions apply to all stores */
 void sim_disk_fill(sim *s);
@@ -160,7 +169,8 @@ unsigned sim_stores(const sim *s);                  /* number of stores */
 const char *sim_leader(sim *s, uint32_t shard);     /* the shard's serving leader, or NULL */
 uint64_t sim_epoch(sim *s, const char *edge);       /* epoch of the edge's ring; 0 if it is down */
 bool sim_ring_has(sim *s, const char *edge, const char *router);
-uint32_t sim_shard(sim *s, const char *qid); /* the shard that stores this ID, by the newest ring */
+/* Returns the shard that stores this qualified ID, such as "default/ann", according to the newest ring. */
+uint32_t sim_shard(sim *s, const char *qid);
 unsigned sim_slot(sim *s, const char *qid);
 /* Asks the leader of the slot's current shard to move the slot to `shard`, as an operator would. Returns false if there
  * is no leader. sim_moving and the ring show when the move is complete. */
@@ -169,20 +179,23 @@ bool sim_move_slot(sim *s, unsigned slot, uint32_t shard);
  * returns true once the erasure is complete. */
 bool sim_erase(sim *s, const char *qid);
 bool sim_erased(sim *s, const char *qid);
-/* Advances the wall clock by `days`. Client tokens expire after four days. From now on a resync is not a violation. */
+/* Advances the wall clock by `days`; note that client tokens expire after four days. After this call, a resync of an
+ * existing client no longer counts as a violation. */
 void sim_age(sim *s, unsigned days);
-/* Advances the wall clock by at most a day, and waits until the clocks by which the shards expire messages have caught
- * up. Call it after sim_age. */
+/* Advances the wall clock by `hours`, which must be at most 24. Then waits until each shard's retention clock (the time
+ * against which messages expire) has caught up. Call it after sim_age. */
 void sim_pass_hours(sim *s, unsigned hours);
 /* The final check of a run that called sim_age. Call it after sim_settle, instead of sim_check. */
 void sim_check_aged(sim *s);
 void sim_disconnect_user(sim *s, const char *user);   /* permanently disconnects the user's devices */
 void sim_check_logs(sim *s, mesh_ms ms);              /* checks that texts deleted so far leave all logs within `ms` */
 void sim_check_user_erased(sim *s, const char *user); /* after sim_erased: checks that the user's texts are gone */
-size_t sim_rows_with(sim *s, const char *text);       /* counts matching rows on running stores, excluding logs */
-/* Membership operations, as in `parley cluster`: the operator sends a command to the leader every 200 ms until it has
- * taken effect. They return false if another operation is in progress on the shard. sim_remove_store also returns false
- * if a disk of the shard is damaged or not all stores are voters, because the removal could then lose the quorum. */
+/* Counts the rows on running stores that contain `text`. Raft logs are not searched. */
+size_t sim_rows_with(sim *s, const char *text);
+/* The next two functions work like `parley cluster`: the operator sends a command to the leader every 200 ms until it
+ * has taken effect. Both return false if another operation is in progress on the shard. sim_remove_store also returns
+ * false if a disk of the shard is damaged or a store is not a voter, because the removal could then cost the shard its
+ * quorum. */
 /* Transfers leadership to the store `to`, or to the most up-to-date replica if `to` is "". Gives up after 5 s. */
 bool sim_transfer_leader(sim *s, uint32_t shard, const char *to);
 /* Removes a store from its Raft group for `stay_out` and then adds it back. If the removal takes more than 10 s, the
@@ -191,8 +204,9 @@ bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe);
 bool sim_operation_pending(sim *s, uint32_t shard); /* a membership operation is in progress */
 /* Returns true if the shard has a leader, all of its stores are voters, and its Raft group has no other members. */
 bool sim_fully_replicated(sim *s, uint32_t shard);
-bool sim_moving(sim *s);                        /* a slot move is in progress, or a shard has no leader */
-const char *sim_owner(sim *s, const char *qid); /* the router that owns this ID in the newest ring, or NULL */
+bool sim_moving(sim *s); /* a slot move is in progress, or a shard has no leader */
+/* Returns the router that owns this qualified ID according to the newest ring, or NULL. */
+const char *sim_owner(sim *s, const char *qid);
 
 /* ---- clients ---- */
 typedef enum sim_op_state {
@@ -227,7 +241,7 @@ typedef struct sim_got { /* one inbox entry as received */
 
 typedef enum sim_client_state { SIM_OFFLINE, SIM_CONNECTING, SIM_HELLO, SIM_WELCOME, SIM_LIVE } sim_client_state;
 
-struct sim_client { /* tests may read all fields, but write only the settings */
+struct sim_client { /* Tests may read all fields, but may write only `codec` and the settings below. */
     sim *s;
     char user[72], device[72];
     edge_codec_kind codec; /* encoding of the connection; tests may set it */
@@ -238,12 +252,12 @@ struct sim_client { /* tests may read all fields, but write only the settings */
     bool stay_away;                  /* do not reconnect */
     bool held_back;                  /* sim_settle does not connect this client */
     bool mute;                       /* does not ack */
-    bool uncounted;                  /* hellos carry no attempt number */
+    bool uncounted;                  /* hellos omit the attempt number that orders a device's connections */
     mesh_ms ack_ms;                  /* maximum delay before an ack; 0 acks immediately */
     bool polls;                      /* uses long polling (POST /v1/poll) instead of a WebSocket */
-    bool plain;                      /* a legacy client that requests no features */
+    bool plain;                      /* a legacy client that requests no optional protocol features */
     bool channels;                   /* requests the feature "channels" */
-    bool resync_fine;                /* allow a resync even if the client sent a cursor */
+    bool resync_fine;                /* a resync is not a violation, even if the client sent a cursor */
     Client__Activity activity;       /* changed by sim_activity */
     Client__Activity hello_activity; /* the activity sent in the last hello */
     /* If set, called after the client has handled an event. */
@@ -257,11 +271,12 @@ struct sim_client { /* tests may read all fields, but write only the settings */
     uint64_t looked;            /* highest inbox cursor reached while the user was active */
     uint64_t state_seq;         /* state feed position received so far */
     struct sim_state *state_of; /* local copy of the user's state; see state.c */
-    uint64_t first;             /* inbox_seq of the last resync; earlier entries need not arrive */
-    mesh_ms synced;             /* time of the last resync */
-    mesh_ms connected;          /* start time of the current or last connection */
-    struct sim_screen *screen;  /* presence of the watched users; see watch.c */
-    unsigned sights;            /* number of presence updates other than offline */
+    /* The inbox_seq at which the last resync placed the cursor. The client need not receive the entries up to there. */
+    uint64_t first;
+    mesh_ms synced;            /* time of the last resync */
+    mesh_ms connected;         /* start time of the current or last connection */
+    struct sim_screen *screen; /* presence of the watched users; see watch.c */
+    unsigned sights;           /* number of presence updates other than offline */
     unsigned resyncs, hellos, lives, replaced, reconnects;
     uint16_t close_code; /* close code of the last connection that the server closed */
     sim_got *got;
@@ -286,9 +301,10 @@ sim_client *sim_clients(sim *s);                                          /* the
 void sim_hello(sim_client *c, const char *edge); /* connects (to any edge if NULL) and keeps reconnecting */
 void sim_bye(sim_client *c);                     /* closes the connection and stays offline */
 void sim_vanish(sim_client *c);                  /* drops the connection without the edge noticing */
-void sim_forget(sim_client *c, uint64_t back);   /* simulates losing the last `back` entries from local storage */
-void sim_mute(sim_client *c, bool mute);         /* suspends or resumes acks */
-void sim_stall(sim_client *c, mesh_ms ms);       /* stops reading from the socket for `ms` */
+/* Moves the cursor back by up to `back` entries, as if local storage had lost them. Acked entries are never lost. */
+void sim_forget(sim_client *c, uint64_t back);
+void sim_mute(sim_client *c, bool mute);   /* suspends or resumes acks */
+void sim_stall(sim_client *c, mesh_ms ms); /* stops reading from the socket for `ms` */
 bool sim_live(const sim_client *c);
 
 /* Functions that send a client request. Requests that modify data are retried until there is a final response. All
@@ -310,7 +326,7 @@ sim_op *sim_invite(sim_client *c, const char *chat, unsigned uses);
 sim_op *sim_join(sim_client *c, const char *invite);
 sim_op *sim_ban(sim_client *c, const char *chat, const char *user, bool off);
 sim_op *sim_heads(sim_client *c, const char *chat);
-/* Changes to a message. `more` is the new text or the reaction. */
+/* Changes to a message. The argument `more` of sim_change_message is the new text or the reaction. */
 typedef enum sim_change { SIM_EDIT, SIM_DELETE, SIM_HIDE, SIM_REACT, SIM_REACT_OFF, SIM_PIN, SIM_CHANGES } sim_change;
 sim_op *sim_change_message(sim_client *c, sim_change change, const char *chat, uint64_t seq, const char *more);
 sim_op *sim_reply(sim_client *c, const char *chat, uint64_t to, const char *text);
@@ -321,7 +337,8 @@ sim_op *sim_role(sim_client *c, const char *chat, const char *user, Client__Role
 /* Sets the role that each group action requires. ROLE_NONE leaves that action's rule unchanged. */
 sim_op *sim_rules(sim_client *c, const char *chat, Client__ChatRules rules);
 sim_op *sim_chats(sim_client *c, uint64_t before);
-/* Reports a violation unless the response to `unread` equals `listed`, the sums over the user's chat list. */
+/* Sends an `unread` request, and reports a violation if the totals in the response differ from `listed`. The caller
+ * computes `listed` by summing over the user's chat list. */
 void sim_check_totals(sim *s, sim_client *c, Client__UnreadTotals listed);
 void sim_add_to_totals(Client__UnreadTotals *totals, const Client__Summary *chat);
 sim_op *sim_profile(sim_client *c, const char *name);
@@ -358,7 +375,7 @@ const sim_shown *sim_shows(const sim_client *c, const char *user);         /* ne
 sim_op *sim_ask(sim_client *c, const Client__Request *request, bool keep); /* sends any request and assigns its ID */
 /* Sends the request of `op` again, with the same client_msg_id, and returns it as a new operation. */
 sim_op *sim_again(sim_client *c, const sim_op *op);
-sim_op *sim_ops(sim *s); /* the ledger of all operations; iterate with ->next_all */
+sim_op *sim_ops(sim *s); /* the first of all clients' requests; iterate with ->next_all */
 
 /* The device's copy of the per-user state. Never returns NULL; a chat without state has all fields zero. */
 const Client__ChatState *sim_state(const sim_client *c, const char *chat);
@@ -378,7 +395,8 @@ const char *sim_saw(sim_client *c);
  * no leader or the user's slot is being moved. */
 enum { SIM_MAY_ONLINE = 1, SIM_MAY_LAST_SEEN = 2, SIM_MAY_UNSURE = 4 };
 unsigned sim_may(sim *s, const char *user, const char *watcher);
-/* A user who hides their last-seen time cannot see the last-seen times of others. */
+/* Returns true if the user hides their last-seen time from everyone. Such a user cannot see the last-seen times of
+ * others. */
 bool sim_hides_last_seen(sim *s, const char *user);
 uint64_t sim_invisible_since(sim *s, const char *user); /* wall time at which the user became invisible, or 0 */
 /* Reports a violation if the client received presence that it is not allowed to see. Call it for each user in each
@@ -395,13 +413,13 @@ typedef struct sim_notification {
     unsigned messages, chats, badge, unseen;
     bool test;
 } sim_notification;
-/* returns the count; *rings_p gets the array */
+/* Returns the number of notifications sent so far, and points *rings_p at the array that holds them. */
 size_t sim_notifications(const sim *s, const sim_notification **rings_p);
 unsigned sim_notified(const sim *s, const char *user, const char *device); /* number of notifications */
 const sim_notification *sim_last_notification(const sim *s, const char *user,
                                               const char *device); /* NULL if the device has not been notified */
-/* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. For PUSH_HELD, until_ms is the wall time
- * at which the hold ends. */
+/* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. PUSH_HELD postpones the notification
+ * until the wall time until_ms. */
 void sim_push_verdict(sim *s, Mesh__PushVerdict verdict, const char *reason, uint64_t until_ms);
 /* Sets the maximum delays until a push node notifies the device (ring_ms) and until it responds to the store
  * (answer_ms). MESH_NEVER skips that step. */
@@ -417,14 +435,14 @@ typedef struct sim_hook_chat { /* what the backend received for one chat */
     unsigned reads, reports, missed;
 } sim_hook_chat;
 sim_hook_chat *sim_hook_find(sim *s, const char *chat); /* borrowed until the next call */
-void sim_hook_refuse(sim *s, unsigned of_100);          /* percentage of calls that fail with status 500 */
+void sim_hook_refuse(sim *s, unsigned of_100);          /* sets the percentage of calls that fail with status 500 */
 unsigned sim_hook_calls(const sim *s);
 unsigned sim_hook_repeats(const sim *s); /* number of duplicate events */
 /* The simulated moderation backend rewrites messages with the text SIM_CHANGED and rejects those with the text
  * SIM_REFUSED. */
 #define SIM_CHANGED "damn"
 #define SIM_REFUSED "spam"
-void sim_moderation_silent(sim *s, unsigned of_100); /* percentage of moderation calls without a response */
+void sim_moderation_silent(sim *s, unsigned of_100); /* Sets the percentage of moderation calls that get no response. */
 unsigned sim_moderation_calls(const sim *s);
 
 /* ---- single HTTP requests ---- */

@@ -62,9 +62,9 @@ static void leave_when_live(sim *s, void *arg, uint64_t tag)
     }
 }
 
-/* Creates the checker's device for a user. The device connects once while the inbox is empty and then stays offline
- * until the final check. Because it acks nothing, the store cannot trim the inbox, and the checker can read all of
- * it. */
+/* Creates the extra device through which the checker reads a user's inbox. The device connects once while the inbox is
+ * empty and then stays offline until the final check. It acks nothing, so the store cannot trim the inbox, and the
+ * checker can read every entry. */
 static void make_reader(sim *s, const char *user)
 {
     for (sim_client *c = s->clients; c; c = c->next) {
@@ -133,7 +133,8 @@ void sim_client_put(sim_client *c, const Client__Request *request)
     mesh_buf_fini(&bytes);
 }
 
-/* Returns a strictly increasing attempt number based on the wall clock, as a client without storage would. */
+/* Returns a strictly increasing attempt number for the next hello. The number is based on the wall clock, as in a
+ * client that cannot store a counter. */
 static uint64_t next_attempt(const sim_client *c)
 {
     uint64_t wall = (uint64_t)(SIM_WALL_MS + sim_now(c->s) - SIM_EPOCH_MS);
@@ -247,7 +248,8 @@ void sim_client_cut(sim_client *c, uint16_t code)
     sim_trace(c->s, "%s: closed by %s with %u", c->name, c->edge, code);
     sim_client_offline(c);
     c->close_code = code;
-    /* without a second client, only this client's own earlier hello could have replaced the session */
+    /* If no other client has this device ID, the session can only have been replaced by this client's own earlier
+     * hello, which must never happen. */
     if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) {
         sim_violation(c->s, "%s was closed as replaced, but no other client uses its device ID", c->name);
     }

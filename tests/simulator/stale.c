@@ -11,8 +11,8 @@ void sim_disk_keep_at(sim *s, const char *store)
     bool runs = n->store && n->store->cons;
     sim_disk_keep(n->disk);
     n->kept_id = runs ? store_consensus_id(n->store->cons) : 0;
-    /* The store's last Raft log index is only an upper bound for the saved image, which lacks the entries that are not
-     * yet durable. */
+    /* The store's last Raft log index is only an upper bound for the last index in the saved image, because the image
+     * lacks the entries that are not yet durable. */
     n->kept_last = runs ? store_consensus_last_index(n->store->cons) : 0;
 }
 

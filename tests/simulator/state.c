@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A state item stored as text: a block, a contact, or the user's audience or status. */
+/* A per-user state item, stored as text: a blocked user, a contact, the presence visibility settings, or the status. */
 typedef struct note {
     char *key, *text;
 } note;

@@ -92,7 +92,7 @@ void sim_watch_update(sim_client *c, const Client__Presence *presence)
                                now->text[0] != '\0',
                            now->last_seen_ms);
         mesh_buf_printf(c->log, "%s %s\n", now->user, states[now->state]);
-        if (person != NULL) { /* NULL if the watch list was just replaced */
+        if (person != NULL) { /* NULL if the user was just removed from the watch list */
             person->state = now->state;
             person->last_seen_ms = now->last_seen_ms;
             person->told_at = sim_now(c->s);

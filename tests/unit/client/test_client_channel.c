@@ -1,5 +1,5 @@
-/* Tests channel notices, live posts and the repair of gaps between them, slow mode and hidden messages in a client
- * session. */
+/* Tests how a client session handles channels: notices, live posts, fetching the posts that it missed, slow mode, and
+ * hidden messages. */
 #include "tests/fixtures/client/client.h"
 #include "tests/fixtures/client/client_steps.h"
 
@@ -141,7 +141,8 @@ TEST_WITH(a_gap_in_live_posts_is_filled_in_order, setup, client_teardown)
     page(f, id, 12, 14);
     page(f, expect_repair(f, 14), 15, 17);
     posts(f, 17, 18, false);
-    assert_recorded(f, "12 13 14 15 16 17 18 "); /* the application sees no response to these requests */
+    /* The application sees only the posts, not the responses to the requests that filled the gap. */
+    assert_recorded(f, "12 13 14 15 16 17 18 ");
     assert_int_equal(client_session_waiting(f->s), 0);
 }
 
@@ -266,7 +267,7 @@ TEST_WITH(evicting_a_channel_ends_its_posts, setup, client_teardown)
 TEST_WITH(an_empty_entry_with_seq_0_only_advances_the_cursor, setup, client_teardown)
 {
     fixture *f = *state;
-    /* A channel notice, as a client without the feature receives it. */
+    /* A client that did not request the "channels" feature receives a channel notice as an empty entry. */
     from_inbox(f, (Client__Message)CLIENT__MESSAGE__INIT);
     from_inbox(f, **entries(1, 1));
     from_inbox(f, (Client__Message)CLIENT__MESSAGE__INIT);

@@ -41,7 +41,7 @@ TEST(websocket_retries_back_off_exponentially)
     client_fallback_begin(&f, now);
     for (int i = 0; i < 20; i++) {
         assert_int_equal(f.try_at, now + pause);
-        client_fallback_begin(&f, now + 1); /* restarting the polls does not change the schedule */
+        client_fallback_begin(&f, now + 1); /* restarting long polling does not move the next WebSocket attempt */
         assert_int_equal(f.try_at, now + pause);
         now = f.try_at;
         client_fallback_failed(&f, now);

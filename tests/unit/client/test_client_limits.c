@@ -141,8 +141,8 @@ TEST(nick_length_is_limited)
         assert_string_equal(why, "line 1 contains a nick that is too long for a user ID");
         assert_int_equal(read_log(forms[i], nick + 1, why, sizeof why), MESH_OK);
     }
-    /* Escaping the '|' makes the user ID longer than the nick, and so too long. The ID's length is checked only on log
-     * lines that create a user. */
+    /* A '|' is escaped in the user ID, so a nick of the maximum length now gives an ID that is too long. The ID's
+     * length is checked only on log lines that create a user, which a nick change (forms[2]) does not. */
     nick[1] = '|';
     assert_int_equal(read_log(forms[0], nick + 1, why, sizeof why), MESH_MALFORMED);
     assert_string_equal(why, "line 1 contains a nick that is too long for a user ID");

@@ -35,7 +35,8 @@ static void put(mesh_buf *bytes, const Client__Event *event)
     mesh_wire_pack(event, bytes);
 }
 
-/* Feeds a poll response with this session and number, optionally with a pong. Returns false for a duplicate. */
+/* Feeds a poll response that has this session ID and response number. With `pong`, the response also contains a pong
+ * event. Returns false if the client treats the response as a duplicate. */
 static bool answer_with(fixture *f, bool pong, const char *session, uint64_t number)
 {
     Client__Polled polled = CLIENT__POLLED__INIT;
@@ -96,7 +97,8 @@ TEST_WITH(each_poll_has_a_hello_with_the_cursor_and_last_response, setup, teardo
     client_steps_resync(f, ERA, 3);
     client_steps_message(f, 4, "a", 1);
     f->now += CLIENT_ACK_MS;
-    client_session_turn(f->s, f->now); /* queues an ack, which the poll replaces with its cursor */
+    /* This queues an ack. The poll omits the ack, because the cursor in its hello has the same effect. */
+    client_session_turn(f->s, f->now);
     pass_output(f);
     next(f);
     assert_int_equal(f->n_requests, 1);
@@ -184,8 +186,8 @@ TEST_WITH(duplicate_response_is_ignored, setup, teardown)
     assert_true(answer(f, "s", 2));
 }
 
-/* If a poll has the `patient` flag and starts a new session, the edge waits for events before it responds. The client
- * sets the flag whenever the previous response started a new session. */
+/* The edge normally answers a poll that starts a new session immediately, with only a welcome. With the `patient` flag,
+ * it waits for more events. The client sets the flag whenever the previous response started a new session. */
 TEST_WITH(polls_across_edges_stay_frequent_while_events_arrive, setup, teardown)
 {
     fixture *f = *state;

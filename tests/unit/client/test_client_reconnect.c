@@ -71,7 +71,8 @@ TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
     take(f);
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_PING);
     pong(f, f->requests[0]->id, 4);
-    /* the pong announces entry 4, which may still be in flight */
+    /* The pong says that the inbox ends at entry 4, which the client lacks. That entry may still be in flight, so the
+     * client stays connected for now. */
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
     f->now += CLIENT_GAP_RECHECK_MS;
     client_session_turn(f->s, f->now);
@@ -164,7 +165,8 @@ TEST_WITH(a_new_token_keeps_the_connection, client_steps_setup, client_teardown)
     take(f);
     assert_int_equal(f->n_requests, 0);
 
-    client_session_set_token(f->s, "newer"); /* the expiry error for the previous token is already in flight */
+    /* The token is replaced while the server's expiry error for the previous token is already in flight. */
+    client_session_set_token(f->s, "newer");
     client_steps_error(f, 0, FAULT_TOKEN_EXPIRED, CLIENT__RETRY__RETRY_REAUTH, 0);
     client_steps_hang_up(f);
     dial(f);

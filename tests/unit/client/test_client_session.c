@@ -72,7 +72,8 @@ static void receive_state(fixture *f, uint64_t era, uint64_t state_seq)
     input(f, &e);
 }
 
-/* Each state update is reported once. The next hello includes its sequence number, and a resync resets it. */
+/* Each update of the per-user state is reported to the application once. The next hello includes the latest update's
+ * sequence number (state_seq), and a resync resets that number to 0. */
 TEST_WITH(cursor_tracks_the_state_sequence, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
@@ -295,7 +296,8 @@ TEST_WITH(long_retry_delay_fails_the_request_and_unblocks_others, client_steps_s
     take(f);
     client_steps_error(f, stranger, FAULT_RATE_LIMITED, CLIENT__RETRY__RETRY_SAME, CLIENT_WAIT_MAX_MS);
     take(f);
-    /* With a delay of one minute, the client waits and keeps the requests in order. */
+    /* A retry delay of one minute (CLIENT_WAIT_MAX_MS) is still acceptable, so the client waits and keeps the requests
+     * in order. */
     assert_int_equal(f->n_requests, 0);
     f->now += 2 * CLIENT_WAIT_MAX_MS;
     client_session_turn(f->s, f->now);

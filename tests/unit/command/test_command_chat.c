@@ -92,7 +92,7 @@ static void answer(terminal *d, const char *chats, bool has_more)
     input(&d->f, &e);
 }
 
-/* Asserts that the client requests the list from `before` after exactly `ms`. */
+/* Asserts that after exactly `ms` the client requests the page of the chat list that starts at `before`. */
 static void expect_list_request_after(terminal *d, mesh_ms ms, uint64_t before)
 {
     fixture *f = &d->f;
@@ -127,7 +127,7 @@ TEST_WITH(unavailable_chats_are_requested_again, setup, teardown)
     answer(d, "abc", false);
     assert_recorded(f, "(available again: b (3 new))\n");
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
-    resync(d, "?ab"); /* unavailable again: the name is kept and the backoff restarts */
+    resync(d, "?ab"); /* Chat a is unavailable again. The client keeps its name, and the retry backoff starts over. */
     assert_recorded(f, "chats:\n  1  a  (temporarily unavailable)\n  2  b (3 new)\n");
     expect_list_request_after(d, TALK_CHAT_BACKOFF_MS, 0);
 }

@@ -181,7 +181,8 @@ TEST_WITH(message_request_is_accepted_or_declined, terminal_setup_tty, terminal_
     assert_int_equal(r->chat_answer->verdict, CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE);
     terminal_done(d, r->id);
     assert_null(
-        terminal_type(d, "hello")); /* the chat is closed, because an accidental message would accept the request */
+        /* After /decline the client closes the chat, because an accidental message would accept the request. */
+        terminal_type(d, "hello"));
     assert_recorded(&d->f, "(accepted)\n(declined)\n! no chat is open (/list, /open CHAT or /open @user)\n");
 }
 

@@ -55,7 +55,8 @@ TEST_WITH(status_bar_shows_the_presence_of_the_peer, terminal_setup_tty, termina
     bar_is(d, "@bob: last seen 00:01  |  unread: g:lunch 1"); /* the bar keeps its content while disconnected */
     (void)terminal_type(d, "/open @cat");
     (void)terminal_type(d, "/open @bob");
-    bar_is(d, "unread: g:lunch 1"); /* bob was not watched in between, so his presence may be stale */
+    /* bob was not watched while cat's chat was open, so his presence may be stale and is not shown. */
+    bar_is(d, "unread: g:lunch 1");
 }
 
 TEST_WITH(idle_user_becomes_away, terminal_setup_tty, terminal_teardown)

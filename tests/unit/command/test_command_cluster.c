@@ -58,7 +58,8 @@ static void put_node(world *w, size_t i)
         line(w, i, "parley_store_open{node=\"%s\"} 1\nparley_store_term{node=\"%s\"} 3\n", node->name, node->name);
         line(w, i, "parley_store_last_index{node=\"%s\"} 100\n", node->name);
         line(w, i, "parley_store_commit_index{node=\"x\"} 98\nparley_store_applied_index{node=\"x\"} 95\n");
-        line(w, i, "parley_store_done_index{node=\"x\"} 98\n"); /* entries 96 to 98 change no rows */
+        /* applied_index stays at 95, because entries 96 to 98 change no rows. */
+        line(w, i, "parley_store_done_index{node=\"x\"} 98\n");
     }
     w->seen[i] = w->texts[i];
 }
@@ -172,7 +173,7 @@ TEST(ring_is_known_without_a_leader_of_shard_0)
     look(w);
     assert_int_equal(cmd_view_shard(w->view, 0)->leader, MESH_NO_PEER);
     assert_int_equal(cmd_view_shard(w->view, 0)->slots, 4096);
-    /* store3 reports two samples of its epoch, 7 and 1, and the view adds them up to 8. */
+    /* store3 now reports the epoch metric twice, with the default value 7 and with 1. The view adds them up to 8. */
     assert_non_null(strstr(text_of(w, cmd_view_text), "ring: epoch 8\n"));
     world_destroy(w);
 }
@@ -239,7 +240,8 @@ TEST(store_listed_twice_is_reported_once)
 TEST(leader_with_the_higher_term_wins)
 {
     world *w = world_new();
-    line(w, STORE1, "parley_store_term{node=\"store1\"} 1\n"); /* adds to the default sample of 3, so the term is 4 */
+    /* The view adds this sample to the default sample of 3, so store1's term is 4. */
+    line(w, STORE1, "parley_store_term{node=\"store1\"} 1\n");
     put_leader(w, STORE2, voters, all_there);
     put_leader(w, STORE1, voters, all_there);
     look(w);
@@ -260,12 +262,14 @@ TEST(new_node_is_not_a_serious_problem)
     const char *seen[NODES + 3] = { 0 };
     memcpy(seen, w->seen, sizeof w->seen);
     w->view = cmd_view_new(w->conf, seen);
-    /* The problems: the 6 running nodes have a different configuration, and the new nodes are down. */
+    /* Two kinds of problem are reported: the 6 running nodes have a different configuration from the operator's, and
+     * the new nodes are down. */
     assert_true(cmd_view_problems(w->view) >= 6 + 4);
     assert_int_equal(cmd_view_serious(w->view), 0);
     assert_true(cmd_view_node(w->view, NODES)->newly_added && cmd_view_node(w->view, NODES + 2)->newly_added);
     assert_false(cmd_view_node(w->view, STORE3)->newly_added);
-    char lone[512]; /* a single-store shard elects itself but has no ring yet */
+    /* Metrics of store4, the only store of its shard. It has elected itself leader but has no ring yet. */
+    char lone[512];
     snprintf(lone, sizeof lone,
              "parley_build_info{config=\"%08x\"} 1\nparley_store_open{x=\"\"} 1\nparley_store_leader{x=\"\"} 1\n"
              "parley_store_member_index{member=\"store4\",role=\"voter\"} 2\n",
@@ -325,7 +329,8 @@ TEST(next_slot_to_move_is_selected)
     assert_int_equal(cmd_view_shard_of(w->view, 1999), 0);
     assert_int_equal(cmd_view_shard_of(w->view, 2000), 1);
     assert_int_equal(cmd_view_shard_of(w->view, 4095), 2);
-    /* shard 1 has the most slots */
+    /* Given only a count, the slot is taken from the other shard that has the most slots. For the first call, that is
+     * shard 1. */
     assert_int_equal(cmd_cluster_next_slot(w->view, 2, (cmd_slots){ .count = 1 }), 4094);
     assert_int_equal(cmd_cluster_next_slot(w->view, 1, (cmd_slots){ .count = 1 }), 1999);
     assert_int_equal(cmd_cluster_next_slot(w->view, 0, (cmd_slots){ 1990, 2010, 0 }), 2000);

@@ -144,7 +144,7 @@ TEST_WITH(clock_skew_is_measured_against_the_median_node, setup, teardown)
     world *w = *state;
     report(w, 0, "clock_ms=1000002000\n");
     expect(w, CMD_WARNING, "0 problems, 1 warning\nwarning  clocks       the clock of e0 is 2.0 s ahead of");
-    w->facts[0].received += 1400; /* a slow response is not skew */
+    w->facts[0].received += 1400; /* the delay of a slow response does not count as clock skew */
     expect(w, CMD_OK, "no clock is more than 1 s from the median");
     report(w, 0, "clock_ms=999960000\n");
     expect(w, CMD_PROBLEM, "the clock of e0 is 40.0 s behind");

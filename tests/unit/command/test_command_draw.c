@@ -8,7 +8,8 @@
 
 static talk_draw drawn;
 
-/* Erases the previous drawing, draws this text, and asserts the output. */
+/* Erases the previous drawing, then draws the line `above` and an input line with `text`. Asserts that the terminal
+ * output equals `want`. */
 static void draws(const char *above, const char *text, size_t cursor, int width, const char *want)
 {
     mesh_buf out = { 0 };

@@ -179,7 +179,7 @@ TEST(terminal_text_is_sanitized)
             "\xc2\xb7"
             "abc"); /* right-to-left override */
     cleaned("👨‍👩‍👧 می‌خواهم", NULL, "👨‍👩‍👧 می‌خواهم");
-    /* invisible characters could make two names look the same */
+    /* Invisible characters are replaced, because they could make two different names look the same. */
     cleaned("a\u200db\u200c\u200cé\u200d", NULL, "a·b··é·");
     cleaned("\xff\xc0\xaf\xe2\x80", NULL, "\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7"); /* invalid and overlong UTF-8 */
 }

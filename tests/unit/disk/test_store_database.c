@@ -90,8 +90,8 @@ TEST(slow_failed_open_is_retried_after_a_delay)
     end(&o);
 }
 
-/* If the store started after an interrupted restore, it would create an empty database. Repeating the restore would
- * then fail, because a restore rejects existing data. */
+/* A store must not start after an interrupted restore, because it would create an empty database. Repeating the restore
+ * would then fail, because a restore rejects existing data. */
 TEST(interrupted_restore_prevents_startup)
 {
     opened o;

@@ -124,7 +124,8 @@ TEST(expired_messages_free_disk_space)
         t->now.wall += DAY_MS;
         advance(t, STORE_RETENTION_SCAN_FIRST_MS);
     }
-    const uint64_t gone = messages - 1; /* the last entry is kept without its text */
+    /* Every message expires except the chat's last entry, which is kept without its text. */
+    const uint64_t gone = messages - 1;
     size_t leader = trio_leader(t);
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_stat(t, leader, STORE_M_TRIMMED) < gone; turn++) {
         trio_turn(t); /* keep running, because inbox rows are trimmed after the messages expire */

@@ -28,7 +28,9 @@ TEST(random_operations_match_the_model)
         for (int i = 0; i < 1500; i++) {
             model_write(m, kv, batch, &r, mesh_rand_below(&r, 4) == 0);
             if (mesh_rand_below(&r, 3) == 0) {
-                (void)store_kv_durable(kv); /* moves durable rows from the overlay to LevelDB at random times */
+                /* At random times, drop the durable rows from the in-memory overlay of queued writes, so that reads get
+                 * them from LevelDB. */
+                (void)store_kv_durable(kv);
             }
             model_walk(m, kv, &r);
             if (i % 300 == 299) {
@@ -101,8 +103,8 @@ TEST(durable_tickets_are_signalled_on_the_eventfd)
     store_kv_close(&kv);
 }
 
-/* A write counts as queued until the event loop sees that it is durable. The speed of the writer thread therefore does
- * not affect this test. */
+/* A write counts as queued until the event loop has seen that it is durable. The queue therefore fills up in this test
+ * however fast the writer thread is. */
 TEST(write_queue_reports_full_at_its_limit)
 {
     enum { SIZE = 600 * 1024 };
@@ -237,7 +239,8 @@ TEST(durable_writes_survive_sigkill)
     }
 }
 
-/* Simulates a full disk with RLIMIT_FSIZE, which causes a short write. Runs in a child to confine the limit. */
+/* Simulates a full disk with RLIMIT_FSIZE, which causes a short write. Runs in a child process, so that the limit does
+ * not affect other tests. */
 static int fill_the_disk(const char *path, int fd)
 {
     signal(SIGXFSZ, SIG_IGN);

@@ -57,8 +57,9 @@ TEST(flipped_bit_is_reported_with_file_and_offset)
     expect_open_error(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
 }
 
-/* Corruption of any byte is detected. That includes the length field of the last record, although damage there
- * resembles a torn write. Only LevelDB's padding at the end of a block is not checked. */
+/* Corruption of any byte of LevelDB's write-ahead log is detected. That includes the length field of the last record,
+ * although damage there resembles a write that a crash cut short. Only the padding at the end of a block is not
+ * checked. */
 TEST(corruption_of_any_log_byte_is_detected)
 {
     const char *path = kv_steps_dir_named("every");
@@ -80,7 +81,8 @@ TEST(corruption_of_any_log_byte_is_detected)
         assert_int_equal(pwrite(fd, &bytes.data[at], 1, (off_t)at), 1);
     }
     assert_int_equal(store_kv_files_check(path, why, sizeof why), MESH_OK);
-    for (size_t size = bytes.size - 1; size > bytes.size - 60; size--) { /* a torn tail is not corruption */
+    /* a log whose last write was cut short is not corrupt */
+    for (size_t size = bytes.size - 1; size > bytes.size - 60; size--) {
         assert_int_equal(ftruncate(fd, (off_t)size), 0);
         assert_int_equal(store_kv_files_check(path, why, sizeof why), MESH_OK);
     }

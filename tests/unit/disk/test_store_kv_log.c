@@ -1,5 +1,6 @@
-/* Tests the Raft log files on a real disk: appending, truncation, recovery from a torn tail, detection of corruption
- * and migration from format 2. See test_store_kv_log_faults.c for I/O errors. */
+/* Tests the Raft log files on a real disk: appending, truncation, recovery from an incomplete last write (a torn tail),
+ * detection of corruption, and migration from the previous storage format (2). See test_store_kv_log_faults.c for I/O
+ * errors. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>

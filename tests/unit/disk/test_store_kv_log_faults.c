@@ -158,7 +158,8 @@ TEST(entry_cut_short_by_a_full_disk_is_discarded)
         atomic_store(&disk.room, -1);
         kv = kv_steps_open_ok(path);
         kv_log_steps_expect_range(kv, 1, 1);
-        assert_false(store_lost_tail_noted(kv)); /* a full disk must not make devices resync */
+        /* The entry must not be recorded as lost log data, because that could make every device of the shard resync. */
+        assert_false(store_lost_tail_noted(kv));
     }
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 2, 2, "fits")), MESH_OK);
     store_kv_close(&kv);
@@ -177,8 +178,8 @@ static void expect_open_error(const char *path, const char *words)
     }
 }
 
-/* An unreadable log file must be reported like a flipped bit. A store then quarantines its data, or refuses to start if
- * it is the only replica. */
+/* An unreadable log file must be reported as corruption, like a flipped bit. A store that detects corruption
+ * quarantines its data, or refuses to start if it is the only replica. */
 TEST(unreadable_log_file_is_reported_as_corruption)
 {
     const char *path = kv_steps_dir_named("unreadable");
@@ -201,7 +202,7 @@ TEST(unreadable_log_file_is_reported_as_corruption)
     mesh_buf_fini(&out);
 }
 
-/* Simulates kill -9: from a given write or sync on, nothing reaches the disk. */
+/* Simulates kill -9 at each step of the migration: the chosen write or sync fails, and so do all later ones. */
 TEST(migration_survives_interruption_at_any_step)
 {
     const char *path = kv_steps_dir_named("before");

@@ -1,5 +1,5 @@
-/* Tests replacing a store's database when its directory cannot be renamed (a mount point or symbolic link), and
- * recovery when the process is killed before any single file system change. */
+/* Tests replacing a store's database when its directory cannot be renamed because it is a mount point or symbolic link.
+ * Also tests recovery after the process is killed at each step that changes the file system. */
 #include <errno.h>
 #include <sched.h>
 #include <signal.h>
@@ -142,8 +142,8 @@ static bool dies_at(const char *path, bool quarantine, int n)
 }
 
 /* Asserts that the previous version of parley would not mistake the directory for a new, empty store. That version
- * opens a directory that contains CURRENT, rejects one that has database files but no CURRENT, and treats any other as
- * new. So either CURRENT must exist with all its files, or another database file must exist. */
+ * opens the directory if it contains LevelDB's CURRENT file, rejects it if it has only other database files, and
+ * otherwise treats it as new. So either CURRENT must exist with all its files, or another database file must exist. */
 static void assert_safe_for_previous_version(const char *path)
 {
     assert_int_equal(shell("cd %s && if [ -e CURRENT ]; then [ -e \"$(cat CURRENT)\" ] && [ -e *.raft ]; "
@@ -236,7 +236,8 @@ TEST(exchange_preserves_a_mount_point)
     }
     assert_int_equal(shell("mkdir %s/lost+found", path), 0);
     exchanges(path);
-    put(path, "old"); /* the previous version left its incoming directory on the parent file system */
+    /* Now simulate the previous version of parley, which kept its incoming directory on the parent file system. */
+    put(path, "old");
     fill_incoming(path);
     assert_int_equal(shell("cp -r %s/incoming %s.incoming && rm -r %1$s/incoming", path), 0);
     assert_int_equal(which_database(path), 'o');

@@ -1,5 +1,5 @@
-/* Tests that data replaced or deleted by a purging batch is removed from LevelDB's files and the Raft log, even if
- * nothing else is written. An ordinary overwrite does not trigger a purge. */
+/* A purge removes replaced and deleted values from LevelDB's files and the Raft log. Tests that a batch marked with
+ * store_kv_batch_needs_purge triggers one, even if nothing else is written, and that an ordinary overwrite does not. */
 #include <dirent.h>
 #include <poll.h>
 #include <sys/stat.h>
@@ -59,7 +59,7 @@ TEST(purge_removes_deleted_text_from_table_files)
     kv = kv_steps_open_ok(path); /* the pending purge is persisted */
     assert_true(store_kv_purge_pending(kv));
     store_kv_view *view = store_kv_view_new(kv);
-    for (unsigned i = 0; i < 100; i++) { /* an open view may still need the data */
+    for (unsigned i = 0; i < 100; i++) { /* the purge waits while a view is open, because the view may need the data */
         assert_false(store_kv_purge(kv, 1));
     }
     store_kv_view_destroy(&view);
@@ -105,7 +105,8 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
         store_kv_compact_range(kv, 0, (uint32_t)'z' << 16);
     }
     put(kv, 0, STORE_KEY_TAIL << 8, NULL, false);
-    /* Filler rows keep the log tail's row out of the LevelDB files that hold the tables with text. */
+    /* The canary is in a row of the log tail (store/replica/tail.h). Filler rows keep that row out of the LevelDB files
+     * that hold message text. */
     fill(kv, 'A', 1, 6, KV_COMPACT_BYTES / 16);
     put(kv, 'm', 7, "deleted", true);
     assert_true(files_with(path, CANARY) > 0);
@@ -114,9 +115,9 @@ TEST(purge_removes_the_log_tail_of_a_rebuild)
     store_kv_close(&kv);
 }
 
-/* A shard's copy of a message is stored in the slot of the message's chat. Trimming an inbox deletes the copy without a
- * purge. If the inbox later moves away or expires, the batch that requests the purge touches only the user's slot. The
- * purge must still remove the copy from the files. */
+/* Inbox rows refer to a shard's copy of a message, which is stored in the slot of the message's chat. Trimming an inbox
+ * deletes the copy without a purge. If the inbox later moves to another shard or expires, the batch that requests the
+ * purge touches only the user's slot. The purge must still remove the copy from the files. */
 TEST(purge_removes_deleted_copies_of_any_slot)
 {
     const char *path = kv_steps_dir_named("copies");
@@ -153,7 +154,8 @@ TEST(purge_rate_never_exceeds_the_limit)
     assert_int_equal(store_kv_purge_rate(mib, 2 * hour, mib), mib);
 }
 
-/* The first step covers 16 MiB, so the purge takes at least 250 ms although its deadline is 1 ms. */
+/* The purge's first compaction step covers 16 MiB. At the limit of 64 MiB/s, the purge therefore takes at least 250 ms,
+ * although its deadline is 1 ms. */
 TEST(rate_limit_takes_precedence_over_the_deadline)
 {
     char why[256];
@@ -205,7 +207,8 @@ TEST(purge_removes_deleted_text_from_the_log)
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 4, 4, "nothing")), MESH_OK);
     kv_log_steps_expect_range(kv, 1, 4);
     store_kv_close(&kv);
-    kv = kv_steps_open_ok(path); /* a crash between the two steps loses nothing */
+    /* A restart after starting the new file, but before trimming the old one, loses nothing. */
+    kv = kv_steps_open_ok(path);
     kv_log_steps_expect_range(kv, 1, 4);
     assert_int_equal(files_with(path, CANARY), 1);
     assert_int_equal(store_kv_wait(kv, kv_log_steps_cut(kv, 1, 3, "snapshot")), MESH_OK);
@@ -219,7 +222,8 @@ TEST(purge_removes_deleted_text_from_the_log)
     store_kv_close(&kv);
 }
 
-/* The power fails while the last entry is rewritten to the new file. The previous file still has that entry. */
+/* After a purge starts a new log file, the last entry is written again to that file. The power fails during this write,
+ * but the previous file still has the entry. */
 TEST(torn_new_log_file_loses_nothing)
 {
     const char *path = kv_steps_dir_named("torn");

@@ -101,7 +101,8 @@ TEST(switch_replaces_the_database)
     assert_false(exists(path, "/outgoing") || exists(path, "/FINISHED"));
     expect_settled(path, "new", false);
     assert_int_equal(switch_now(path), MESH_NOT_FOUND);
-    in = view_fixture_incoming_ok(path); /* switch again, with leftovers from a failed deletion */
+    /* Switch again, this time with files left over from a failed deletion of the old database. */
+    in = view_fixture_incoming_ok(path);
     finish_ok(&in, "which", "newer");
     view_fixture_shell("mkdir %s/outgoing && touch %s/outgoing/000007.ldb", path);
     assert_int_equal(switch_now(path), MESH_OK);
@@ -119,7 +120,8 @@ TEST(switch_replaces_the_database)
     store_kv_close(&kv);
 }
 
-/* The previous version renamed whole directories. Each case is the state that one step of its switch left behind. */
+/* The previous version of parley switched databases by renaming whole directories. Each case is the state after one
+ * step of such a switch. */
 TEST(switch_interrupted_in_the_previous_version_is_recovered)
 {
     static const struct {
@@ -194,7 +196,8 @@ TEST(switch_rejects_a_corrupt_database)
     view_fixture_shell("f=$(ls %s/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
     expect_open_error(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
 
-    path = view_fixture_dir_named("hidden"); /* corruption in the directory that the old database would return to */
+    /* Recovery would move the old database back, but the destination directory holds a corrupt database. */
+    path = view_fixture_dir_named("hidden");
     build(path, false, false);
     view_fixture_shell("cp -r %s %s.old && rm %1$s/CURRENT", path);
     expect_open_error(path, MESH_CORRUPT, "CURRENT is missing");

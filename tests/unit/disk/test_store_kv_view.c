@@ -240,8 +240,8 @@ TEST(incoming_database_rejects_malformed_rows)
     store_kv_rows_put(&rows, (mesh_slice){ (const uint8_t *)"\0I", 2 }, text("v"));
     assert_int_equal(store_kv_incoming_put(in, mesh_buf_slice(&rows), text("6")), MESH_MALFORMED);
     store_kv_incoming_close(&in);
-    /* The incoming database stores its progress note in a row that sorts after all others. After reopening, that row
-     * must not be reported as the last key received. */
+    /* The incoming database stores its progress note under the key \0I, which sorts after \0A, the only key received so
+     * far. After reopening, the note's key must not be reported as the last key received. */
     in = view_fixture_incoming_ok(path);
     assert_int_equal(store_omap_compare(store_kv_incoming_last_key(in), (mesh_slice){ (const uint8_t *)"\0A", 2 }), 0);
     assert_int_equal(view_fixture_put_letters(in, "a", "7"), MESH_OK);

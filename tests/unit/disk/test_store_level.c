@@ -40,7 +40,7 @@ static void set_level(trio *t, uint32_t level)
     }
 }
 
-/* Attaches bob's phone. Returns the session that is then stored in its device row. */
+/* Attaches bob's phone with this session ID. Returns the session ID that its device row holds afterwards. */
 static uint64_t attach(trio *t, uint64_t session)
 {
     size_t leader = trio_leader(t);
@@ -110,7 +110,7 @@ TEST(leader_writes_only_entries_that_all_voters_support)
     assert_false(has_settings(t, follower));
     set_level(t, STORE_GROUP_LEVEL);
     trio_settle(t);
-    /* The follower's log is now at the feature level that user settings require. */
+    /* The follower has now applied a log entry at the feature level that user settings require. */
     assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL_CONVERSATION);
     assert_true(has_settings(t, follower));
     set_level(t, STORE_GROUP_LEVEL_ATTACH_ONCE - 1);

@@ -144,7 +144,8 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
         (void)store_fetch_turn(p.fetch, p.now, p.asks);
         deliver_messages(&p, p.asks, true);
         (void)store_transfer_turn(p.transfer, p.now, p.answers);
-        assert_int_equal(store_transfer_oldest(p.transfer), STORE_TRANSFER_NONE); /* a backup does not pin the log */
+        /* the store does not retain its Raft log for a backup */
+        assert_int_equal(store_transfer_oldest(p.transfer), STORE_TRANSFER_NONE);
         deliver_messages(&p, p.answers, false);
     }
     deliver_messages(&p, p.asks, true);

@@ -63,7 +63,7 @@ static void put_slot(unsigned shard, mesh_slot slot, unsigned slot_state)
     restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
-/* The map assigns slot 1 to shard 0 and the last slot to shard 1. */
+/* In the fixture's slot map, slot 1 belongs to shard 0 and the last slot to shard 1. */
 TEST_WITH(restore_rejects_moving_slots, restore_fixture_setup, restore_fixture_teardown)
 {
     const struct {
@@ -218,7 +218,9 @@ TEST_WITH(inbox_ahead_of_its_chat_is_rolled_back, restore_fixture_setup, restore
     const Mesh__ChatState *with = state_with(kv, ann, chat, arena);
     assert_int_equal(with->n_hidden, 1);
     assert_int_equal(with->hidden[0], 1);
-    assert_int_equal(with->read_seq, 5); /* otherwise the next two messages would already count as read */
+    /* The read position is lowered from 7 to the chat's last seq. Otherwise the next two messages would already count
+     * as read. */
+    assert_int_equal(with->read_seq, 5);
     assert_int_equal(with->read_count, 5);
     assert_int_equal(with->others_delivered_seq, 5);
     assert_int_equal(with->others_read_seq, 5);
@@ -349,7 +351,8 @@ TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fi
         assert_true(i == 0 || (moved->state == STORE_SLOT_HELD && moved->era == 0));
         store_key_ring(&key);
         const Mesh__Ring *row = get(kv, &key, &mesh__ring__descriptor, arena);
-        /* The next ring epoch will exceed every earlier epoch, including the fences of the slots. */
+        /* The restored epoch equals the highest fence of any slot, so the next ring epoch will exceed every earlier
+         * epoch and fence. */
         assert_int_equal(row->epoch, FENCE);
         assert_int_equal(row->n_routers, 0);
         assert_int_equal(row->n_map, 1); /* slots outside all ranges belong to shard 0 */
@@ -441,7 +444,8 @@ TEST_WITH(chat_and_state_feed_get_the_later_read_position, restore_fixture_setup
 TEST_WITH(message_whose_deletion_was_lost_is_unread_again, restore_fixture_setup, restore_fixture_teardown)
 {
     const char *chat = id_of("chat", 0), *ann = id_of("ann", 1);
-    uint64_t deleted[] = { 2, 4 }; /* the chat's backup has only the first deletion */
+    /* ann's row records that messages 2 and 4 were deleted, but the chat's backup has only the first deletion. */
+    uint64_t deleted[] = { 2, 4 };
     Mesh__Entry deletion = MESH__ENTRY__INIT;
     Store__UserChatRow row = STORE__USER_CHAT_ROW__INIT;
     store_key key;

@@ -1,6 +1,6 @@
 
-/* Tests the log scanner, open and salvage on damaged databases. The images simulate a power failure: a closed database
- * whose newest log file is truncated or garbled after the last sync. */
+/* Tests how damaged databases are scanned, opened and salvaged. Each test image simulates a power failure: it is a
+ * closed database whose newest log file is truncated or garbled after the last sync. */
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/consensus/consensus.h"
@@ -67,7 +67,7 @@ TEST(torn_last_record_loses_no_earlier_record)
     assert_true(size - from > 100);
     char why[512];
     shell("cp -r %s %s", path, salvage_fixture_at_root("whole"));
-    /* skip this check here; the other tests verify that the source is unchanged */
+    /* Skip the check that salvage leaves its source unchanged; the other tests cover it. */
     salvage_fixture_check_untouched = false;
     for (uint64_t cut = from; cut < size; cut++) {
         shell("rm -rf %s && cp -r %s %s && truncate -s %llu %s", path, salvage_fixture_at_root("whole"), path,
@@ -209,7 +209,7 @@ TEST(torn_multi_block_record_is_cut_off)
     free(big);
 }
 
-/* A torn tail in an older log file is corruption, because the newer file was written after it. */
+/* An incomplete last record in an older log file is corruption, because the newer file was written after it. */
 TEST(torn_older_log_is_rejected)
 {
     const char *path = salvage_fixture_image(5);
@@ -222,8 +222,8 @@ TEST(torn_older_log_is_rejected)
     salvage_fixture_expect_report(strrchr(salvage_fixture_log_file, '/'));
 }
 
-/* A crash during open can leave the torn file next to an empty newer one, or leave an obsolete file. Neither is
- * corruption. */
+/* A crash during open can leave a log file with an incomplete last record next to an empty newer file. It can also
+ * leave an obsolete log file. Neither is corruption. */
 TEST(crash_during_open_is_not_corruption)
 {
     const char *path = salvage_fixture_image(5);
