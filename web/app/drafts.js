@@ -72,10 +72,10 @@ export class Drafts {
     this.#typed.set(chat, Object.assign(new LocalDraft(), { text, replyTo, known, isRestored: true }));
   }
   /**
- * Applies a storage event, which means that another tab has changed or sent a draft that was kept in localStorage.
- * @param {Pick<StorageEvent, 'key' | 'oldValue' | 'newValue'>} event
- * @returns {boolean} True if the draft changed in this tab.
- */
+   * Applies a storage event, which means that another tab has changed or sent a draft that was kept in localStorage.
+   * @param {Pick<StorageEvent, 'key' | 'oldValue' | 'newValue'>} event
+   * @returns {boolean} True if the draft changed in this tab.
+   */
   onStorageEvent({ key, oldValue, newValue }) {
     if (!this.#prefix || !key?.startsWith(this.#prefix)) return false;
     const chat = key.slice(this.#prefix.length);
@@ -86,11 +86,11 @@ export class Drafts {
     return true;
   }
   /**
- * Selects which of the drafts restored from localStorage should be uploaded. A restored draft is dropped if another
- * device has changed or sent that chat's draft in the meantime.
- * @param {(id: string) => Chat | undefined} chatOf
- * @returns {string[]} Chat IDs.
- */
+   * Selects which of the drafts restored from localStorage should be uploaded. A restored draft is dropped if another
+   * device has changed or sent that chat's draft in the meantime.
+   * @param {(id: string) => Chat | undefined} chatOf
+   * @returns {string[]} Chat IDs.
+   */
   takeRestored(chatOf) {
     const ready = [];
     for (const [id, typed] of this.#typed) {
@@ -135,10 +135,10 @@ export class Drafts {
   }
 
   /**
- * Starts a save. The caller passes the returned draft to Client.saveDraft(), and calls saved() when that call ends.
- * @param {string} chat
- * @returns {Draft | undefined} Undefined if there is nothing to upload.
- */
+   * Starts a save. The caller passes the returned draft to Client.saveDraft(), and calls saved() when that call ends.
+   * @param {string} chat
+   * @returns {Draft | undefined} Undefined if there is nothing to upload.
+   */
   save(chat) {
     const typed = this.#typed.get(chat);
     if (!typed) return;
@@ -170,11 +170,11 @@ export class Drafts {
     this.persist(chat);
   }
   /**
- * Handles a page unload while a save is in flight. The result of the save will never arrive, so the draft is kept in
- * localStorage, unless the Client has already stored it.
- * @param {string} chat
- * @param {{body?: string, replyTo?: number}} [taken] The last draft that the Client is known to have stored.
- */
+   * Handles a page unload while a save is in flight. The result of the save will never arrive, so the draft is kept in
+   * localStorage, unless the Client has already stored it.
+   * @param {string} chat
+   * @param {{body?: string, replyTo?: number}} [taken] The last draft that the Client is known to have stored.
+   */
   onUnload(chat, taken) {
     const typed = this.#typed.get(chat);
     if (!typed || (taken && typed.known === keyOf({ text: taken.body ?? '', replyTo: taken.replyTo ?? 0 }))) return;

@@ -40,11 +40,11 @@ export class Members extends Map {
   }
 
   /**
- * Returns a group's member count. The chat's `memberCount` can be too low: right after the current user is added, it
- * counts only that user. This method therefore also considers the number of loaded members.
- * @param {Chat} chat
- * @returns {number} 0 if unknown.
- */
+   * Returns a group's member count. The chat's `memberCount` can be too low: right after the current user is added, it
+   * counts only that user. This method therefore also considers the number of loaded members.
+   * @param {Chat} chat
+   * @returns {number} 0 if unknown.
+   */
   countOf({ id, role, memberCount, channel }) {
     if (channel) return memberCount;
     const loaded = [...(this.get(id)?.keys() ?? [])].filter((user) => !this.#apps.has(user)).length;

@@ -74,10 +74,10 @@ export class Names {
     return this.#own.has(user);
   }
   /**
- * Returns the name that `user` chose, ignoring the current user's private contact name for them. Use it for text that
- * others will see.
- * @param {string} user
- */
+   * Returns the name that `user` chose, ignoring the current user's private contact name for them. Use it for text that
+   * others will see.
+   * @param {string} user
+   */
   publicOf(user) {
     return this.#own.get(user) || user;
   }

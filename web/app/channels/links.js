@@ -1,5 +1,5 @@
-// Opens invite links (#invite=SECRET), profile links (#user=ID) and links to open rooms (#room=ID), which are channels
-// that any user may join. Also builds the bar for joining a channel.
+// Opens invite links (#invite=SECRET), profile links (#user=ID) and public links (#room=ID), which lead to a chat that
+// any user may join or read. Also builds the bar for joining a channel.
 import { USER_ID } from '../form.js';
 import { model } from '../model.js';
 import { openChat } from '../open.js';
@@ -85,7 +85,7 @@ function followAddress() {
 }
 
 /**
- * Opens a clicked invite, room or profile link in this tab instead of in a new one.
+ * Opens a clicked invite, profile or public link in this tab instead of in a new one.
  * @param {MouseEvent} e
  */
 function followClick(e) {

@@ -12,8 +12,8 @@ import { t } from '../texts.js';
 const SHOWN_MAX = 30;
 
 /**
- * Returns the chats that match `text`. Chats whose title starts with `text` come first. If `text` is empty, returns all
- * chats except the open one, with unread chats first.
+ * Returns the chats that match `text`. Chats whose title starts with `text` come first. If `text` is empty, returns the
+ * chats that are neither open nor archived, with unread chats first.
  * @param {string} text
  */
 function search(text) {

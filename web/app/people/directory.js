@@ -16,7 +16,8 @@ let hasDirectory = true; // set to false if the server rejects user search as un
 let loadingMembers = null;
 
 /**
- * Returns the IDs of the current user, of all users in `model.names`, and of the loaded members of the user's chats.
+ * Returns the IDs of the users that the app knows: the current user, all users in `model.names`, the peers of direct
+ * chats and the loaded members of groups.
  */
 function knownUsers() {
   const users = new Set([model.me, ...model.names.users]);

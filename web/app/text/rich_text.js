@@ -65,7 +65,8 @@ export function richText(text, { mentions = [], mentionAll } = {}) {
 
 export function startRichText() {
   startParser(() => {
-    model.names.version++; // invalidates every cached row that shows a message, so that it is formatted
+    // Every cached row that shows a message depends on this counter. Raising it re-renders them with formatting.
+    model.names.version++;
     model.changed();
   });
   model.client.on('connection', ({ live }) => void (live && loadParser()));

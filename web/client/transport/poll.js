@@ -18,7 +18,8 @@ const AGAIN_MS = 100;
 // A load balancer may send each poll to a different edge, and each edge starts a new session. These delays limit the
 // polling rate in that case. NEW_SESSION_MS is normally enough, because the `patient` flag in `hello` makes the edge
 // hold its response until there is something new. An edge of an older release ignores the flag and responds at once
-// with only GREETING frames. Each such response adds EMPTY_MS to the delay, up to EMPTY_MAX_MS.
+// with only GREETING frames. From the third such response in a row, the delay is EMPTY_MS times their number, up to
+// EMPTY_MAX_MS.
 const NEW_SESSION_MS = 250;
 const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;

@@ -91,8 +91,8 @@ TEST(app_user_has_no_chat_limit)
     assert_newest_first(r, MANY + 2);
     assert_in_range(rows_read(r), 1, MANY);
 
-    /* The cached chat list is full. It omits this chat, which is not recent and sorts last by ID, until its next
-     * message. */
+    /* The cached chat list is full. This chat is not recent and sorts last by ID, so the list omits it until the
+     * chat gets a new message. */
     char *before = fixture_qualify(r, "c9999");
     uint64_t rows = rows_read(r);
     Mesh__Entry entry = fixture_entry(r, before, 2, "ann", "again");

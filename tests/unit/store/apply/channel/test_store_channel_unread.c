@@ -81,7 +81,7 @@ TEST(a_deletion_sends_nothing_to_a_subscriber_who_has_read_the_post)
 }
 
 /* The roster notice reports bob's new subscription to his shard. It travels through a router, which drops it here. The
- * recount needs no router, because bob is on the channel's shard, so it arrives first. */
+ * recount arrives first: bob is on the channel's shard, so the recount needs no router. */
 TEST(a_recount_that_overtakes_the_roster_notice_is_repeated)
 {
     for (unsigned promoted = 0; promoted < 2; promoted++) {
