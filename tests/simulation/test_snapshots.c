@@ -336,8 +336,8 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
 /* ---- the log tail ---- */
 
 /* Starts the lagging replica and writes texts of `size` bytes until its snapshot is installed. Every chunk of the
- * snapshot is lost once, which makes the transfer slow. Returns true if the leader has discarded Raft log entries that
- * follow the snapshot before the installation. */
+ * snapshot is lost once, which makes the transfer slow. Returns true if, by the time of the installation, the leader
+ * has discarded Raft log entries that follow the snapshot. */
 static bool outrun_the_snapshot(sim *s, sim_client *ann, const char *behind, size_t size)
 {
     unsigned long long copied = 0;

@@ -207,10 +207,8 @@ static void check_absent(sim *s)
 void sim_check_aged(sim *s)
 {
     char found[256] = "";
-    sim_clock_jump(
-        /* Triggers another retention scan, because entries that have already expired may have been delivered to inboxes
-         * since the last scan. */
-        s, 2 * STORE_RETENTION_SCAN_EVERY_MS);
+    /* Trigger another retention scan, because expired entries may have reached inboxes since the last scan. */
+    sim_clock_jump(s, 2 * STORE_RETENTION_SCAN_EVERY_MS);
     mesh_ms end = sim_now(s) + GONE_MS;
     while (any_expired(s, found, sizeof found) && sim_now(s) < end) {
         sim_run(s, LOOK_MS);

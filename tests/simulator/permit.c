@@ -10,8 +10,8 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 
-#define LATE_MS 300 /* After a visibility change is acked, an outdated presence update may still arrive for LATE_MS.   \
-                     */
+/* After a visibility change is acked, an outdated presence update may still arrive for LATE_MS. */
+#define LATE_MS 300
 /* A change to the watcher's own settings may take OTHERS_LATE_MS to affect what the watcher sees. */
 #define OTHERS_LATE_MS 15000
 #define MINUTE_MS 60000

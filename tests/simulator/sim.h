@@ -56,8 +56,8 @@ typedef struct sim_conf {
     bool trace;      /* record a readable trace (slow); the hash is always computed */
     bool echo;       /* also print the trace as it is recorded */
     bool warm_later; /* sim_new returns without waiting for the ring */
-    /* Omit the extra device that the checker registers for each user, which prevents inbox trimming. sim_check cannot
-     * be used without these devices. */
+    /* Omit the extra device that the checker registers for each user. Stores can then trim inboxes, but sim_check
+     * cannot be used. */
     bool no_readers;
     unsigned pushes;        /* number of simulated push nodes; see sim_notifications */
     bool hook;              /* configure an event webhook, called by the push nodes; see sim_hook_find */

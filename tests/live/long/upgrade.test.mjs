@@ -381,8 +381,8 @@ step('devices that were offline during the upgrade receive only current text', a
   log(`offline devices received ${await changes.checkCatchUp('after-roll')} entries`);
 });
 
-// Downgrades all nodes. This works only if the current version did not raise the cluster level, because it has then
-// written nothing that the previous version cannot read.
+// Downgrades all nodes. This works only if the current version did not raise the cluster level. Until it does, it
+// writes only data that the previous version can read.
 async function downgrade() {
   install(previous);
   await done(previous, 'cluster', 'roll');

@@ -180,9 +180,8 @@ TEST_WITH(message_request_is_accepted_or_declined, terminal_setup_tty, terminal_
     r = terminal_type(d, "/decline");
     assert_int_equal(r->chat_answer->verdict, CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE);
     terminal_done(d, r->id);
-    assert_null(
-        /* After /decline the client closes the chat, because an accidental message would accept the request. */
-        terminal_type(d, "hello"));
+    /* After /decline the client closes the chat, because an accidental message would accept the request. */
+    assert_null(terminal_type(d, "hello"));
     assert_recorded(&d->f, "(accepted)\n(declined)\n! no chat is open (/list, /open CHAT or /open @user)\n");
 }
 

@@ -365,7 +365,7 @@ TEST(repeated_log_event_is_rate_limited)
     static char text[60000];
     mesh_log_setup("n", MESH_INFO);
     capture_start(&c);
-    /* The log allows 200 lines per event and second. The loop may span two such windows, so up to 400 lines appear. */
+    /* Each event may log 200 lines per second. The loop may span two one-second windows, so up to 400 lines appear. */
     for (int i = 0; i < 1000; i++) {
         mesh_log(MESH_INFO, "test_flood", "i=%d", i);
     }

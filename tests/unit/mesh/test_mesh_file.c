@@ -61,7 +61,7 @@ TEST(file_is_open_only_if_every_account_can_reach_it)
     assert_true(mesh_file_is_world_accessible(in_dir("room/conf"), &mode));
     assert_int_equal(mode, 0644);
     assert_int_equal(chmod(in_dir("room/conf"), 0640), 0);
-    /* group access is not reported; it is deliberate */
+    /* Group access is not reported, because an operator grants it deliberately. */
     assert_false(mesh_file_is_world_accessible(in_dir("room/conf"), &mode));
     assert_int_equal(chmod(dir, 0700), 0);
     assert_false(mesh_file_is_world_accessible(in_dir("room"), &mode));
