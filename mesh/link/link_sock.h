@@ -1,8 +1,8 @@
 /* Non-blocking ZeroMQ sockets for links, with all their options. Internal to mesh/link/.
  *
  * Asking ZeroMQ whether a socket has input costs two system calls. A socket that was found empty is therefore asked
- * again only after its file descriptor becomes readable, or after a send. A send counts because it can reset the
- * descriptor although input is waiting. */
+ * again only after its file descriptor becomes readable, or after a send. The check after a send is needed because
+ * sending can clear the descriptor's readable state while input is still waiting. */
 #ifndef MESH_LINK_SOCK_H
 #define MESH_LINK_SOCK_H
 
