@@ -6,8 +6,8 @@
  * 3. Settle: a worker thread keeps or deletes each file.
  * Steps 2 and 3 repeat for files that have more references to check.
  *
- * A separate job records the references of new messages. Their senders are waiting for acks, so that work must not
- * wait for a slow sweep. */
+ * A separate job records the references of new messages. A slow sweep therefore does not delay the
+ * acks that their senders are waiting for. */
 #include "edge/media_gc.h"
 
 #include <assert.h>

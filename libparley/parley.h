@@ -139,9 +139,9 @@ typedef struct parley_options { /* only url and token are required; the rest may
 
 /* Creates a handle. Never returns NULL: invalid options are reported as PARLEY_ENDED, like any other failure. */
 parley *parley_open(const parley_options *options);
-/* Closes the handle and discards pending requests. p may be NULL. If you made a discarded request while handling a
- * message, the `state` option has that message delivered again at the next start. Without that option, wait for the
- * responses that matter before closing. */
+/* Closes the handle and discards pending requests. p may be NULL. With the `state` option, a message is delivered
+ * again at the next start if a request that you made while handling it was still pending. Without that option, wait for
+ * the responses that matter before closing. */
 void parley_close(parley *p);
 /* Returns a description of the last error, or "" if there was none. It is valid until the next call with p. */
 const char *parley_error(const parley *p);

@@ -1,5 +1,5 @@
 /* The Git commit from which this program was built. The hash is compiled only into command/main.c, which passes it to
- * mesh_commit_set. A new commit therefore does not change the library, which would relink every test program. */
+ * mesh_commit_set. If the hash were in the library, every new commit would relink every test program. */
 #ifndef MESH_COMMIT_H
 #define MESH_COMMIT_H
 

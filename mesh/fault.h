@@ -31,7 +31,7 @@ typedef enum mesh_fault {
     FAULT_NOT_FOUND = 202,    /* the chat does not exist or the user has no access; indistinguishable by design */
     FAULT_DENIED = 203,       /* the user's role lacks the permission */
     FAULT_REPLACED = 204,     /* replaced by a newer session of the same device */
-    FAULT_NO_SUCH_USER = 205, /* the user is not registered, which cluster.users = known requires */
+    FAULT_NO_SUCH_USER = 205, /* the user is not registered; only with the setting cluster.users = known */
     FAULT_REFUSED = 206,      /* rejected by the moderation webhook */
     FAULT_BANNED = 207,       /* the user is banned from the tenant */
     /* conflicts and limits */

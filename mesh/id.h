@@ -48,9 +48,9 @@ bool mesh_qid_chat_valid(const char *qid);
 MESH_MUST mesh_err mesh_qid_make(const char *tenant, const char *id, mesh_qid *out);
 const char *mesh_qid_bare(const char *qid); /* the part after '/'; borrowed from qid */
 
-/* Derives the ID of the direct chat between users a and b, which are qualified IDs of the same tenant. The two are
- * sorted so that a <= b, so their order does not matter. The ID is "tenant/d:" + base32 of BLAKE2b-160(tenant 0x00 a
- * 0x00 b). */
+/* Derives the ID of the direct chat between users a and b, which are qualified IDs of the same tenant. Their order does
+ * not matter, because they are first sorted so that a <= b. The ID is
+ * "tenant/d:" + base32 of BLAKE2b-160(tenant 0x00 a 0x00 b). */
 void mesh_id_direct(const char *a, const char *b, mesh_qid *out);
 bool mesh_id_is_direct(const char *qid);
 /* Derives the ID of a new group from the request that creates it, so that a retry of the request gets the same ID. The

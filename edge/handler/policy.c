@@ -30,8 +30,8 @@ bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg)
         mesh__begin__init(msg->begin);
     }
     msg->begin->existing_only = true;
-    /* Reject the request if any node is too old to support channels. Such a store would also ignore existing_only, and
-     * would create the chat. */
+    /* Reject the request if any node is too old to support channels. Such an old store would ignore
+     * existing_only and create the chat. */
     return edge_handle_channels_ready(ctx);
 }
 

@@ -1,7 +1,7 @@
 /* Incremental reader for HTTP request bodies, with Content-Length or chunked encoding.
  *
- * The caller has already parsed the head (edge/http/http_head.h), and tells the reader which of the two the request
- * uses. llhttp decodes chunks. A bare CR or LF outside chunk data is rejected. Chunk extensions and trailers are
+ * The caller has already parsed the head (edge/http/http_head.h), and specifies the body's length or that it is
+ * chunked. llhttp decodes chunks. A bare CR or LF outside chunk data is rejected. Chunk extensions and trailers are
  * discarded. */
 #ifndef EDGE_HTTP_BODY_H
 #define EDGE_HTTP_BODY_H

@@ -56,8 +56,8 @@ typedef struct edge_http_session {
     mesh_ms until;
     uint64_t attempt;     /* poll: `attempt` from the client's last hello, a counter that orders its polls */
     uint64_t n_responses; /* poll: responses sent so far */
-    /* Long polling: the client's sync positions after the last two responses. The latest is cursors[n_responses &
-     * 1]. */
+    /* Long polling: the client's sync positions after the last two responses. The index of the latest is
+     * n_responses & 1. */
     edge_poll_cursor cursors[2];
     mesh_buf last_response; /* poll: a copy of the last response, kept until the next poll acknowledges it */
     bool resend;            /* poll: send last_response again */

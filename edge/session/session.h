@@ -16,7 +16,7 @@
  *  WAIT    Lasts until the time attach_at, or until a router comes up or the ring changes.
  *  QUEUED  The attach is sent in this event loop iteration or a later one.
  *  SENT    The attach awaits its response.
- *  DONE    The session attaches again after a gap in the entries, a ring change or the loss of its router.
+ *  DONE    The attach succeeded. It is repeated after a gap in the entries, a ring change or the loss of the router.
  *  PAUSED  Follows DONE when the send queue is full. Changes to SENT once half of the queue is written. */
 #ifndef EDGE_SESSION_H
 #define EDGE_SESSION_H
