@@ -272,8 +272,8 @@ static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || !store_message_type_check_fields(msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
-        hook ? store_core_webhooks_response(core, from, msg) : store_core_push_results(core, from, msg);
         /* Only a leader that is ready to serve handles the result. Otherwise the next leader assigns the job again. */
+        hook ? store_core_webhooks_response(core, from, msg) : store_core_push_results(core, from, msg);
     }
 }
 

@@ -90,8 +90,8 @@ struct store_core {
     /* The time since which fully delivered outbox rows have been waiting for deletion; MESH_NEVER if there are none.
      * They wait so that the deletion can share a log entry with other writes. */
     mesh_ms done_since;
-    /* The background conversion of inbox rows (store/apply/user/inbox_sweep.h) advances only when a Raft log entry is
-     * applied. This is when the leader appends the next no-op entry to advance it; 0 if no conversion is pending. */
+    /* Background work on inboxes and copies (store/apply/user/inbox_sweep.h) advances only when a Raft log entry is
+     * applied. The leader appends the next no-op entry for that work at this time; 0 if no work is pending. */
     mesh_ms sweep_due;
     store_batch *batch;
     store_outbox *outbox;

@@ -236,7 +236,7 @@ void store_slot_evict(store_fsm *fsm)
 
 /* Replaces an inbox row, which only references a chat entry, with the whole entry, because the new shard may not have
  * that entry. Below the feature level STORE_GROUP_LEVEL_REFERENCES, the new shard passes the row to the user as it is.
- * This function then removes any text that the user may not see. */
+ * At those levels, this function removes any text that the user may not see. */
 static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
 {
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;

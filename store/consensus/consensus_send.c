@@ -107,8 +107,8 @@ static void send_vote(store_consensus *cons, const struct raft_message *m, Mesh_
 }
 
 /* Returns the term to put in a RequestVote response. For a pre-vote, libraft echoes the term that the candidate
- * requested. If this replica refuses the pre-vote and is in a later term, it reports its own term instead. Otherwise a
- * candidate might keep requesting an outdated term, even if it is the only replica that can be elected. */
+ * requested. If this replica refuses the pre-vote and is in a later term, it reports its own term instead. Without
+ * that, a candidate might keep requesting an outdated term, even if it is the only replica that can be elected. */
 static uint64_t voted_term(const store_consensus *cons, const struct raft_request_vote_result *v)
 {
     uint64_t term = raft_current_term(&cons->raft);

@@ -1,8 +1,8 @@
 /* Limits on how often the members of a group or channel may post. Owners and admins are exempt.
  *
  * Slow mode is a rule of the chat, so every replica enforces it when it applies a message. The channel post rate is a
- * server setting (`store.channel_posts`), which may differ between replicas. Only the leader enforces the rate, before
- * it logs a message. Only stored posts count towards the rate, so rejected requests cannot use it up. */
+ * server setting (`store.channel_posts`), which may differ between replicas. The leader therefore enforces the rate
+ * before it logs a message. Only stored posts count towards the rate, so rejected requests cannot use it up. */
 #ifndef STORE_POST_LIMITS_H
 #define STORE_POST_LIMITS_H
 

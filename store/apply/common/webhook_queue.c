@@ -115,7 +115,7 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
     /* Reads do not see a deletion until the write batch is committed. An empty value is therefore cached too, so that
-     * later requests in this log entry treat the row as deleted. */
+     * later messages of this log entry treat the row as deleted. */
     store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, key);
 }

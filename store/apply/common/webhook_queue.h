@@ -24,7 +24,7 @@
 #define STORE_WEBHOOK_QUEUE_EVENTS 100          /* maximum events per job */
 #define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* bytes of entries per job; a larger entry is sent alone */
 #define STORE_WEBHOOK_QUEUE_SCAN 1000           /* maximum entries examined per job */
-#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job includes the chat's member list only up to this many members */
+#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job omits the member list if the chat has more members */
 /* Maximum rows deleted by one HookDone. Danger: this value affects how log entries are applied. */
 #define STORE_WEBHOOK_QUEUE_DELETE_ROWS 1000
 
@@ -61,7 +61,7 @@ bool store_webhook_queue_is_due(const store_webhook *hook, uint64_t ts_ms, uint6
 
 /* Reads a queue row into the arena. *row_p is NULL if it does not exist. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
-/* Deletes a queue row, and hides it from later requests in this log entry. */
+/* Deletes a queue row, and hides it from later messages of this log entry. */
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key);
 
 /* Returns true if the webhook subscribes to this kind of entry. */

@@ -9,7 +9,7 @@
  * Placeholders are used once the log shows that every voter supports STORE_GROUP_LEVEL_SPARSE. Users who already have
  * inbox rows continue to get them.
  *
- * A placeholder is also converted to a regular user ("woken") in these cases:
+ * The first attach converts a placeholder to a regular user ("wakes" it). A placeholder is also woken in these cases:
  * - It has many chats, like an application that only receives webhooks. Loading it would read all of its positions.
  * - It has written in a chat and receives a read receipt there. */
 #ifndef STORE_PLACEHOLDER_USER_H

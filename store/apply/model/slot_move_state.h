@@ -38,8 +38,7 @@
 
 #define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_SLOT_OUTBOX_ITEMS 96 /* a slot's pending deliveries move with it in 'w' rows of at most this many each   \
-                                    */
+#define STORE_SLOT_OUTBOX_ITEMS 96 /* maximum pending deliveries in one 'w' row of a moving slot */
 #define STORE_SLOT_GONE_ROWS 2000  /* maximum rows deleted by one SlotGone, or copies checked by one SlotOwed */
 
 /* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. Applying a SlotMove reads all outbox rows

@@ -7,7 +7,7 @@
 store_fsm_handler store_apply_append;
 
 /* Runs at the end of a log entry. Appends the chat entries that the log entry created to this shard's inboxes in the
- * same commit, with at most STORE_ENTRY_APPENDS_MAX appends. The outbox delivers to the remaining inboxes, and to those
+ * same commit, within the limit STORE_ENTRY_APPENDS_MAX. The outbox delivers to the remaining inboxes, and to those
  * that are missing an earlier entry of the chat. */
 void store_apply_inboxes(store_fsm *fsm);
 

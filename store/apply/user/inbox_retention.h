@@ -26,8 +26,8 @@ typedef struct store_inbox_retention {
 } store_inbox_retention;
 
 /* Returns the time before which inbox rows have expired, or 0 if none have. keep_days is the configured server-wide
- * retention period, or 0 for unlimited. `rules` are the periods of the inbox's chats. Any of these periods that is set
- * is capped at STORE_INBOX_KEEP_MS. */
+ * retention period, or 0 for unlimited. `rules` are the periods of the inbox's chats. Both kinds of period are capped
+ * at STORE_INBOX_KEEP_MS, except that a keep_days of 0 stays unlimited. */
 uint64_t store_inbox_retention_cutoff(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules);
 
 #endif
