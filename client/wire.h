@@ -55,8 +55,8 @@ void client_wires_destroy(client_wires **wires_p); /* runs the loop briefly */
  * on an immediate failure, without calling the handler. */
 MESH_MUST mesh_err client_wire_open(client_wires *wires, const client_url *url, const char *local, void *arg,
                                     client_wire **wire_p);
-/* POSTs frames to url->path. Reuses the connection *wire_p, which may be NULL, if it is idle. Otherwise drops that
- * connection and opens a new one. `token` and `body` are copied, and an invalid token is omitted. On an immediate
+/* POSTs frames to url->path. *wire_p is the previous connection, or NULL. An idle connection is reused; any other is
+ * dropped and replaced by a new one. `token` and `body` are copied, and an invalid token is omitted. On an immediate
  * failure, returns MESH_IO and sets *wire_p to NULL. */
 MESH_MUST mesh_err client_wire_post(client_wires *wires, const client_url *url, const char *local, const char *token,
                                     mesh_slice body, void *arg, client_wire **wire_p);

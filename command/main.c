@@ -14,7 +14,7 @@
 #endif
 
 /* To add a subcommand:
- *   1. Write cmd_<name>.c in command/node, command/operator or command/talk, and define
+ *   1. Write cmd_<name>.c in the folder under command/ that fits its topic, and define
  *      `int cmd_<name>_run(int argc, char **argv)` there. argv[0] is the subcommand's name. Return the exit status:
  *      0 on success, 1 on failure, CMD_EXIT_USAGE on a usage error.
  *   2. Add a ROW below, with the name, the function and the text for `parley help`. The ROW also declares the function.

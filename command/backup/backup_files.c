@@ -117,7 +117,7 @@ static void save_keys(saver *s)
     }
 }
 
-/* Lists each setting that an environment variable overrides as missing, because the saved config lacks that value. */
+/* Lists the settings that environment variables override. They count as missing: the saved config lacks them. */
 static void list_environment(const saver *s)
 {
     const mesh_setting *setting;

@@ -143,9 +143,8 @@ struct talk_chat {
     size_t n_listed;
     size_t n_unavailable; /* number of unavailable chats in the last list */
     bool refreshing;
-    mesh_ms refresh_at,
-        /* When to request the chat list again (0 if no request is scheduled), and the current backoff. */
-        refresh_backoff_ms;
+    /* When to request the chat list again (0 if no request is scheduled), and the current backoff. */
+    mesh_ms refresh_at, refresh_backoff_ms;
     mesh_buf line;
 };
 
@@ -256,8 +255,8 @@ bool talk_chat_do_push(talk_chat *chat, char *rest);
 void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list);
 
 /* chat_group.c */
-/* Splits the trailing @user arguments off `text`, stores them in `users` and returns their count. For example, "Lunch
- * @ann @bob" becomes "Lunch", with the users "ann" and "bob". The names point into the buffer of `text`. */
+/* Splits the trailing @user arguments off `text`, stores them in `users` and returns their count. Modifies `text` in
+ * place: "Lunch @ann @bob" becomes "Lunch", with the users "ann" and "bob". The names point into `text`'s buffer. */
 size_t talk_chat_parse_users(char *text, char **users, size_t max);
 bool talk_chat_users_valid(talk_chat *chat, char **users, size_t n); /* prints an error if an ID is invalid */
 bool talk_chat_do_new(talk_chat *chat, char *rest);
