@@ -390,8 +390,8 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
 {
     bool app_signed = provider == NULL;
     /* The application restricts its own tokens with the claims `rights` and `device`. `restricts` is true if these
-     * claims are enforced for this token. They are also enforced if an HS256 key from the local JWK Set file signed the
-     * token, because that key may be the application's previous token.key. */
+     * claims are enforced. They are enforced for the application's tokens, and for tokens signed with an HS256 key from
+     * the local JWK Set file, because that key may be the application's previous token.key. */
     bool restricts = app_signed || (provider->secret && provider->set.local);
     char digits[DIGITS_SIZE];
     const char *user = read_user(json_object_get(claims, app_signed ? "sub" : rules->user_claim), digits);

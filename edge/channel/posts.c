@@ -72,7 +72,7 @@ static bool set_has(user_set set, const edge_viewer *viewer)
 
 /* Removes the viewers in `state` whose user is in `users`, and sends their clients a `posts` event with `ended` set. If
  * the chat is not a channel, `users` is NULL and all viewers in `state` are removed. In that case, only the viewers
- * with `in_channel` set get the event. */
+ * that knew the chat as a channel (`in_channel`) get the event. */
 static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *channel, edge_viewer_state state,
                         const user_set *users)
 {
