@@ -4,8 +4,8 @@
  * when a router leaves, and when a router returns with a different boot ID. If this store itself stalls (a suspended
  * process, a slow disk), no router can renew, so all leases are extended by the length of the stall.
  *
- * The leases also determine the cluster's feature level (mesh_ring_level), which is the lowest level that any node
- * supports. Each router reports the lowest level among itself, the stores and the edges. This store also counts the
+ * The leases also determine the cluster's feature level (mesh_ring_level), which is the lowest level among all
+ * nodes. Each router reports the lowest level among itself, the stores and the edges. This store also counts the
  * levels of its push nodes. The cluster's level rises only after every configured router has sent a complete report, so
  * a router or store that is down delays the rise. A new cluster waits at most STORE_LEASES_FIRST_RING_MS for missing
  * nodes, and then starts at the level of the nodes that are present. */

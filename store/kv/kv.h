@@ -219,8 +219,8 @@ MESH_MUST mesh_err store_kv_incoming_discard(const char *path);
 bool store_kv_is_half_restored(const char *path);
 
 /* Replaces the database in path with the finished <path>/incoming. Neither may be open. The files are moved one by one
- * and the directory `path` stays in place, because it may be a mount point or a symbolic link. LevelDB's file CURRENT
- * shows which directory holds a database. The steps are:
+ * and the directory `path` stays in place, because it may be a mount point or a symbolic link. A directory holds a
+ * database if it contains LevelDB's file CURRENT. The steps are:
  *   1. Verify the incoming write-ahead logs, as an open does. Delete any old <path>/outgoing.
  *   2. Move all files from path to <path>/outgoing, CURRENT first.
  *   3. Move all files from <path>/incoming to path, CURRENT last.

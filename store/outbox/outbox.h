@@ -64,8 +64,8 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
                             mesh_out *out);
 void store_outbox_up(store_outbox *ob, mesh_peer router, mesh_time now, mesh_out *out);
 void store_outbox_down(store_outbox *ob, mesh_peer router);
-/* Call after a slot moves to another shard, which takes over the slot's pending deliveries. This shard drops the
- * deliveries that it has already sent immediately, and each queued one when it reaches the front of its queue. */
+/* Call after a slot moves to another shard, which takes over the slot's pending deliveries. This shard immediately
+ * drops the slot's open deliveries. It drops a queued one when that delivery reaches the front of its queue. */
 void store_outbox_slots(store_outbox *ob);
 void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out); /* fsm->ring changed */
 /* Loads rows, sends queued deliveries and retries those that are due. Returns the next deadline. */

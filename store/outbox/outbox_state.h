@@ -32,8 +32,8 @@ struct store_delivery {
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
     mesh_ms retry;       /* current backoff after a negative response; 0 if none */
-    /* One more than the seq up to which all inboxes had the chat's entries when they last reported missing entries; 0
-     * if they never did. A later report with a higher seq means that they are making progress. */
+    /* Detects progress while inboxes are missing earlier entries. At their last report of a gap, all of them had the
+     * chat's entries up to seq `reached` - 1. It is 0 if they never reported a gap. */
     uint64_t reached;
     bool gap;    /* the last response reported that an inbox is missing earlier entries */
     bool filled; /* the entries that the inboxes were missing have already been sent */

@@ -106,7 +106,7 @@ static mesh_err open_all(restore *r, const store_backup *backup)
     return err;
 }
 
-/* Takes the key of a webhook queue row. If that row's webhook is not in the config, adds the webhook's name to
+/* `key` is the key of a webhook queue row. If that row's webhook is not in the config, adds the webhook's name to
  * r->counts->unknown_hooks. A store deletes such rows at its first start. */
 static void note_hook(restore *r, mesh_slice key)
 {

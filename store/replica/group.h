@@ -106,8 +106,8 @@ store_group_choice store_group_decide(const store_group *group);
 /* Sends this replica's status to its peers if it is due. cons is NULL if the replica has no data. Returns the next
  * deadline. */
 mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
-/* Leader only: submits the next membership change. Step by step, these changes promote every store that has reported
- * its status to voter, and remove any earlier replica on the same node from the group. */
+/* Leader only: submits the next membership change. Step by step, each store that has reported its status
+ * becomes a voter, and any earlier replica on the same node is removed from the group. */
 void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
 /* Call after store_group_receive, on leaders and followers. Records the peer's list of how far each replica has
  * stored the log (store_confirmed). If the peer's own log is missing entries that it once stored, notifies the peer. */

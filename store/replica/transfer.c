@@ -283,7 +283,7 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
 /* ---- sending chunks ---- */
 
 /* Reads the rows of the next chunk. The first chunk starts with the row that holds the applied index, followed by the
- * table rows. The applied row is the only row with a key starting with 0x00 that is sent. */
+ * table rows. All other rows whose key starts with 0x00 are skipped. */
 static mesh_err read_rows(session *s)
 {
     static const uint8_t before_tables[2] = { 0, 0xff };

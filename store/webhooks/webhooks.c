@@ -207,9 +207,9 @@ static void recover(hook_queue *q)
     q->paused_until = 0;
 }
 
-/* Makes the webhook's waiting chats ready at once, without waiting for the backoff. The failure count is kept, so a
- * webhook that was paused by repeated failures sends only one job, to probe the backend. If that job fails, the backoff
- * keeps growing from its previous value. */
+/* Ends the webhook's pause and makes its waiting chats ready at once. The failure count is kept, so a webhook that was
+ * paused by repeated failures sends only one job, to probe the backend. If that job fails, the backoff keeps growing
+ * from its previous value. */
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;

@@ -33,8 +33,8 @@ void audience_watch(audience *a, unsigned viewers); /* connects the viewers; cal
 /* Waits until no notification pass is due, the outbox is empty and the store has finished its background work. */
 void audience_settle(audience *a);
 
-/* Sends n posts at `per_s` per second. Returns once every viewer has all the posts, but not before n / per_s
- * seconds. */
+/* Sends n posts at `per_s` per second. Returns once every viewer has all the posts and n / per_s seconds have
+ * passed. */
 void audience_post(audience *a, unsigned n, double per_s);
 /* Posts as fast as the viewers receive, with `window` posts in flight. Returns the deliveries per second. */
 double audience_flood(audience *a, unsigned window, double seconds);

@@ -331,8 +331,8 @@ const idOf = (days, legacy) =>
 // cleanup must mark that file as unreferenced with a `.gone` object.
 async function fill(bucket, server) {
   const marker = async (id, deleted, legacy) => {
-    // Sends a message for the marker of file `id` to refer to, and deletes the message if `deleted` is set. Returns the
-    // name of that reference marker, in the current or legacy format.
+    // Sends a message, and deletes it if `deleted` is set. Returns the name of a reference marker that records this
+    // message as a use of file `id`. The name is in the current or legacy format.
     const sent = await call(server, 'ann', 'send', {
       to: 'bob',
       client_msg_id: id,
