@@ -503,8 +503,8 @@ for (const [version, open] of Object.entries(eventSources)) {
       const sent = Array.from({ length: 20 }, (_, i) => `e-${i}`);
       for (const body of sent) {
         assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: `${version}-${body}`, body })).status, 200);
-        // The server ends each event stream after it has sent its events. Waiting for a message here therefore forces the
-        // client to reconnect.
+        // The server ends each event stream after it has sent its events. Waiting for a message here therefore forces
+        // the client to reconnect.
         if (body.endsWith('9')) await server.until(`${body} has arrived`, () => bodies.includes(body));
       }
       // Send one more message. Any duplicate of an earlier message would arrive before it.

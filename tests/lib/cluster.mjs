@@ -105,8 +105,8 @@ export function tempDir(name) {
   return dir;
 }
 
-// Returns the environment of this process plus `settings`, such as { EDGE_RATE: 10 }. Each name gets the prefix PARLEY_,
-// unless it already has it or is a sanitizer variable such as ASAN_OPTIONS.
+// Returns the environment of this process plus `settings`, such as { EDGE_RATE: 10 }. Each name gets the prefix
+// PARLEY_, unless it already has it or is a sanitizer variable such as ASAN_OPTIONS.
 export function environment(settings) {
   const env = { ...process.env };
   for (const [name, value] of Object.entries(settings))
@@ -114,8 +114,8 @@ export function environment(settings) {
   return env;
 }
 
-// Signs an HS256 JWT with the key in the directory `data`. Does not use `parley token`, so that the server's validation is
-// tested against an independent implementation. Options other than `seconds` and `name` become additional claims.
+// Signs an HS256 JWT with the key in the directory `data`. Does not use `parley token`, so that the server's validation
+// is tested against an independent implementation. Options other than `seconds` and `name` become additional claims.
 export function signToken(data, user, { seconds = 3600, name, ...extra } = {}) {
   const part = (object) => Buffer.from(JSON.stringify(object)).toString('base64url');
   const claims = { sub: user, exp: Math.floor(Date.now() / 1000) + seconds, ...(name && { name }), ...extra };
