@@ -51,8 +51,8 @@ function readArguments() {
  * Runs one workload on a new server with no data.
  * @param {string} product
  * @param {string} workload
- * @param {import('./workloads.mjs').Options} options
- * @returns {Promise<import('./workloads.mjs').Result>}
+ * @param {import('./types.js').Options} options
+ * @returns {Promise<import('./types.js').Result>}
  */
 async function runTurn(product, workload, options) {
   const dir = tempDir('peers');

@@ -49,7 +49,10 @@ class XmppConnection extends Connection {
     return `type='chat' to='${this.user}@localhost'`;
   }
 
-  /** @type {(address: string, id: number) => void} */
+  /**
+   * @param {string} address
+   * @param {number} id
+   */
   send(address, id) {
     this.write(`<message id='m${id}' ${address}><body>${bodyOf(id)}</body></message>`);
   }
@@ -80,7 +83,11 @@ const listens = (port) =>
     socket.on('error', () => done(false));
   });
 
-/** @type {(path: string, text: string) => void} Writes a file that only the servers' user can read. */
+/**
+ * Writes a file that only the servers' user can read.
+ * @param {string} path
+ * @param {string} text
+ */
 function writePrivate(path, text) {
   writeFileSync(path, text, { mode: 0o600 });
   if (ACCOUNT.uid) chownSync(path, ACCOUNT.uid, ACCOUNT.gid);
@@ -114,7 +121,7 @@ function signToken(key, user) {
   return `${head}.${createHmac('sha256', key).update(head).digest('base64url')}`;
 }
 
-/** @type {import('./workloads.mjs').Product} */
+/** @type {import('./types.js').Product} */
 export default {
   version() {
     if (!existsSync(SCHEMA)) throw new Error('ejabberd is not installed: run scripts/deps.sh peers');

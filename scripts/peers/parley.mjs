@@ -56,12 +56,19 @@ class ParleyConnection extends Connection {
     return `"to":"${this.user}"`;
   }
 
-  /** @type {(address: string, id: number) => void} */
+  /**
+   * @param {string} address
+   * @param {number} id
+   */
   send(address, id) {
     this.#frame(`{"type":"send","id":${id},${address},"client_msg_id":"m${id}","body":"${bodyOf(id)}"}`);
   }
 
-  /** @type {(payload: string, opcode?: number) => void} The mask is zero, so the payload is sent as it is. */
+  /**
+   * Sends a WebSocket frame. The mask is zero, so the payload is sent as it is.
+   * @param {string} payload
+   * @param {number} [opcode]
+   */
   #frame(payload, opcode = TEXT) {
     const { length } = payload;
     const size = length < 126 ? [128 + length] : [254, length >> 8, length & 255];
@@ -119,7 +126,7 @@ class ParleyConnection extends Connection {
   }
 }
 
-/** @type {import('./workloads.mjs').Product} */
+/** @type {import('./types.js').Product} */
 export default {
   version: () => execFileSync(parley, ['version'], { encoding: 'utf8' }).trim(),
 

@@ -56,7 +56,10 @@ function summarize(results, { workload, field, label, unit, higher }) {
   };
 }
 
-/** @type {(path: string, text: string) => void} */
+/**
+ * @param {string} path
+ * @param {string} text
+ */
 function replaceBlock(path, text) {
   const page = readFileSync(path, 'utf8');
   if (!BLOCK.test(page)) throw new Error(`${path} has no bench-peers comments`);

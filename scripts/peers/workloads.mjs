@@ -3,25 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../tests/lib/cluster.mjs';
 import { cpuSeconds, memoryBytes } from './process.mjs';
 
-/**
- * @typedef {import('./connection.mjs').Connection & {
- *   address: string,
- *   login(token: string): Promise<void>,
- *   createGroup(members: any[]): Promise<string>,
- *   send(address: string, id: number): void,
- * }} Client
- * @typedef {object} Server
- * @property {number[]} pids
- * @property {(user: string) => string} token
- * @property {(user: string, fail: (error: Error) => void) => Client} connect
- * @property {() => number} [archived] Counts the stored messages, if the server can deliver without storing.
- * @property {() => Promise<void>} stop
- * @typedef {Record<string, number>} Options
- * @typedef {{ version(): string, start(dir: string, options: Options): Promise<Server> }} Product
- * @typedef {{ server: Server, options: Options, clients: Client[], fail: (error: Error) => void }} Turn
- * @typedef {{ sender: Client, address: string, recipients: number }} Flow A sender and its destination.
- * @typedef {Record<string, number>} Result
- */
+/** @typedef {import('./types.js').Client} Client */
+/** @typedef {import('./types.js').Flow} Flow */
+/** @typedef {import('./types.js').Options} Options */
+/** @typedef {import('./types.js').Result} Result */
+/** @typedef {import('./types.js').Server} Server */
+/** @typedef {import('./types.js').Turn} Turn */
 
 const LOGINS_IN_FLIGHT = 500;
 const GROUP_SENDERS = 20;
@@ -94,7 +81,11 @@ class Traffic {
     flow.sender.send(flow.address, this.#nextId++);
   }
 
-  /** @type {(client: Client, id: number) => void} A sender's copy of its own message does not count. */
+  /**
+   * Records a delivery. A sender's copy of its own message does not count.
+   * @param {Client} client
+   * @param {number} id
+   */
   #delivered(client, id) {
     const message = this.#inFlight.get(id);
     if (!message || message.flow.sender === client || message.seen.has(client)) return;

@@ -85,7 +85,11 @@ async function create(shape) {
   return { data, nodes: nodes.filter(({ role }) => role !== 'operator') };
 }
 
-/** @type {(data: string, nodes: ClusterNode[], settings?: object) => void} */
+/**
+ * @param {string} data
+ * @param {ClusterNode[]} nodes
+ * @param {object} [settings]
+ */
 function start(data, nodes, settings) {
   for (const node of nodes) {
     const words = flags({ conf: join(data, 'cluster.conf'), keys: join(data, 'keys'), node: node.name, data });

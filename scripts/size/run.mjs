@@ -30,7 +30,11 @@ const { values, positionals } = parseArgs({
 const costs = values.costs ?? inTree(values.update ? 'command/size/costs.json' : 'build/costs.json');
 const scale = Number(values.scale ?? 1);
 
-/** @type {(name: string, text: string) => void} Prints the text. With --update, it replaces that block of the page. */
+/**
+ * Prints the text. With --update, the text also replaces the named block of the page.
+ * @param {string} name
+ * @param {string} text
+ */
 function publish(name, text) {
   console.log(`${text}\n`);
   if (!values.update) return;
