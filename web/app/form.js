@@ -79,9 +79,9 @@ function submitToken(e) {
 
 // ---- view ----
 
+// A token is a single line, so the Enter key submits the form instead of starting a new line.
 const tokenField = () => html`<label for="token">${t.yourToken}</label>
   <textarea id="token" name="token" rows="4" required spellcheck="false" autocomplete="off" autocapitalize="none"
-    // Enter submits, because a token is a single line
     placeholder=${t.pasteToken} @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && submitToken(e)}></textarea>`;
 
 const errorText = () => html`<p id="login-error" class="problem" role="alert">${problem}</p>`;
