@@ -13,6 +13,7 @@ const PLOT = 'docs/images/performance.svg';
 const PLOT_BLOCK = /(<!-- bench-plot: start -->\n).*?(<!-- bench-plot: end -->)/s;
 const ROW = /^(\| [^|]+ \| `(\w+)` \| )([^|]+)( \|.*)$/gm;
 const NUMBER = /\d[\d,]*(?:\.\d+)?/;
+const RANGE = / \([\d,.]+–[\d,.]+\)/;
 
 // `bars` maps the label of each bar to the name of its result. A bar is omitted if the page has no value for that
 // result.
@@ -64,8 +65,8 @@ function format(results, name, cell) {
   const value = withRange(results[name]);
   if (FIGURES[name]) return `${value} ${FIGURES[name][1]}`;
   if (name === 'full_store_of_empty') return `${value} with ${formatNumber(results.full_store_messages[0])} messages`;
-  if (name === 'full_store_cpu_of_empty') return value;
-  if (cell.match(new RegExp(NUMBER, 'g'))?.length === 1) return cell.replace(NUMBER, value);
+  const plain = cell.replace(RANGE, '');
+  if (plain.match(new RegExp(NUMBER, 'g'))?.length === 1) return plain.replace(NUMBER, value);
   console.error(`${name} is now ${value}: update its row by hand, because the row does not have exactly one number`);
   return cell;
 }
