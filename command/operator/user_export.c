@@ -1,6 +1,6 @@
-/* `parley user export`: writes a user's data to a file: the user's messages, chats, contacts and settings, and other
- * users' entries that refer to the user. Each line is a client protocol frame, as the user's devices would receive it.
- * Reads are paginated so that they do not block a store. */
+/* `parley user export`: writes a user's data to a file: the user's messages, chats, contacts, settings, profile and
+ * ban, and other users' entries that refer to the user. Each line is a client protocol frame. Reads are paginated so
+ * that they do not block a store. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,6 +12,7 @@
 #include "edge/api/export_entry.h"
 #include "edge/codec/json.h"
 #include "edge/session/client_event.h"
+#include "edge/session/user_ban.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/loop.h"
@@ -45,6 +46,27 @@ static void put(export *e, Client__Event *event)
 
 /* ---- pages ---- */
 
+/* Writes the user's profile and ban, if the page has them. */
+static void put_account(export *e, const Mesh__StatePage *page)
+{
+    Client__Event event = CLIENT__EVENT__INIT;
+    if (page->profile != NULL) {
+        Client__CardShown card = edge_client_event_card(page->profile);
+        event.body_case = CLIENT__EVENT__BODY_CARD;
+        event.card = &card;
+        put(e, &event);
+    }
+    if (page->ban != NULL) {
+        Client__TenantBan *ban = edge_user_ban_event(e->arena, page->ban);
+        Client__TenantBanList list = CLIENT__TENANT_BAN_LIST__INIT;
+        list.n_bans = 1;
+        list.bans = &ban;
+        event.body_case = CLIENT__EVENT__BODY_USER_BANS;
+        event.user_bans = &list;
+        put(e, &event);
+    }
+}
+
 static void take_state(void *arg, const Mesh__Msg *answer)
 {
     export *e = arg;
@@ -58,6 +80,9 @@ static void take_state(void *arg, const Mesh__Msg *answer)
     event.state = &changes;
     put(e, &event);
     e->more = page->has_more;
+    if (!e->more) { /* Every page repeats the profile and the ban, so write them once. */
+        put_account(e, page);
+    }
 }
 
 static void take_chats(void *arg, const Mesh__Msg *answer)
@@ -109,6 +134,7 @@ static mesh_fault ask_state(export *e)
     msg.key = read.user = e->user;
     read.era = e->era;
     read.after = e->state_seq;
+    read.for_export = true;
     return ask(e, &msg, take_state);
 }
 

@@ -155,7 +155,7 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
     }
     edge_focus *f = edge_focus_find(ctx->session, chat);
     /* If the session is already subscribed to this chat, end that subscription first. A repeated `focus` must subscribe
-     * anew, because the user may have joined the chat in the meantime. */
+     * again, because the user may have joined the chat in the meantime. */
     if (f != NULL) {
         end(ctx->core, f);
     }

@@ -275,7 +275,14 @@ test('a ban holds on every transport for every token, until it is lifted', async
   });
   await ok(cluster.token('eve'), 'chats');
   await ok(keys.shop, 'profile', { as: 'eve', name: 'Banned user' });
-  assert.equal((await ok(keys.shop, 'user.export', { user: 'eve' })).ban.reason, 'fraud');
+  const exported = await ok(keys.shop, 'user.export', { user: 'eve' });
+  assert.deepEqual([exported.ban.reason, exported.profile.name], ['fraud', 'Banned user']);
+  const file = join(cluster.data, 'eve.jsonl');
+  command('user', 'export', '--user', 'eve', '--tenant', 'shop', '--to', file);
+  const frames = readFileSync(file, 'utf8').trim().split('\n').map(JSON.parse);
+  const framesOf = (wanted) => frames.filter(({ type }) => type === wanted);
+  assert.deepEqual(framesOf('user.bans'), [{ type: 'user.bans', bans: [exported.ban] }]);
+  assert.deepEqual(framesOf('card'), [{ type: 'card', ...exported.profile }]);
   await until('the cached token is rejected', async () => (await call(old, 'chats')).name === 'banned', 5000);
 
   await ok(keys.shop, 'user.ban', { user: 'eve', off: true });
