@@ -24,12 +24,13 @@ CPPFLAGS := -std=c11 -D_GNU_SOURCE -I. -I$(B)/proto $(shell pkg-config --cflags 
 CFLAGS := $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) $(WARN)
 LDLIBS := $(shell pkg-config --libs $(PKGS)) -lpthread -lm
 
-# LevelDB is linked statically, so that store/kv/kv_seek_compaction.c can replace one of its functions. Where only the
-# shared library is installed, the replacement has no effect and a large store uses more CPU.
+# LevelDB is linked statically, so that store/kv/kv_overrides.c can replace two of its functions. Where only the
+# shared library is installed, the replacements have no effect and a large store uses more CPU.
 LEVELDB_A := $(wildcard $(shell $(CC) -print-file-name=libleveldb.a))
-LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE
+LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE \
+    _ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_
 LDLIBS += $(if $(LEVELDB_A),$(LEVELDB_A) -l:libsnappy.so.1 -l:libstdc++.so.6,-lleveldb)
-LDLIBS += -Wl,--wrap=$(LEVELDB_WRAP),--undefined=__wrap_$(LEVELDB_WRAP)
+LDLIBS += $(foreach f,$(LEVELDB_WRAP),-Wl,--wrap=$(f),--undefined=__wrap_$(f))
 
 # Debian 12 ships llhttp as source (node-llhttp). Later releases ship it as a library (libllhttp-dev).
 LLHTTP := $(wildcard /usr/share/llhttp/*.c)

@@ -21,19 +21,17 @@ static void fill(store_kv *kv, unsigned first, unsigned last, size_t bytes)
     free(value);
 }
 
-/* In an empty database, LevelDB places the first table at level 2, which is large enough for it. No automatic
- * compaction starts, so the resulting files do not depend on timing. */
+/* An automatic compaction may follow the requested one, but it only moves a file to the next level, which is empty. The
+ * resulting files therefore do not depend on timing. */
 TEST(compactions_write_tables_of_32_mib_with_the_default_write_buffer)
 {
     char why[256];
     store_kv *kv = NULL;
     const char *path = kv_steps_dir_named("table_size");
     store_kv_options options = kv_steps_options;
-    options.write_buffer = 64u << 20;
+    options.write_buffer = 128u << 20;
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_OK);
     fill(kv, 1, 36, 1u << 20);
-    store_kv_compact_range(kv, PREFIX('X'), PREFIX('Y'));
-    fill(kv, 2, 2, 1); /* overlaps the first table, so that the next compaction rewrites it */
     store_kv_compact_range(kv, PREFIX('X'), PREFIX('Y'));
     store_kv_close(&kv);
     shell("test $(find %s -name '*.ldb' | wc -l) = 2", path);
@@ -55,6 +53,20 @@ TEST(reads_of_missing_keys_start_no_compaction)
     poll(NULL, 0, 200); /* gives a compaction time to run */
     store_kv_close(&kv);
     shell("test $(find %s -name '*.ldb' | wc -l) = 2", path);
+}
+
+/* An unmodified LevelDB would put these three tables at levels 2, 1 and 0. */
+TEST(new_tables_wait_at_level_0_to_be_merged_together)
+{
+    store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("level_0"));
+    for (unsigned table = 0; table < 3; table++) {
+        fill(kv, 1, 9, 10);
+        store_kv_compact_range(kv, PREFIX('Z'), PREFIX('Z')); /* the range is empty, so this only writes a new table */
+    }
+    char *tables = leveldb_property_value(kv->base.db, "leveldb.num-files-at-level0");
+    assert_string_equal(tables, "3");
+    leveldb_free(tables);
+    store_kv_close(&kv);
 }
 
 int main(void)

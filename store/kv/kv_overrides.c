@@ -1,0 +1,42 @@
+/* Replaces two of LevelDB's compaction heuristics, which make a large store rewrite its data too often.
+ *
+ * LevelDB has no options for either. Instead, the linker redirects LevelDB's calls of two internal functions to the
+ * functions below (see LEVELDB_WRAP in the Makefile). */
+#include <stdbool.h>
+
+#define UPDATE_STATS "__wrap__ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE"
+#define PICK_LEVEL "__wrap__ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_"
+
+__attribute__((used)) bool store_kv_overrides_seek_compaction_is_due(void *version,
+                                                                     const void *stats) __asm__(UPDATE_STATS);
+__attribute__((used)) int store_kv_overrides_level_of_new_table(void *version, const void *smallest_key,
+                                                                const void *largest_key) __asm__(PICK_LEVEL);
+
+/* Replaces Version::UpdateStats, so that point reads never start a compaction.
+ *
+ * LevelDB counts the reads that consult more than one SSTable, and compacts an SSTable after about one such read per
+ * 16 KiB of its size. A read counts even if the Bloom filter rules the SSTable out. Every new message causes such a
+ * read, because it looks up a deduplication key that does not exist. A large store would therefore compact
+ * continuously.
+ *
+ * Compactions that are triggered by a level's size or by long scans still run. */
+bool store_kv_overrides_seek_compaction_is_due(void *version, const void *stats)
+{
+    (void)version;
+    (void)stats;
+    return false;
+}
+
+/* Replaces Version::PickLevelForMemTableOutput, so that every new table starts at level 0. LevelDB collects four
+ * tables there and merges them into the deeper levels together.
+ *
+ * If levels 0 and 1 are empty, LevelDB would put a new table directly at level 1. Level 1 is limited to 10 MiB, which
+ * is less than one full write buffer produces. The table would therefore be merged with all of level 2 at once. That
+ * leaves levels 0 and 1 empty again, so the same would happen to every later table. */
+int store_kv_overrides_level_of_new_table(void *version, const void *smallest_key, const void *largest_key)
+{
+    (void)version;
+    (void)smallest_key;
+    (void)largest_key;
+    return 0;
+}
