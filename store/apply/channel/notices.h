@@ -17,17 +17,19 @@
 #define STORE_NOTICES_STEP_MAX 500
 
 /* Saves the row of a new subscriber, and notifies the user's shard of the subscription (NOTICE_ROSTER). `by` is the
- * user who made the request, or empty if a member becomes a subscriber. */
+ * user who made the request. It is empty if the user was a full member until now, as when a group becomes a channel or
+ * an admin is demoted. */
 void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *user, Store__SubscriberRow *row,
                           const char *by);
 
-/* Notifies the user's shard that a subscription has ended. Call it before deleting the subscriber's row. If the user
- * becomes a member (`promoted`), no notice is sent, because the user's inbox receives the entry that announces the
- * change. */
+/* Notifies the user's shard that a subscription has ended. Call it before deleting the subscriber's row. Set `promoted`
+ * if the user stays in the chat as a full member, for example as a new admin. No notice is sent then, because the
+ * user's inbox receives the chat entry that announces the change. */
 void store_notices_leaving(store_fsm *fsm, const store_chat *chat, const char *user, bool promoted);
 
-/* Call after appending a message. Notifies the subscribers that it mentions or replies to, and schedules a pass that
- * notifies the waiting subscribers. Does nothing if the chat is not a channel. */
+/* Call after appending a message. Subscribers who are mentioned or replied to are notified at once. Those who are
+ * queued for the channel's next post are notified later, by a pass over the queue that this function schedules. Does
+ * nothing if the chat is not a channel. */
 void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post);
 /* Call before `change`, an edit or a deletion, is applied to the post. If the change removes a mention, this function
  * withdraws the mention from the mentioned subscriber. */
@@ -39,8 +41,8 @@ void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t coun
 /* Applies a subscriber's `read`. read->seq must not be above the channel's head. */
 void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read *read);
 
-/* Applies a notice from a user's shard if that user is a subscriber of marks->to. The notice may carry the user's name,
- * or the read position of a `read_all`. */
+/* Updates a subscriber's row with a change that the user's shard reports: a new display name, or the read position of a
+ * `read_all` request. Does nothing unless marks->user subscribes to the channel marks->to. */
 void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Returns the notification setting that applies to the subscriber: their own if they have one, and otherwise the

@@ -56,7 +56,8 @@ uint64_t store_roster_cooldown(store_fsm *fsm, const store_chat *chat, const cha
     return ((const Store__CooldownRow *)row)->posted_ms;
 }
 
-/* Returns the time that save_cooldown has kept, or 0, and deletes its row. */
+/* Returns the time of a former subscriber's last post if it was kept for slow mode, and deletes the row that held it.
+ * Otherwise returns 0. */
 static uint64_t take_cooldown(store_fsm *fsm, const store_chat *chat, const char *user)
 {
     uint64_t posted_ms = store_roster_cooldown(fsm, chat, user);

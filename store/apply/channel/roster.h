@@ -11,8 +11,8 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_STAFF_MAX 100     /* maximum current members of a channel: its owner, admins and bots */
-#define STORE_REMOVALS_MAX 1000 /* rows kept in a channel's removal log */
+#define STORE_STAFF_MAX 100     /* maximum owner, admins and bots per channel; all other users are subscribers */
+#define STORE_REMOVALS_MAX 1000 /* how many of its latest removals of users a channel remembers */
 
 /* Subscribes a user who is neither a subscriber nor a current member. The existing posts count as read. `name` is the
  * user's display name, and may be empty. `by` is the user who made the request. */
@@ -21,14 +21,15 @@ void store_roster_add(store_fsm *fsm, store_chat *chat, const char *user, const 
 /* Returns the time of a former subscriber's last post if it was kept for slow mode. Otherwise returns 0. */
 uint64_t store_roster_cooldown(store_fsm *fsm, const store_chat *chat, const char *user);
 
-/* Unsubscribes a subscriber, and records that in the removal log. */
+/* Unsubscribes a subscriber. Records the removal, so that the edges stop delivering the channel's posts to the user. */
 void store_roster_remove(store_fsm *fsm, store_chat *chat, const char *user);
 
 /* Turns a current member into a subscriber with the same read position. seq is the last entry that the member's inbox
  * receives. */
 void store_roster_demote(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq);
 
-/* Returns true if the chat's limits on member rows and spans allow these subscribers to become members. */
+/* Returns true if these subscribers can become members. The chat must stay within STORE_MEMBER_ROWS_MAX current and
+ * former members, and no user may join more than STORE_SPANS_MAX times. */
 bool store_roster_may_promote(const store_chat *chat, char *const *users, size_t n);
 
 /* Turns a subscriber into a member with the same read position. seq is the first entry that the member's inbox

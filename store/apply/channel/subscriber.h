@@ -21,11 +21,13 @@ void store_subscriber_save(store_fsm *fsm, const store_chat *chat, const char *u
  * store_chat_save_member. */
 store_member *store_subscriber_lookup(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 
-/* Returns the temporary record that the user would have as a new subscriber. */
+/* Returns a member record for a user who is about to subscribe. Subscribers have no stored member record, so this one
+ * exists only in arena. */
 store_member *store_subscriber_newcomer(mesh_arena *arena, const char *user);
 
-/* Returns the member record that determines the requester's permissions. If the request has admin access, that is
- * the temporary owner record from store_admin_member. Otherwise it is the result of store_subscriber_lookup. */
+/* Returns the member record that determines the requester's permissions. An API key with admin access gets a temporary
+ * record that presents it as an owner of the chat. For any other requester, this is the same as
+ * store_subscriber_lookup. */
 store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                                 const char *user);
 

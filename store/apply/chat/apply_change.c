@@ -32,7 +32,7 @@ typedef struct change {
     Mesh__Entry *message; /* the target message, as stored */
     Mesh__Entry *entry;   /* the new entry that announces the change to the members */
     bool changed;         /* false if the request had no effect */
-    size_t copies;        /* number of legacy inbox rows that were read to apply the change */
+    size_t copies;        /* number of old-format inbox rows read to update the message text that they contain */
 } change;
 
 /* ---- permissions ---- */
@@ -235,8 +235,8 @@ static mesh_fault find(store_fsm *fsm, change *c)
         fsm->error = MESH_CORRUPT;
         return FAULT_UNAVAILABLE;
     }
-    /* CHANGE_HIDE deletes a message only for the requester, who must therefore have been in the chat. Admin access is
-     * not enough, so the lookup for CHANGE_HIDE ignores it. */
+    /* CHANGE_HIDE deletes a message only for the requester, so the requester must really have been in the chat. Use the
+     * lookup that does not treat an admin API key as a member. */
     if (err == MESH_OK) {
         c->by = c->request->op == MESH__CHANGE_OP__CHANGE_HIDE
                     ? store_subscriber_lookup(fsm, fsm->arena, c->chat, c->request->user)

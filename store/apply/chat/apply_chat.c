@@ -57,7 +57,8 @@ static void edit_users_alloc(store_fsm *fsm, edit *e)
     e->subscribers = mesh_arena_alloc(fsm->arena, (e->request->n_members + 1) * sizeof *e->subscribers);
 }
 
-/* Checks the limits on current members, member rows and spans for the users in e->users. */
+/* Checks that e->users can be added without exceeding a limit: on current members, on current plus former members, or
+ * on how often one user may join the chat. */
 static mesh_fault check_room(const edit *e, uint32_t members, uint32_t members_max)
 {
     size_t fresh = 0;
@@ -98,8 +99,9 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
         }
     }
     if (e->grows && e->n_users > 0 && fsm->n_pending >= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
-        /* The request needs two chat entries: one converts the group to a channel, and one adds the bots. This log
-         * entry has already reached its limit on such extra chat entries. */
+        /* The group must become a channel to fit the new users, and some of them are bots (e->users). That takes two
+         * chat entries: one for the conversion and one that adds the bots. This Raft log entry has reached its limit on
+         * such extra chat entries. */
         return FAULT_BUSY;
     }
     mesh_fault fault = channel ? check_room(e, store_convert_staff(e->chat), STORE_STAFF_MAX)
@@ -131,8 +133,8 @@ static mesh_fault check_remove(store_fsm *fsm, edit *e)
     return FAULT_NONE;
 }
 
-/* Checks a request to leave. A channel's last member (staff) may not leave while the channel has subscribers. Ownership
- * never passes to a subscriber, so the channel would be left without an owner. */
+/* Checks a request to leave. While a channel has subscribers, the last of its owner, admins and bots may not leave.
+ * Ownership never passes to a subscriber, so the channel would have no owner. */
 static mesh_fault check_leave(store_fsm *fsm, edit *e)
 {
     edit_users_alloc(fsm, e);
@@ -239,7 +241,7 @@ static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
     return successor;
 }
 
-/* Announces the new owner with a role entry in the name of the requester. */
+/* Appends a chat entry that announces the new owner. The requester appears as its sender. */
 static void announce_owner(store_fsm *fsm, const edit *e, store_member *successor)
 {
     Mesh__Entry *entry =
@@ -252,8 +254,8 @@ static void announce_owner(store_fsm *fsm, const edit *e, store_member *successo
     store_entry_append(fsm, e->chat, entry);
 }
 
-/* Applies the changes to members, name and avatar. Membership spans start or end at the entry's seq. This cannot fail
- * after check_edit has passed. */
+/* Applies the changes to members, name and avatar. Users join or leave at the entry's seq. This cannot fail after
+ * check_edit has passed. */
 static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *entry)
 {
     bool add = e->request->op == MESH__EDIT_OP__EDIT_ADD;
@@ -300,8 +302,9 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     store_chat_save(e->chat, fsm->rows);
 }
 
-/* Handles the two ways of leaving that create no chat entry: leaving a direct chat, and declining a group that the user
- * has already left. Both are idempotent. Returns true if it handled the request. */
+/* Handles the two requests to leave that create no chat entry. One is leaving a direct chat. The other is a redundant
+ * EDIT_DECLINE from a user who is no longer in the group. Both are idempotent. Returns true if it handled the
+ * request. */
 static bool leaves_silently(store_fsm *fsm, const edit *e)
 {
     if (e->by == NULL || !leaves(e->request) || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
@@ -350,9 +353,9 @@ static const Mesh__Entry *append_entry(store_fsm *fsm, const edit *e)
     return entry;
 }
 
-/* Converts a full group to a channel, so that more users can be added. Returns false if this log entry has reached its
- * limit on notices after the conversion. In that case the request fails with FAULT_BUSY, but the chat remains a
- * channel, and the retry adds the users. */
+/* Converts a full group to a channel, so that more users can be added. The conversion sends a notice to each new
+ * subscriber's shard, and one Raft log entry may send only a limited number of notices. Returns false if that limit is
+ * now reached. The request then fails with FAULT_BUSY, but the chat remains a channel, and the retry adds the users. */
 static bool grow(store_fsm *fsm, const edit *e)
 {
     Mesh__Entry *entry =
@@ -422,7 +425,8 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    /* Only a user who is really in the chat can leave it, so the lookup for leaving ignores admin access. */
+    /* An admin API key normally counts as a member of the chat. That does not apply to leaving, because only a user who
+     * is really in the chat can leave it. */
     if (err == MESH_OK) {
         e.by = leaves(request) ? store_subscriber_lookup(fsm, fsm->arena, e.chat, request->user)
                                : store_subscriber_lookup_requester(fsm, fsm->arena, e.chat, request->user);

@@ -8,7 +8,8 @@
  * the target user is not a member. */
 mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by,
                                    const Mesh__ChatEdit *edit, bool *changes);
-/* Applies a change that passed store_apply_rules_check, and describes it in the entry for the members. */
+/* Applies a change that passed store_apply_rules_check. Also fills in `entry`, which announces the change to the
+ * members. */
 void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit, Mesh__Entry *entry);
 /* Call after appending the entry for a role or rule change. If the entry demotes an admin of a channel, that user
  * becomes a subscriber. The caller saves the chat. */

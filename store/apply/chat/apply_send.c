@@ -73,8 +73,8 @@ static bool is_open_room(const store_chat *chat)
            store_permissions_role(chat, STORE_POST) == MESH__ROLE__ROLE_MEMBER;
 }
 
-/* Subscribes the sender of a post to an open room. Call it after all other checks, because a rejected post must have no
- * effect. */
+/* Subscribes a user who posts in a channel without having joined it (see is_open_room). Call it after all other checks,
+ * because a rejected post must have no effect. */
 static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__Send *send, Mesh__Entry *entry)
 {
     /* Turn on the check of the user's chat limit. The router normally requests this check, but it cannot tell that
@@ -97,7 +97,7 @@ static mesh_fault enter_open_room(store_fsm *fsm, store_chat *chat, const Mesh__
 }
 
 /* Finds the chat, or creates it if it is a new direct chat, and checks that the sender may post. Sets *enters if the
- * chat is an open room to which the sender must be subscribed first. */
+ * sender is not in the chat, but anyone may join it by posting. The caller must then subscribe the sender. */
 static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p, bool *enters)
 {
     mesh_err err = store_chats_get(fsm->chats, send->chat, chat_p);
@@ -129,9 +129,9 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
                                                                                               : FAULT_DENIED;
 }
 
-/* Responds with an error, and adds a detail in two cases. In a direct chat, FAULT_DENIED means that the sender has
- * blocked the peer, or may not create the chat. For a deleted chat, the detail reveals the deletion, but only to former
- * members and admin API keys. */
+/* Responds with an error. For FAULT_DENIED in a direct chat, the error's detail gives the cause: the sender has blocked
+ * the peer, or may not create the chat. For a deleted chat, the detail says that it was deleted, but only former
+ * members and admin API keys get that detail. */
 static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
     static char blocked[] = FAULT_DETAIL_BLOCKED, create[] = FAULT_DETAIL_CREATE;
@@ -179,9 +179,9 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
                           (!past && !store_post_limits_allow(fsm, chat, send->user, answer)))) {
         return;
     }
-    /* Messages can be imported only until the chat has its first regular message. `count`, the running total of regular
-     * messages, is therefore 0 in every imported message. As a result, imported messages are never unread and trigger
-     * no notifications. */
+    /* Messages can be imported only until the chat has its first regular message. Every imported message therefore has
+     * 0 in `count`, the running total of regular messages. Other code relies on this: it treats a message with a count
+     * of 0 as already read, and sends no notifications for it. */
     if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
@@ -255,8 +255,8 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     }
 }
 
-/* Applies each message of the batch as a separate send_past. A retried message is therefore recognized as a duplicate,
- * whether the client resends it alone or in a batch. */
+/* Imports a batch of messages. Each is applied as if it had been imported alone, with its own duplicate check. The
+ * client may therefore retry a message alone or in a batch without creating a duplicate. */
 void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__SendMany *many = msg->send_many;
@@ -283,8 +283,8 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Read *read = msg->read;
-    /* read->marks is false if read receipts are disabled. In that case the authors of the messages are not notified,
-     * but the reader's own shard still needs the read position. */
+    /* read->marks is false if read receipts are disabled, and the authors of the messages are then not notified. From
+     * STORE_GROUP_LEVEL_OPERATIONS on, the reader's own shard is still sent the read position. */
     bool syncs = read->marks || fsm->level >= STORE_GROUP_LEVEL_OPERATIONS;
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, read->chat, &chat);

@@ -48,9 +48,9 @@ void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *ent
     }
     chat->channel = true;
     append_rules(fsm, chat, entry);
-    /* Log a removal with an empty user, which makes the edges check all viewers again. The group may have been a
-     * channel before, and an edge may still have viewers from that time. Some of those users may have been removed from
-     * the group since, and removals from a group are not logged. */
+    /* Tell the edges to check the access of all viewers again, which is what an empty user means here. If this group
+     * was a channel before, an edge may still have viewers from that time. Some of them may have been removed since
+     * without the edge knowing, because only channels record removals. */
     store_roster_log_removal(fsm, chat, "");
     store_receipts_chat_begin(fsm, chat, NULL, &receipts);
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -63,8 +63,9 @@ void store_convert_to_channel(store_fsm *fsm, store_chat *chat, Mesh__Entry *ent
     store_chat_save(chat, fsm->rows);
 }
 
-/* Lists all subscribers of a small channel. Returns false if the current log entry has added a subscriber, because the
- * list comes from a database iterator, which does not see that subscriber yet. */
+/* Lists all subscribers of a small channel. The list comes from LevelDB, which lacks the writes of the Raft log entry
+ * that is being applied. Returns false if that log entry has added a subscriber, because the list is then
+ * incomplete. */
 static bool list_subscribers(store_fsm *fsm, const store_chat *chat, char **users)
 {
     size_t n = store_subscriber_list(fsm, fsm->arena, chat, "", users, chat->subscribers);
@@ -175,7 +176,7 @@ void store_apply_chat_convert(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     }
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
-    /* Set `channel` even if the chat has just become a group, so that the channel's viewers are notified of the
-     * conversion at once. */
+    /* The flag asks the router to announce this entry to the channel's viewers, so set it even if the chat has just
+     * become a group. The current router announces the entry whether or not the flag is set. */
     answer->sent->channel = true;
 }

@@ -16,7 +16,8 @@ static const char tables[] = "SmdnrtWRBPU";
 
 static char empty[] = "";
 
-/* Queues the notice that runs the next deletion step. That step starts at the key `at`. */
+/* Schedules the next step of the deletion, which starts at the key `at`. The step is triggered by an internal message
+ * (a notice) that is addressed to the chat and delivered through the outbox. */
 static void queue_step(store_fsm *fsm, const store_chat *chat, mesh_slice at)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -59,8 +60,8 @@ static Mesh__Entry *remove_members(store_fsm *fsm, store_chat *chat, const Mesh_
     return entry;
 }
 
-/* Marks the chat as deleted and clears its row, which remains only to keep the chat ID from being reused. A channel
- * stops being a channel, which ends the access of all subscribers and viewers. */
+/* Marks the chat as deleted and clears its details. The chat's row is kept so that the chat ID cannot be reused.
+ * Clearing the `channel` flag ends the access of any subscribers and viewers. */
 static void close_chat(store_fsm *fsm, store_chat *chat)
 {
     store_key key;
@@ -132,8 +133,8 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     queue_step(fsm, chat, store_key_slice(&first));
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = (uint32_t)entry->n_users;
-    /* For a channel, this flag makes the edges that have viewers read the channel again, so that they learn of the
-     * deletion. */
+    /* The flag asks the router to announce this entry, so that the channel's viewers learn of the deletion. The current
+     * router does that whether or not the flag is set. */
     answer->sent->channel = channel;
 }
 
@@ -200,12 +201,12 @@ void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     if (err != MESH_OK || !chat->deleted || marks->purge_step <= chat->purge_steps) {
-        return; /* ignore the notice; its step may have run already, because notices can be delivered twice */
+        return; /* the outbox can deliver a step twice, so ignore a step that has already run */
     }
     chat->purge_steps = marks->purge_step;
     store_chat_save(chat, fsm->rows);
-    /* Schedule the job that removes the chat's content from this shard's copies of its entries. Do so at every step,
-     * because the chat may have moved to this shard since it was deleted. */
+    /* This shard may hold copies of the chat's entries, so schedule the job that removes their content. Repeat this in
+     * every deletion step: the chat may have moved here since the last step, and the job does not move with it. */
     store_erase_names_schedule_chat(fsm, chat->id, chat->head_seq);
     step s = { .fsm = fsm, .chat = chat };
     const mesh_slice at = { marks->purge_at.data, marks->purge_at.len };

@@ -1,7 +1,8 @@
 /* Deletes a chat (docs/internals/chat-deletion.md).
  *
- * The request appends a last entry that removes all members, and makes the earlier entries unreadable at once. The chat
- * then sends itself notices, each of which deletes one batch of its rows. */
+ * The request appends a last entry that removes all members, and makes the earlier entries unreadable at once. The
+ * chat's rows are then deleted in steps. Each step deletes one batch, and schedules the next step through the
+ * outbox. */
 #ifndef STORE_DELETE_CHAT_H
 #define STORE_DELETE_CHAT_H
 

@@ -57,7 +57,7 @@ static void merge_oldest_spans(store_member *member)
 static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     store_span *last = member->n_spans > 0 ? &member->spans[member->n_spans - 1] : NULL;
-    /* the member missed no entries, so continue the previous membership range */
+    /* The member missed no entries, so resume the previous membership as if the member had never left. */
     if (last != NULL && last->to == chat->head_seq) {
         last->to = 0;
         member->role = MESH__ROLE__ROLE_MEMBER;
@@ -169,8 +169,9 @@ mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user)
     return is_odd(member->block) ? FAULT_DENIED : FAULT_NONE;
 }
 
-/* Sets the member's message request counter. An odd value means that the request is pending, and other members then
- * do not see this member's delivery and read receipts. */
+/* Records whether the member has yet to accept this chat, which a stranger started. `request` is a counter, so that the
+ * newest update wins. An odd value means not accepted yet, and other members then do not see this member's delivery and
+ * read receipts. */
 static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t request)
 {
     store_receipts_change change;
@@ -232,8 +233,9 @@ static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mar
         fsm->error = MESH_CORRUPT;
     } else if (marks->block > row.block) {
         row.block = marks->block;
-        /* The chat does not exist yet, so store the block in a member row without a chat. STORE_ROW_ENTRY caches the
-         * row, so that it is found if a later message of this log entry creates the chat. */
+        /* The chat does not exist yet, so record the block in the user's member row ahead of time. Cache the row
+         * (STORE_ROW_ENTRY), because a later request in the same Raft log entry may create the chat and must find
+         * it. */
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     }
 }

@@ -23,8 +23,9 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
 /* Makes the user leave a direct chat. */
 void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user);
 
-/* Applies a notice from a user's shard, which can update the member's block, message request state and name. `chat`
- * is NULL if the chat does not exist yet. */
+/* Applies an update from a user's shard to that user's member record. The update can change the user's name, whether
+ * the user blocks the peer, and whether the user has accepted the chat. `chat` is NULL if the chat does not exist
+ * yet. */
 void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks);
 /* Returns true if the member has left this direct chat or blocks the peer. */
 bool store_direct_chat_is_away(const store_chat *chat, const store_member *member);

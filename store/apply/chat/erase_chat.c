@@ -1,5 +1,5 @@
-/* Deletes an erased user's content from a chat. A notice from the user's shard starts the work. After each batch, the
- * chat sends itself a notice to continue. */
+/* Deletes an erased user's content from a chat, in batches. The user's shard starts the work with an internal message
+ * (a notice) to the chat. Each batch queues another such notice in the outbox, which triggers the next batch. */
 #include "store/apply/chat/erase_chat.h"
 
 #include <stdio.h>
@@ -62,7 +62,8 @@ static void flag_departure(store_fsm *fsm, const store_chat *chat, size_t from)
     }
 }
 
-/* Removes the user from the chat. Returns false if this log entry may not send any more notices. */
+/* Removes the user from the chat. Returns false if the removal must be retried in a later Raft log entry, because the
+ * current one has reached its work limit (FAULT_BUSY). */
 static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *marks)
 {
     static char none[] = "";
@@ -131,9 +132,9 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
 /* Tells the other shards to remove the user's name from their copies of the chat's entries. The copies can contain the
  * name even if the user has no message to delete. Returns false if the erasure budget (`left`) is used up.
  *
- * To reach those shards, this function adds the user to `erased_users` in the last entry of the user's membership, and
- * delivers that entry again. It uses a delivery for two reasons. A delivery reaches its recipients even if their slots
- * move, and an inbox accepts it only after all earlier entries. */
+ * The function adds the user to `erased_users` in the last chat entry that the user received, and sends that entry
+ * through the outbox again. This way no copy is missed: the outbox follows an inbox that moves to another shard, and an
+ * inbox accepts the entry only after all earlier ones. */
 static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget *left)
 {
     Mesh__Entry *entry;
@@ -197,8 +198,9 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     queue_continuation(fsm, &marks, at);
 }
 
-/* Deletes the message that the dedupe row `value` refers to, if the user sent it. If the user is being erased and not
- * just banned, also removes the user's name from the entry. */
+/* Deletes one of the user's messages. `value` is the row that was stored to detect retries of one of the user's
+ * requests, and it holds the message's seq. Messages of other senders are kept. If the user is being erased, also
+ * removes the user's name from the entry. A deletion by a moderator keeps the name. */
 static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, mesh_slice value, budget *left)
 {
     ProtobufCMessage *row;
@@ -228,8 +230,8 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
 }
 
 /* Deletes one batch of the user's messages, starting at the position `at`. Returns true if the work is complete, and
- * otherwise queues the next step. Each of the user's requests to the chat has left a dedupe row, so these rows serve as
- * an index of the user's messages. */
+ * otherwise queues the next step. To detect retries, the chat keeps one "dedupe" row per request, keyed by user. These
+ * rows serve here as an index of the user's messages. */
 static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, Mesh__Erasing at, budget *left)
 {
     char after[MESH_ID_MAX + 1];
@@ -264,8 +266,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     fsm->needs_purge = true;
     store_chat *chat;
     if (!store_fsm_owns_id(fsm, marks->to)) {
-        /* The chat's slot started moving away during this log entry. Queue the notice again, so that the new shard does
-         * the work. */
+        /* The chat started moving to another shard during this Raft log entry. Queue this erasure step again, so that
+         * the new shard runs it. */
         queue_continuation(fsm, marks, at);
         return;
     }
@@ -300,12 +302,13 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
     }
     if (indexed) {
-        /* Delete the subscriber's messages in a later log entry. An iterator would miss the posts that the current log
-         * entry has written. */
+        /* Delete the subscriber's messages in a later Raft log entry. delete_messages finds them by scanning LevelDB,
+         * which does not yet contain the messages that the current log entry has written. */
         queue_continuation(fsm, marks, at);
         return;
     }
-    /* Skip the entries that have already expired. from == 0 means that the user has not left the chat yet. */
+    /* Skip the chat entries that have expired. If at.from is 0, keep it so: it means that the user must still be
+     * removed from the chat before the scan starts. */
     at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0;
     while (at.from > 0 && at.from <= at.upto && may_continue(fsm, left)) {
         erase_entry(fsm, chat, marks->user, at.from++, left);
@@ -320,8 +323,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 void store_erase_chat_settle(store_fsm *fsm)
 {
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
-    /* Each deletion or departure can add two chat entries to this log entry's outbox row. If the row might overflow,
-     * postpone the deletions and departures to a later log entry. */
+    /* Deleting a message or removing a user can create two chat entries. All chat entries of one Raft log entry must
+     * fit in one outbox row. If that row might overflow, postpone the deletions and removals to a later log entry. */
     if (fsm->n_pending + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
         left.texts = 0;
     }

@@ -4,8 +4,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Applies an erasure notice. If the notice asks for work on a chat, that work is deferred until
- * store_erase_chat_settle. */
+/* Applies an internal message that is part of erasing a user. If it asks to delete the user's content from a chat, the
+ * deletion is deferred until store_erase_chat_settle. */
 void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Starts deleting all messages that the user has sent to the chat so far, on behalf of the moderator `by`. The work

@@ -28,9 +28,9 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg)
     return rejects;
 }
 
-/* Returns the requesting user if this type of request can succeed without creating a chat entry. Returns NULL for all
- * other types. When no entry is created, the ack describes the chat's last entry, which a former member must not
- * see. */
+/* Returns the requesting user if the ack of this request could reveal the chat's last entry to a former member, and
+ * NULL otherwise. That is the case for request types that can succeed without creating a chat entry, because the ack
+ * then describes the last entry. */
 static const char *user_of(const Mesh__Msg *msg)
 {
     if (msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE) {
@@ -62,8 +62,8 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     Mesh__Sent *sent = answer->sent;
     const store_member *member = store_subscriber_lookup_requester(fsm, fsm->arena, chat, user);
     uint64_t end = member != NULL ? store_member_end(member, sent->seq) : 0;
-    /* Leave the ack unchanged if the user was still a member at sent->seq, or created the entry with that seq. The
-     * second check is for former subscribers, who have no member record and so always fail the first check. */
+    /* Leave the ack unchanged if the user was still a member at sent->seq, or created that entry. A former subscriber
+     * has no member record, so `end` is 0 and only acks_own_entry can recognize their retry. */
     if (end >= sent->seq || acks_own_entry(fsm, chat, user, sent)) {
         return;
     }

@@ -9,11 +9,12 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if the entry set an avatar, even if it was deleted later. */
+/* Returns true if the entry set an avatar, even if the entry has since been deleted. */
 bool store_group_avatar_is_entry(const Mesh__Entry *entry);
 /* Returns true if the entry seq has expired but is still stored because it set the current avatar. */
 bool store_group_avatar_is_retained(const store_chat *chat, uint64_t seq);
-/* Sets the group's avatar, or removes it if seq is 0. Copies ref. The caller saves the chat. */
+/* Sets the group's avatar. seq identifies the chat entry that sets it, or is 0 to remove the avatar. ref identifies the
+ * image file, and is copied. The caller saves the chat. */
 void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref);
 /* Call when the message with this seq is deleted. `by` is the entry that announces the deletion, and is not stored yet.
  * If the message set the current avatar, removes the avatar and notifies the members. */

@@ -40,9 +40,9 @@ bool store_group_presence_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg)
            store_presence_is_shared_in_groups(fsm, msg->key);
 }
 
-/* Lists the group's current members, except users of API keys. The list is empty if `is_small` is false or the group
- * exceeds STORE_GROUP_PRESENCE_MAX. It stays valid until the end of the log entry, so a queued notice may refer to
- * it. */
+/* Lists the group's current members, except bots. The list is empty if `is_small` is false or the group exceeds
+ * STORE_GROUP_PRESENCE_MAX. The list is allocated in fsm->arena, so it may be queued for sending until the current Raft
+ * log entry has been applied. */
 static Mesh__GroupPeers *current_peers(store_fsm *fsm, const store_chat *chat, bool is_small)
 {
     Mesh__GroupPeers *peers = mesh_arena_alloc(fsm->arena, sizeof *peers);
@@ -128,9 +128,9 @@ void store_group_presence_update(store_fsm *fsm, const Mesh__Msg *msg, size_t fi
             refresh(fsm, fsm->pending[i].entry->chat, false);
         }
     }
-    /* The leader sets msg->group_presence if the tenant's policy lets group members see each other's presence. If the
-     * group has never sent its member list, send it now. If this log entry has reached its limit on notices, a later
-     * request sends the list. */
+    /* The leader sets msg->group_presence if the tenant lets group members see each other's presence. Each member's
+     * shard then needs the member list, so send the list if the group has never done so. If this Raft log entry may
+     * send no more updates to other shards, a later request sends the list. */
     if (msg->group_presence && mesh_qid_chat_valid(msg->key) && !store_notice_budget_spent(fsm)) {
         refresh(fsm, msg->key, true);
     }

@@ -1,5 +1,5 @@
-/* Handles expire: deletes chat entries, inbox rows and copies that are past their retention period.
- * store/retention_scan.c finds them on the leader. */
+/* Applies the Expire message, which deletes data that is past its retention period: chat entries, this shard's copies
+ * of chat entries, and inbox rows. store/retention_scan.c finds that data on the leader. */
 #include "store/apply/chat/message_retention.h"
 
 #include <string.h>
@@ -63,8 +63,9 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
 
-/* Returns true if the current log entry has changed or replied to a message of the chat. Expiry must then wait for a
- * later log entry, because it finds rows with iterators, which cannot see rows written by the current log entry. */
+/* Returns true if the Raft log entry being applied contains a reply or a change to a message of this chat. Expiry must
+ * then wait for a later log entry, because it scans LevelDB, which does not yet contain the rows that the current one
+ * has written. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
     for (size_t i = 0; i < fsm->n_pending; i++) {

@@ -14,20 +14,20 @@
  * A chat's entries are deleted from the oldest onward, along with their dedupe rows, reactions, thread index rows and
  * pins. store_chat.expired_seq is the last deleted seq. Entries up to that seq count as expired, not as lost data:
  * - History starts after them, and a request for one of them fails with FAULT_NOT_FOUND.
- * - An inbox that lacks them gets the next existing entry (store/outbox/outbox_gap.c).
+ * - An inbox that missed them skips them, and continues with the oldest remaining entry (store/outbox/outbox_gap.c).
  * - A request that is retried after its entry has expired counts as a new request.
  * - Webhooks that have not received them never will.
  *
- * A chat's last entry defines its head, so its row is kept as a tombstone without text. The entry of a group's avatar
- * is kept with its file (store/apply/chat/group_avatar.h).
+ * Two entries are kept after they expire. A chat's last entry defines the chat's head, so it only loses its text. The
+ * entry that set a group's avatar is kept with its file (store/apply/chat/group_avatar.h).
  *
  * Inbox rows reference chat entries. The rows expire according to the shortest retention period among the inbox's chats
  * (store/apply/user/inbox_retention.h). The inbox loses its oldest rows, and a device that had not received those rows
  * resyncs from the chat list.
  *
  * If the chat is on another shard, the inbox row references a local copy of the entry (store/apply/common/copy.h). The
- * copy is deleted with the last inbox row that references it. A copy that is still referenced loses its text when the
- * chat announces the expiry (store/apply/chat/redelivery.h). Copies in the older format
+ * copy is deleted with the last inbox row that references it. If the original expires first, the chat's shard notifies
+ * the copy's shard, which removes the text from the copy (store/apply/chat/redelivery.h). Copies in the older format
  * (store/apply/user/inbox_legacy.h) expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows.
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
@@ -37,11 +37,15 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_KEEP_DAYS_MAX 36500                        /* a chat period of at least this many days means no limit */
-#define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
-#define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
-/* Limit on the reaction rows deleted per log entry. In a group, all rows of one message are deleted together, even if
- * that exceeds the limit. In a channel, store/apply/channel/cleanup.h deletes the rest. */
+/* a chat's retention period of this many days or more means no limit */
+#define STORE_KEEP_DAYS_MAX 36500
+/* maximum chat entries, or copies of them, that one Raft log entry deletes for one chat */
+#define STORE_MESSAGE_RETENTION_ROWS 500
+/* maximum bytes of chat entries that one Raft log entry deletes */
+#define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024)
+/* Limit on the reaction rows that one Raft log entry deletes. In a group, all reactions to a message are deleted
+ * together, even if that exceeds the limit. In a channel, the rows over the limit are left for a background cleanup
+ * (store/apply/channel/cleanup.h). */
 #define STORE_MESSAGE_RETENTION_REACTIONS 20000
 #define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
 
@@ -52,8 +56,8 @@ void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t
  * restarts the grace period. Call it after a block changes or a period is set. The caller saves the chat. */
 void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat);
 
-/* Runs the queued expiry jobs. Call it after all other messages of a log entry, because they can affect what
- * expires. */
+/* Runs the deletions that store_apply_expire has queued. Call it after all requests in a Raft log entry have been
+ * applied, because any of them can affect what expires. */
 void store_message_retention_settle(store_fsm *fsm);
 
 store_fsm_handler store_apply_expire;

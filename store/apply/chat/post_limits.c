@@ -8,8 +8,9 @@
 #include "store/apply/model/permissions.h"
 
 #define SECOND_US 1000000u
-/* The channel post rate works by advancing chat->posts_due_us with each post. This is the maximum by which that time
- * may be ahead of the clock. If it is further ahead, the clock has jumped back, and the rate is not enforced. */
+/* To limit a channel's posts per second, each post adds 1 / rate seconds to chat->posts_due_us. This is the furthest
+ * that posts_due_us can get ahead of the clock. A larger lead means that the clock has jumped back, and the limit is
+ * then not enforced. */
 #define DEBT_MAX_US (10 * (uint64_t)SECOND_US)
 
 static bool is_exempt(const store_chat *chat, const char *user)
@@ -80,8 +81,9 @@ bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t no
         is_exempt(chat, msg->send->user)) {
         return false;
     }
-    /* Apply the rate only if the sender is a subscriber or anyone may join. Other senders must get the usual error,
-     * because a rate limit error would reveal that the channel exists. */
+    /* The channel is over its rate limit. Report that only if the sender is a subscriber or anyone may join. For other
+     * senders, a rate limit error would reveal that the channel exists, so leave their posts to the normal membership
+     * check. */
     mesh_arena_reset(fsm->row_arena);
     return chat->join_access == MESH__ACCESS__ACCESS_ANYONE ||
            store_subscriber_get(fsm, fsm->row_arena, chat, msg->send->user) != NULL;

@@ -1,4 +1,5 @@
-/* Stores the reactions, reply counts and per-user deletions of messages, and adds them to messages that are read. */
+/* Stores each message's reactions and reply count, and which users have deleted it for themselves. Adds this data to a
+ * message when the message is fetched. */
 #include "store/apply/chat/reactions.h"
 
 #include <string.h>
@@ -239,9 +240,9 @@ mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref at)
     return FAULT_NONE;
 }
 
-/* The iterator below does not see the per-member reaction rows that were written earlier in this log entry, so those
- * rows remain. That is harmless: they contain no message text and are never read again. In a channel, at most
- * STORE_REACTIONS_CLEARED rows are deleted here, and a cleanup pass later deletes all that remain. */
+/* Deletes the message's per-member reaction rows. Rows written earlier in the same Raft log entry are not in LevelDB
+ * yet, so the scan misses them. That is harmless: they contain no message text and are never read again. In a channel,
+ * at most STORE_REACTIONS_CLEARED rows are deleted here, and a background cleanup deletes the rest. */
 bool store_reactions_clear(store_fsm *fsm, store_message_ref at)
 {
     Store__NoteRow note;

@@ -9,18 +9,20 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_REACTIONS_OWN 3        /* maximum reactions per member and message; more fail with FAULT_INVALID */
-#define STORE_REACTIONS_MAX 20       /* maximum distinct reactions per message; more fail with FAULT_INVALID */
-#define STORE_REACTIONS_CLEARED 2000 /* maximum reaction rows deleted with a post of a channel */
+#define STORE_REACTIONS_OWN 3  /* maximum reactions per member and message; more fail with FAULT_INVALID */
+#define STORE_REACTIONS_MAX 20 /* maximum distinct reactions per message; more fail with FAULT_INVALID */
+/* Deleting a channel post deletes at most this many of its reaction rows. A background cleanup deletes the rest. */
+#define STORE_REACTIONS_CLEARED 2000
 
 typedef struct store_message_ref { /* a message and its chat */
     const store_chat *chat;
     Mesh__Entry *message;
 } store_message_ref;
 
-/* Adds the user's reaction, or removes it if `off` is set. *changed is false if that had no effect. After
- * FAULT_UNAVAILABLE, fsm->error holds the cause. If the message already has the same emoji with other variation
- * selectors, *reaction_p is set to that stored form, so that clients can compare reactions byte by byte. */
+/* Adds the user's reaction *reaction_p, or removes it if `off` is set. *changed is false if the call had no effect.
+ * After FAULT_UNAVAILABLE, fsm->error holds the cause. One emoji can have several encodings, which differ in Unicode
+ * variation selectors. If the message already has the emoji, *reaction_p is set to the stored encoding, so that clients
+ * can compare reactions byte by byte. */
 mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, char **reaction_p,
                                  const char *as_sent /* see Change.reaction_as_sent */, bool off, bool *changed);
 /* Deletes the message for this user only. */

@@ -23,9 +23,9 @@ static bool is_silent(const store_member *member)
     return member == NULL || !store_member_present(member) || member->request % 2 == 1;
 }
 
-/* Returns true if the member's position is left out when the chat's lowest positions are computed. This applies to
- * members who send no receipts, and to the user of an API key in a group. Other members' receipts thus never wait for
- * such a user, who still receives receipts. */
+/* A message counts as delivered or read once all other members have received or read it. Returns true if that rule does
+ * not wait for this member: a member who sends no receipts, or a bot in a group. A bot still gets receipts for its own
+ * messages. */
 static bool is_ignored(const store_chat *chat, const store_member *member)
 {
     return is_silent(member) || (chat->lowest_ignores_apps && !store_chat_counts_member(chat, member));
@@ -69,9 +69,9 @@ static void lowest_add(store_lowest *l, uint64_t value)
     }
 }
 
-/* `l` caches the two lowest receipt positions among the members. Updates the cache after one member's position has
- * moved from `from` to `to`. Returns false if either cached position no longer has a member. The caller must then
- * recompute the cache from all members. */
+/* Each member has received or read the chat up to some seq, and `l` caches the two lowest of these seqs. Updates the
+ * cache after one member has moved from seq `from` to `to`. Returns false if that member was the last one at a cached
+ * seq. The caller must then recompute the cache from all members. */
 static bool lowest_move(store_lowest *l, uint64_t from, uint64_t to)
 {
     if (from == to) {
@@ -97,7 +97,8 @@ static void count_members(store_chat *chat)
     chat->lowest_known = true;
 }
 
-/* Returns the lowest position among all members except one, whose own position is `own`. */
+/* Returns the seq up to which all other members have received or read the chat. `own` is the seq of the member to leave
+ * out. */
 static uint64_t others(const store_lowest *l, uint64_t own)
 {
     return own == l->first && l->n_first == 1 ? l->second : l->first;
@@ -124,12 +125,12 @@ static void widen(rise *r, uint64_t before, uint64_t after)
     }
 }
 
-/* Widens `r` to include the messages whose receipts changed when one member moved from position `from` to `to`.
- * `before` and `after` are the chat's two lowest positions before and after that move.
+/* Widens `r` to include the messages whose receipts changed when one member advanced from seq `from` to `to`.
  *
- * The receipt that an author sees is the lowest position among the other members. For example, if three members are at
- * 3, 5 and 9, the member at 3 sees 5 and the other two see 3. The member who moved is skipped, because their own move
- * does not change what they see. */
+ * An author's receipt is the lowest seq that the other members have reached. If three members are at 3, 5 and 9, the
+ * member at 3 sees 5, and the other two see 3. The two lowest seqs thus determine every receipt. `before` holds their
+ * old values, and `after` their new ones. The receipt of the member who advanced cannot change, so it is not
+ * checked. */
 static void find_rise(rise *r, const store_lowest *before, const store_lowest *after, uint64_t from, uint64_t to)
 {
     widen(r, before->first, after->first);
@@ -243,8 +244,8 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         marks.others_delivered_seq = delivered != NONE ? delivered : 0;
         marks.others_read_seq = read != NONE ? read : 0;
     }
-    /* The new member may have been a subscriber whose unread count still includes deleted or expired posts. Add a
-     * correction of that count to the notice. */
+    /* The new member may have been a subscriber of this channel until now, with an unread count that still includes
+     * deleted or expired posts. Add the data that corrects this count to `marks`. */
     store_deleted_index_attach_removed(fsm, chat, &marks);
     if (marks.read_count > 0 || marks.recount_seq > 0 || member->n_spans > 1) {
         store_notice_send(fsm, &marks);
@@ -349,8 +350,8 @@ void store_receipts_chat_recount(store_fsm *fsm, const Mesh__Marks *ask)
     mesh_err err = store_chats_get(fsm->chats, ask->to, &chat);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     if (err != MESH_OK || chat->head_seq < ask->recount_seq) {
-        /* This shard was restored from a backup, and the chat is now missing or older than the user's shard expects.
-         * Send no count, because the user's shard would reject it. */
+        /* This shard was restored from a backup, so the chat is missing or lacks entries that the user's shard has
+         * already seen. Do not respond: the user's shard would reject the count of deleted messages as outdated. */
         return;
     }
     const store_member *member = store_subscriber_lookup(fsm, fsm->arena, chat, ask->user);
@@ -376,7 +377,9 @@ void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)
     store_direct_chat_apply_notice(fsm, err == MESH_OK ? chat : NULL, marks);
     store_member *member = err == MESH_OK ? store_chat_member(chat, marks->user) : NULL;
     if (member == NULL) {
-        return; /* this shard was restored from a backup made before the user joined */
+        /* The user has no receipts to update. For example, a direct chat may not exist yet, or this shard was restored
+         * from a backup made before the user joined. */
+        return;
     }
     uint64_t end = store_member_end(member, chat->head_seq);
     apply_hide(fsm, chat, member, marks->hide);

@@ -3,8 +3,8 @@
  * The member's row on the chat's shard is authoritative. When a member's position advances, two kinds of users are
  * updated through their state feeds (store/apply/common/state_feed.h):
  * - The member gets `read_seq` and `read_count`, so that the unread badge clears on all devices.
- * - The authors of messages that all other members have now received or read get `others_delivered_seq` and
- *   `others_read_seq`. Each value is the lowest position among the current members other than the author. A member does
+ * - An author gets `others_delivered_seq` and `others_read_seq` once all other members have received or read one of the
+ *   author's messages. Each value is the lowest position among the current members other than the author. A member does
  *   not hold back the receipts of messages from before they joined. A member who hides read receipts is left out of
  *   `others_read_seq`.
  *
@@ -18,7 +18,7 @@
 /* The state before a change to receipts or membership. Call store_receipts_chat_begin, make the change, then call
  * store_receipts_chat_end. */
 typedef struct store_receipts_change {
-    store_lowest delivered, read; /* lowest positions before the change */
+    store_lowest delivered, read; /* the members' lowest delivered and read seqs before the change */
     const store_member *member;   /* the member whose receipts change; NULL for a membership change */
     uint64_t member_delivered, member_read;
 } store_receipts_change;
@@ -46,7 +46,7 @@ void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat);
  * store/apply/user/unread.h). */
 void store_receipts_chat_recount(store_fsm *fsm, const Mesh__Marks *ask);
 
-/* Applies a notice that is addressed to a chat on this shard. */
+/* Applies an update from a user's shard, such as a receipt, to the chat marks->to on this shard. */
 void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Advances the member's read marker to seq, which must be above the current marker. If `notify_authors` is set,

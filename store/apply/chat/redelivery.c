@@ -26,8 +26,9 @@ static void deliver(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
     uint64_t target = store_copy_merge_target_seq(entry);
     entry->chat = mesh_arena_strdup(fsm->arena, chat->id);
     if (target != 0 && target <= chat->expired_seq) {
-        /* The message that this entry quotes, edits or deletes has expired. Do not look it up: a row that the current
-         * log entry has deleted is still readable, and would supply the expired text. */
+        /* The message that this chat entry quotes, edits or deletes has expired, so do not look it up. If the current
+         * Raft log entry deleted its row, the deletion is not committed yet, and the lookup would return the expired
+         * text. */
         store_entry_resolve_target(entry, NULL);
     } else if (store_entry_resolve_fill(fsm, fsm->arena, entry) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
@@ -73,7 +74,8 @@ static bool was_missed(const store_chat *chat, const Mesh__Entry *change)
     return false;
 }
 
-/* Delivers missed edits and deletions again, starting at seq. Returns the seq at which the next step continues. */
+/* Delivers again the edits and deletions that users missed because they had left the chat. Handles one batch, starting
+ * at seq. Returns the seq at which the next batch starts. */
 static uint64_t repeat_changes(store_fsm *fsm, const store_chat *chat, uint64_t seq)
 {
     size_t rows = 0, bytes = 0, changes = 0;

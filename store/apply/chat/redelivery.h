@@ -1,7 +1,9 @@
-/* Delivers existing entries of a chat again, so that other shards remove old text from their copies of the entries
- * (store/apply/common/copy.h). This uses an ordinary outbox delivery, for three reasons: a delivery reaches former
- * members, it follows slot moves, and an inbox accepts it only after all earlier entries. An inbox that already has the
- * entry gets no new row.
+/* Removes edited, deleted or expired text from the copies of a chat's entries on other shards
+ * (store/apply/common/copy.h). The chat sends an existing entry that describes the change through the outbox again, and
+ * each receiving shard updates its copies. An inbox that already has the entry gets no new row.
+ *
+ * Using the outbox ensures that no copy is missed. The outbox reaches former members, and follows an inbox that moves
+ * to another shard. An inbox also accepts an entry only after all earlier ones.
  *
  * Redelivery is enabled only once the cluster has a second shard and has reached the feature level
  * STORE_GROUP_LEVEL_OPERATIONS. */
@@ -18,17 +20,18 @@
 
 bool store_redelivery_is_enabled(const store_fsm *fsm);
 
-/* Delivers the chat's last entry again, marked with chat->expired_seq. Each receiving shard then removes the expired
- * text from its copies (store/apply/user/erase_names.h). */
+/* Tells other shards that the chat's entries up to chat->expired_seq have expired. To do so, it adds that seq to the
+ * chat's last entry and delivers the entry again. Each receiving shard then removes the text from its copies of the
+ * expired entries (store/apply/user/erase_names.h). */
 void store_redelivery_announce_expiry(store_fsm *fsm, const store_chat *chat);
 
-/* Marks a new chat as not needing the one-time redelivery pass (see the next function), if the cluster's feature level
- * allows that. The caller saves the chat. */
+/* Call for a new chat. If the cluster has reached STORE_GROUP_LEVEL_OPERATIONS, marks the chat so that
+ * store_redelivery_step skips it. The caller saves the chat. */
 void store_redelivery_chat_created(const store_fsm *fsm, store_chat *chat);
 
-/* Runs one step of a one-time pass over a chat that was created below the feature level STORE_GROUP_LEVEL_OPERATIONS.
- * Those levels did not announce expired entries to other shards. Levels below STORE_GROUP_LEVEL_REFERENCES also did not
- * deliver edits and deletions to former members. The pass sends what was missed in both cases. Its progress is stored
+/* Runs one step of a one-time pass that sends what an older chat has failed to send. Below the feature level
+ * STORE_GROUP_LEVEL_OPERATIONS, chats did not announce expired entries to other shards. Below
+ * STORE_GROUP_LEVEL_REFERENCES, they also did not deliver edits and deletions to former members. The progress is stored
  * in the chat's row, so the pass continues if the chat moves to another shard. Returns false if the chat needs no
  * step. */
 bool store_redelivery_step(store_fsm *fsm, store_chat *chat);

@@ -196,7 +196,7 @@ static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, const Mesh__Repo
     return store_kv_iter_status(it);
 }
 
-/* Fills in the quotes of reported replies from the current state of the quoted messages. */
+/* For each reported message that is a reply, fills in its quote from the current version of the quoted message. */
 static mesh_err fill_quotes(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportPage *page)
 {
     mesh_err err = MESH_OK;

@@ -4,7 +4,8 @@
  * resolves it (`parley reports --done`), even if the message is edited, deleted or expired. A group owner therefore
  * cannot remove a reported message from the reports by setting a one-day retention period.
  *
- * A reported reply does not keep the text that it quotes. The list shows the current state of the quoted message. */
+ * If the reported message is a reply, the text that it quotes is not saved. `parley reports` shows the quoted message
+ * in its current state. */
 #ifndef STORE_REPORTS_H
 #define STORE_REPORTS_H
 

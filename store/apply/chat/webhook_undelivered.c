@@ -1,5 +1,6 @@
-/* Finds members who have not received a chat's messages within a webhook's `undelivered` delay, so that the application
- * can reach them another way. store/webhooks/webhooks_undelivered.c triggers each check by logging HookMissed.
+/* Reports members who have not received a chat's messages in time, so that the application can reach them another way.
+ * The webhook's `undelivered` setting gives the allowed delay. To start a check, store/webhooks/webhooks_undelivered.c
+ * writes a HookMissed request to the Raft log.
  *
  * A message is overdue once it is older than the delay. The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first
  * unchecked message. When that message becomes overdue, the check reports every member who lacks an overdue message. A
@@ -13,7 +14,8 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
-/* The result of scanning a chat for messages that are older than the webhook's `undelivered` delay. */
+/* The result of scanning a chat for overdue messages. A message is overdue once it is older than the delay in the
+ * webhook's `undelivered` setting. */
 typedef struct late {
     uint64_t last;          /* seq of the newest overdue message; 0 if none */
     const store_member *by; /* author of `last` */
@@ -120,7 +122,9 @@ void store_apply_webhook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg 
     store_key_webhook_update(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &due);
     if (err == MESH_OK && (due == NULL || !store_webhook_queue_is_due(hook, due->ts_ms, fsm->stamp))) {
-        return; /* an earlier HookMissed has already run this check */
+        /* No message is overdue, because an earlier request for the same check has already deleted or advanced the
+         * `due` row. */
+        return;
     }
     err = err == MESH_OK ? store_chats_get(fsm->chats, id, &chat) : err;
     if (err == MESH_OK) {

@@ -13,8 +13,9 @@
 
 typedef enum store_ban_state { STORE_BAN_NONE, STORE_BAN_MUTED, STORE_BAN_BANNED } store_ban_state;
 
-/* Returns the user's state at now_ms, which is fsm->stamp in a log entry and fsm->read_ms in a read. Reads no row if
- * the chat has no bans. If the row is unreadable, sets fsm->error and returns STORE_BAN_BANNED. */
+/* Returns whether the user is banned or muted at now_ms. Pass fsm->stamp when applying a Raft log entry, and
+ * fsm->read_ms when serving a read request. If the chat has no bans, this needs no database lookup. If the ban's row is
+ * unreadable, sets fsm->error and returns STORE_BAN_BANNED. */
 store_ban_state store_bans_get(store_fsm *fsm, const store_chat *chat, const char *user, uint64_t now_ms);
 
 /* Returns true if the user is neither banned nor muted. Otherwise sets `answer` to FAULT_DENIED with the reason. */

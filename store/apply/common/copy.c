@@ -6,8 +6,9 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
 
-/* A chat entry longer than this is stored in a separate row from its reference count. Danger: this value affects how
- * log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* A copy's row holds the chat entry and a count of the inbox rows that reference it. An entry longer than this gets its
+ * own row, so that updating the count does not rewrite the text. Danger: this value affects how log entries are
+ * applied. To change it, follow rule 6 in proto/README.md. */
 #define INLINE_BYTES 1024
 
 typedef struct copy {
@@ -51,7 +52,7 @@ static mesh_err load(copy *c)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Loads a copy in order to change it. Returns false on failure. */
+/* Loads this shard's copy of a chat entry, so that the caller can change it. Returns false on failure. */
 static bool load_for_write(copy *c)
 {
     mesh_arena_reset(c->arena);
@@ -201,8 +202,9 @@ void store_copy_add(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__
     bool was_changed = from != NULL && (from->deleted || from->edited_seq > 0);
     if (!c.exists && refs == 0 && !store_fsm_has_legacy_inboxes(fsm)) {
         if (was_changed) {
-            /* This shard has no copy of the edited or deleted message. But it may have had one, whose old text is still
-             * in a LevelDB file. save() deletes the key again, so that the next purge removes that text from disk. */
+            /* This shard has no copy of the edited or deleted message. But the text of an earlier copy may still be in
+             * a LevelDB file. With no references, save() writes a deletion for the copy's key, which makes the next
+             * purge remove that text from disk. */
             save(&c);
         }
         return;
@@ -269,7 +271,8 @@ bool store_copy_expire_entry(Mesh__Entry *entry)
     if (entry->expired || (kind != MESH__ENTRY_KIND__ENTRY_TEXT && kind != MESH__ENTRY_KIND__ENTRY_NONE)) {
         return false;
     }
-    /* a tombstone wins every merge, so a late delivery cannot restore the text */
+    /* Mark the entry as deleted. A deleted version overrides any version that arrives later, so a late delivery cannot
+     * restore the text. */
     store_retention_rules_tombstone(entry);
     entry->kind = kind;
     entry->expired = true;
