@@ -70,8 +70,8 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
 /* Completes a task for which the caller could not build an HTTP request. `why` is the reason. */
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 
-/* Returns a notification to its store if the notification has been queued for PUSH_STALE_MS or its push service is
- * paused. Call this function in each event loop iteration. Its result is the deadline for the next call. */
+/* Sends a queued notification back to its store if the notification has waited for PUSH_STALE_MS or its push service is
+ * paused. Call this function in each event loop iteration. Returns the deadline for the next call. */
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out);
 /* Starts shutdown: all notifications that are not in flight are returned to their stores. */
 void push_core_stop(push_core *core);

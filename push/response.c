@@ -193,7 +193,7 @@ static void report_clock_skew(const push_reply *reply, const push_response_conte
     }
 }
 
-/* ---- cases that depend on context ---- */
+/* ---- replies whose meaning depends on other state, such as the auth token's age ---- */
 
 static void refuse_all(push_response *response)
 {

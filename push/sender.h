@@ -15,9 +15,11 @@
 #include "push/response.h"
 
 #define PUSH_SENDER_NAME_MAX 160 /* maximum length of a sender name, such as a Web Push origin */
-#define PUSH_SENDERS_MAX 512     /* maximum senders; beyond it, the least recently used idle one is evicted */
-#define PUSH_WINDOW_MAX 500      /* maximum requests in flight to APNs, the APNs sandbox or FCM */
-#define PUSH_WEB_WINDOW_MAX 64   /* maximum requests in flight to one Web Push origin */
+/* Maximum number of push services to track. At the limit, a new service replaces the least recently used one that has
+ * nothing queued or in flight. */
+#define PUSH_SENDERS_MAX 512
+#define PUSH_WINDOW_MAX 500    /* maximum requests in flight to APNs, the APNs sandbox or FCM */
+#define PUSH_WEB_WINDOW_MAX 64 /* maximum requests in flight to one Web Push origin */
 #define PUSH_PAUSE_MS (3 * 60 * 1000)
 #define PUSH_FAILURES_MAX 3
 #define PUSH_BACKOFF_MS 2000 /* first pause after repeated failures; doubles up to PUSH_BACKOFF_MAX_MS */
@@ -41,7 +43,8 @@ void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform 
 bool push_sender_may_send(const push_sender *sender, mesh_ms now);
 bool push_sender_paused(const push_sender *sender, mesh_ms now);
 bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now);
-/* Records a completed request, and adjusts the window or pauses the service. */
+/* Records a completed request. Depending on the response, changes how many requests may be in flight, or pauses the
+ * service. */
 void push_sender_record(push_sender *sender, const push_response *response, mesh_ms now);
 
 #endif

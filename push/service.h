@@ -10,8 +10,8 @@ typedef struct push_service {
     push_notification *first, **last; /* queued notifications */
     char why[PUSH_REASON_MAX + 1];    /* the last error; reported as the reason while the service is paused */
     /* FCM only: access token state. Times are monotonic. */
-    /* A dummy notification. Its address is the ticket of the access token request, which the caller passes to
-     * push_core_answered. */
+    /* A dummy notification that is never sent. A pointer to it identifies the access token request, as
+     * push_task.ticket. */
     push_notification access;
     bool fetching;
     mesh_ms access_received_at, access_ends_at, fetch_at;

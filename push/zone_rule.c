@@ -37,7 +37,8 @@ static int weekday_of(int64_t days) /* 0 is Sunday */
     return (int)(((days + 4) % 7 + 7) % 7);
 }
 
-/* Returns the number of days in the year before `month` (1 to 12). Month 13 gives the length of the year. */
+/* Returns the number of days from January 1 to the first day of `month` (1 to 12). Month 13 gives the length of the
+ * year. */
 static int month_start(int64_t year, int month)
 {
     static const int starts[] = { 0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365 };

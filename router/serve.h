@@ -10,7 +10,7 @@
 #define ROUTER_WAIT_EDGES_MS 27500 /* with all nodes in one process: maximum wait for the edges to drain */
 #define ROUTER_LAST_MS 29000       /* with all nodes in one process: maximum time from the stop signal to exit */
 
-/* Runs the router `self` in the calling thread until mesh_loop_stopping() is true. It then releases the lease, finishes
+/* Runs the router `self` in the calling thread until mesh_loop_stopping() is true. It then leaves the ring, finishes
  * the requests in flight, and returns. If all nodes run in one process (inproc endpoints), they all stop at the same
  * time, so the router first waits for its edges to drain.
  *

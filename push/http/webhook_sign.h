@@ -17,9 +17,9 @@
 
 /* Derives the webhook ID from the body, so that a retry with the same body has the same ID. */
 void push_webhook_id(mesh_slice body, char id[PUSH_HOOK_ID]);
-/* Appends one signature for each secret in `secrets`, the contents of the secret file with one secret per line. Spaces
- * separate the signatures. Returns MESH_MALFORMED if a secret is invalid, or if there are none or more than
- * PUSH_HOOK_SECRETS. */
+/* Signs the webhook once with each secret, and appends the signatures to `out`, separated by spaces. `secrets` is the
+ * text of the secret file, which has one secret per line. Returns MESH_MALFORMED if a secret is invalid, or if there
+ * are none or more than PUSH_HOOK_SECRETS. */
 MESH_MUST mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body,
                                      mesh_buf *out);
 

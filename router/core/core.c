@@ -353,8 +353,8 @@ void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level)
 {
     mesh_peer_levels_set(&core->levels, peer, level);
     if (mesh_ring_level(core->ring) < mesh_peer_levels_lowest(&core->levels)) {
-        /* Renew the lease at once, because this peer's feature level may allow the cluster's level to rise. Each
-         * renewal reports the lowest level among the router's peers to shard 0. */
+        /* The cluster's feature level may now be able to rise. Shard 0 decides that from the levels that routers report
+         * when they renew their ring membership (the lease), so renew at once. */
         core->next_lease = mesh_earlier(core->next_lease, core->now.mono);
     }
 }

@@ -56,7 +56,7 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out);
  * messages of this event loop iteration have been sent. The batches travel over mesh/link/hint_socket.h and may be
  * lost. Returns when to call it again. */
 mesh_ms router_core_hints(router_core *core, mesh_time now, mesh_out *out);
-/* Starts draining: releases the lease and rejects new attaches. */
+/* Starts draining: asks to be removed from the ring, and rejects new attach requests. */
 void router_core_leave(router_core *core, mesh_time now, mesh_out *out);
 /* Returns true if the current ring lists this router with its current boot ID. An entry from before the router
  * restarted does not count. */

@@ -142,9 +142,9 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.boot = core->boot;
     lease.leaving = core->leaving;
     lease.level = mesh_peer_levels_lowest(&core->levels);
-    /* A store or edge that has not reported its feature level yet may run an older release, so lease.level may be too
-     * high. Report this to shard 0. Before the first ring exists (epoch 0), ignore edges that have not reported: the
-     * cluster is new, so no edge can be running an older release. */
+    /* lease.level is the lowest feature level among the peers that have reported one. A peer that has not reported may
+     * run an older release, so flag the level as incomplete. Edges do not count before the first ring exists (epoch 0):
+     * the cluster is new, so no edge can be running an older release. */
     lease.level_incomplete =
         mesh_peer_levels_missing(&core->levels, MESH_STORE, turn->now) ||
         (mesh_ring_epoch(core->ring) > 0 && mesh_peer_levels_missing(&core->levels, MESH_EDGE, turn->now));

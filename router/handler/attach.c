@@ -79,14 +79,15 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
 
 /* ---- ordering two connections of the same device ----
  *
- * A device may have only one session, so the router must decide which of two connections is newer. A client numbers
- * its hello requests (`attempt`), and the connection with the higher number is newer. If a hello has no number, the
- * router compares the socket ages that the edges report.
+ * A device may have only one session, so the router must decide which of two connections is newer. A client numbers its
+ * hello requests (`attempt`), and the connection with the higher number is newer. If a hello has no number, the router
+ * compares the socket ages that the edges report.
  *
- * Socket ages are imprecise. A delayed attach makes its socket appear younger than it is, and both attaches may have
- * been queued while this router was stalled. The router therefore trusts the ages in only two cases:
- * - The attaching session's socket appears younger than the other by more than ROUTER_AGE_ERROR_MS.
- * - The age of each socket has been reported twice.
+ * Socket ages are imprecise. A delayed attach request makes its socket appear younger than it is, and both requests may
+ * have been queued while this router was stalled. The router therefore trusts the ages in only two cases:
+ * - The attaching session's socket appears younger than the other by more than ROUTER_AGE_ERROR_MS, which is the margin
+ *   allowed for delay.
+ * - The age of each socket has been reported twice. The router then uses the less delayed report.
  * Otherwise the router makes both sessions attach again, which their clients do not notice. */
 
 /* Estimates when the session's client socket was opened, from the socket age that the edge reports. Network delay
@@ -128,8 +129,8 @@ static bool is_certain(const router_core *core, const router_session *s, const M
 }
 
 /* Handles a device with two sessions when the router cannot tell which one is newer. Closes the existing session with
- * FAULT_BUSY, so that its edge attaches it again and reports its socket age a second time. Returns true if any session
- * was closed. */
+ * FAULT_BUSY, so that its edge repeats the attach request. That request reports the socket's age again, and opened_at
+ * keeps the less delayed of the two reports. Returns true if any session was closed. */
 static bool release_uncertain(const mesh_turn *turn, router_core *core, const Mesh__Attach *attach, mesh_ms at)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -149,15 +150,14 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
     return found;
 }
 
-/* Compares an attach with the other sessions of the same device. The session whose hello was sent later wins,
- * regardless of which attach arrives first: a delayed attach must not evict a session that the client opened
- * afterwards. The store orders a device's sessions by a counter, the generation, so this function also raises
- * *generation above that of every earlier session.
+/* Decides whether a session may attach, given the other sessions of its device. The session that the client started
+ * last wins, even if an older session's attach request is delayed and arrives after it. The store orders a device's
+ * sessions by a counter, the generation, so this function also raises *generation above that of every older session.
  *
- * Returns MESH_OK if the attach may proceed. Otherwise returns:
- * - MESH_STALE if the device has a later session whose token a store has accepted.
- * - MESH_AGAIN if the device has a later session whose token is not verified yet.
- * - MESH_AGAIN if this attach is a reattach and an earlier session is still attaching. */
+ * Returns MESH_OK if the session may attach. Otherwise returns:
+ * - MESH_STALE if the device has a newer session with a verified token.
+ * - MESH_AGAIN if the device has a newer session, but no store has verified its token yet.
+ * - MESH_AGAIN if this session has been attached before, and an older session is still attaching. */
 static mesh_err check_others(const router_core *core, const Mesh__Attach *attach, mesh_ms at, uint64_t *generation)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -176,12 +176,13 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
     return MESH_OK;
 }
 
-/* Enforces one live session per device by closing the device's sessions other than `id`. check_others has already
- * found them to be older. The router calls this function twice for each new session:
- * - Before it forwards the attach to the store, with `attaching` true. This closes only the sessions that are still
- * attaching, with FAULT_BUSY so that their edges retry. Such a retry succeeds only if the store rejects the new
- * session, for example because its token was revoked.
- * - After the store has accepted the attach, with `attaching` false. This closes the remaining sessions as replaced. */
+/* Enforces one live session per device by closing the device's sessions other than `id`. check_others has already found
+ * them to be older. The router calls this function twice for each new session:
+ * - Before it forwards the attach request to the store, with `attaching` true. This closes only the sessions that are
+ *   still attaching, with FAULT_BUSY so that their edges retry. They get this second chance because the store may yet
+ *   reject the new session, for example for a revoked token.
+ * - After the store has accepted the request, with `attaching` false. This closes the remaining sessions as
+ *   replaced. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,
                            uint64_t id, bool attaching)
 {
@@ -205,10 +206,9 @@ static void reject(const mesh_turn *turn, router_core *core, mesh_peer from, con
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
-/* Merges an edge's retry of an attach with the original attach, if the original is still pending at the store. The
- * store's response then answers the retry. Returns true if the two were merged, in which case the caller must not
- * forward the retry. Forwarding would add load to a slow store, and the router would discard the response to the
- * original. */
+/* Handles an edge's retry of an attach request that is still pending at the store. The router does not forward the
+ * retry, but answers it with the store's response to the original. Forwarding would only add load to a slow store and
+ * waste that response. Returns true if the request was such a retry, which the caller must then not forward. */
 static bool merge_retry(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);

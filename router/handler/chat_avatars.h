@@ -1,6 +1,6 @@
 /* Adds avatars to the chat list that a session gets when it resyncs (reloads its state). A direct chat's summary lacks
- * the other user's avatar if that user is stored on another shard. The summary's flag profile_elsewhere stays set until
- * the avatar request completes. */
+ * the other user's avatar if that user is stored on another shard, so the router requests the avatar from that shard.
+ * The summary's flag profile_elsewhere stays set until that request completes. */
 #ifndef ROUTER_CHAT_AVATARS_H
 #define ROUTER_CHAT_AVATARS_H
 

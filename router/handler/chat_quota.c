@@ -94,9 +94,8 @@ static void charge_daily_quota(const mesh_turn *turn, router_core *core, mesh_pe
     send_check(turn, core, from, request, open, &msg, spend->user);
 }
 
-/* Asks one shard whether its users are below their chat limit. `open` lists the users who are still unchecked. The
- * check covers the first user in `open` and every other listed user on that user's shard. The remaining users are
- * checked after the response arrives. */
+/* `open` lists the users whose chat limits are still unchecked. Sends one check to the first user's shard, for all
+ * listed users on that shard. The remaining users are checked after the response arrives. */
 static void check_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                         const Mesh__Room *open)
 {
@@ -131,9 +130,9 @@ static bool is_accepted(const Mesh__Msg *response)
            (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_MALFORMED);
 }
 
-/* Unpacks a request that the chat's store rejected with FAULT_ASK_ROOM, and sets *open to the users whose chat limits
- * must be checked. Returns NULL if the request exceeds the size limits of mesh/wire.h. A request can grow past those
- * limits when router/handler/forward.c copies a forwarded chat message into it. */
+/* Unpacks a request that the chat's store rejected because users on other shards need a check of their per-user chat
+ * limit (FAULT_ASK_ROOM). Sets *open to those users. Returns NULL if the request exceeds the size limits of
+ * mesh/wire.h, which can happen after router/handler/forward.c has copied a forwarded chat message into it. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {

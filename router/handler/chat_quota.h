@@ -17,10 +17,9 @@
  * new member's chat limit itself. */
 Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg);
 bool router_chat_quota_is_required(const Mesh__Msg *response);
-/* Runs the next chat limit or quota check. Call it when req fails with FAULT_ASK_ROOM, and when a ROUTER_CHAT_QUOTA
- * request gets its response.
- *
- * Once all checks have passed, returns the request to resend to the chat's store, allocated in turn->arena.
+/* Advances the series of checks described at the top of this file by one step. Call it when the chat's store asks for
+ * the checks by rejecting req with FAULT_ASK_ROOM, and again with the response to each check (a ROUTER_CHAT_QUOTA
+ * request). Once all checks have passed, returns the request to resend to the chat's store, allocated in turn->arena.
  * Otherwise returns NULL: either another check is now in flight, or the requester has been sent a response. */
 const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core, const router_request *req,
                                         const Mesh__Msg *response);

@@ -23,7 +23,7 @@
 #define CHATS_RESYNC 50
 
 /* Requests the user's chats from the user's store, which is the first step in building a chat list. `msg` is a
- * UserChats that carries the requester's corr, trace and ttl_ms. */
+ * UserChats message with the correlation ID, trace ID and timeout of the original request. */
 static router_request *request_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
 {
     msg->key = msg->user_chats->user;
@@ -229,11 +229,9 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
     }
 }
 
-/* Requests the summaries of the chats in `heads`, with one request per shard.
- *
- * If a request fails immediately and no other chats are pending, `list` is freed during the loop. This is safe: it can
- * happen only for the last request, because the chats of later requests are still pending. The loop does not use `list`
- * after the last request. */
+/* Requests the summaries of the chats in `heads`, with one request per shard. `list` is the parent request, which
+ * collects the responses and is freed once no chat is pending. That can happen inside the loop, if the last shard's
+ * request fails immediately. This is safe, because the loop does not use `list` after the last request. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads,
                           Mesh__ApiKey *api_key)
 {
@@ -267,8 +265,8 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         router_session_not_synced(core, req);
         return;
     }
-    /* The request `list` only collects responses and is never sent. Setting `bound` pins it to its shard, so that a
-     * ring change does not reroute it and send it to a store. */
+    /* `list` is a parent request that only collects responses and must never be sent. Setting `bound` pins it to its
+     * shard, so that a ring change does not reroute it to a store. */
     list->bound = true;
     list->from = req->from;
     list->from_corr = req->from_corr;
@@ -281,9 +279,9 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         s->attach_corr = list->corr;
     }
     save_progress(list, heads, &none);
-    /* If the client asked for specific chats by ID (readable_only), recover the API key from the original request
-     * and pass it to the stores. An admin key may read chats in which its user is not a member. A user's own chat
-     * list never needs that access. */
+    /* readable_only is set if the client asked for specific chats by ID. The stores then need the request's API key,
+     * because an admin key may read chats in which its user is not a member. Get the key from the packed request in
+     * `req`. A user's own chat list never needs that access. */
     const Mesh__Msg *rows =
         heads->readable_only ? unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size) : NULL;
     request_heads(turn, core, list, heads, rows != NULL ? rows->api_key : NULL);

@@ -15,10 +15,10 @@ void router_chats_for_session(const mesh_turn *turn, router_core *core, router_s
 void router_chats_rows(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response);
 void router_chats_heads(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response);
 void router_chats_timeout(const mesh_turn *turn, router_core *core, router_request *list);
-/* Handles one shard's response with the avatars for a resync. */
+/* Handles one shard's response with avatars that were missing from a session's chat list. */
 void router_chats_avatars(const mesh_turn *turn, router_core *core, const router_request *req,
                           const Mesh__Msg *response);
-/* Handles an edge's Heads request: lists the summaries of the chats that a client has selected. */
+/* Handles an edge's request for the summaries of specific chats, which the client has listed by ID. */
 void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg);
 
 #endif

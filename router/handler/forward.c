@@ -59,9 +59,10 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
     return is_message && !entry->deleted && !withheld ? entry : NULL;
 }
 
-/* Sends the client's request to the destination chat's store, even if the original message can no longer be read. The
- * request may be a retry of a forward that already succeeded, which the store must still acknowledge. The store rejects
- * any other request with an unreadable original, because the original's author is not filled in. */
+/* Handles the result of reading the message to forward, and sends the client's request to the destination chat's store.
+ * If the message is unreadable, the request is sent anyway, with no original author: it may be a retry of a forward
+ * that succeeded, which the store must still acknowledge. If it is not a retry, the store rejects it for the missing
+ * author. */
 void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     ProtobufCMessage *message;

@@ -72,8 +72,8 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
     return true;
 }
 
-/* Frees the Deliver that was saved while its Append was pending, and releases its bytes from the shard's memory
- * budget. */
+/* Frees the delivery that the router kept while a store was appending it to the inboxes. Releases its bytes from the
+ * shard's memory budget. */
 static void drop_held(router_core *core, router_request *req)
 {
     router_shard_budget_release(core->held_bytes, req->charged, req->context_size);
@@ -202,8 +202,9 @@ static void handle_results(const mesh_turn *turn, router_core *core, const Mesh_
             add_gap(turn, response, user, result->expected);
             mesh_stats_add(core->stats, ROUTER_STAT_GAPS, 1);
             break;
-        /* The store rejected the append because it has a newer ring. Ask the store that sent the Deliver to retry. Also
-         * renew the lease now, because the lease response contains the current ring. */
+        /* The inbox's store has a newer ring than this router, and rejected the append. Ask the chat's store to retry
+         * the delivery. Also renew this router's lease now, because the response to a renewal contains the current
+         * ring. */
         default:
             response->retry = true;
             core->next_lease = turn->now.mono;

@@ -7,7 +7,7 @@
 #include "router/inbox/session.h"
 #include "router/inbox/state_feed.h"
 
-#define HEADS_SLICES 50 /* number of batches per scan */
+#define HEADS_SLICES 50 /* the periodic scan of all sessions is split into this many batches */
 #define HEADS_PER_MSG 1000
 
 static void send_heads(const mesh_turn *turn, router_core *core, mesh_peer edge, Mesh__Target **heads, size_t n)

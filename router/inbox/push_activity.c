@@ -1,6 +1,6 @@
 /* Before a store sends push notifications, it asks the router which recipients have no active session. This module
- * answers that query. The answer omits users that another router owns, and no answer is sent right after a ring change.
- * If a user is not in the answer, the store waits longer before notifying that user. */
+ * answers that query. The store waits longer before it notifies any user who is not in the answer: an active user, or
+ * one that another router owns. Right after a ring change, sessions may still be moving here, so no answer is sent. */
 #include "router/inbox/push_activity.h"
 
 static bool has_active(const router_core *core, const char *qid)

@@ -8,7 +8,7 @@
  * inactive. */
 #define ROUTER_PUSH_ACTIVITY_SURE_MS 3000
 
-/* Responds to the store with those of the listed users who have no active session. */
+/* Tells the store which of the users in `ask` have no active session. */
 void router_push_activity_handle(const mesh_turn *turn, router_core *core, mesh_peer store, const Mesh__PushAwake *ask);
 
 #endif

@@ -10,7 +10,7 @@ void router_session_start(const mesh_turn *turn, router_core *core, router_sessi
 /* Starts delivering to a session that had to reload its state (resync), now that its chat list is ready. req is the
  * request that built the list. */
 void router_session_synced(const mesh_turn *turn, router_core *core, router_request *req, Mesh__ChatList *list);
-/* Removes a session that had to reload its state (resync), because its chat list could not be built. */
+/* Call when the chat list for a resyncing session could not be built. Removes the session. */
 void router_session_not_synced(router_core *core, const router_request *req);
 
 /* Tells the user's sessions that the entry at inbox_seq is now in the user's inbox.
@@ -42,8 +42,8 @@ void router_session_release(router_core *core, router_session *s);
 /* Cancels the session's pending attach without removing the session. */
 void router_session_drop_attach(router_core *core, const router_session *s);
 /* Removes the session and sends `code` to its edge as the reason. For FAULT_REPLACED, the edge closes the client's
- * connection. For any other code, the edge attaches the session again. FAULT_RESYNC makes it attach with a resync, and
- * FAULT_NOT_OWNER makes it attach at another router. */
+ * connection. For any other code, the edge attaches the session again. After FAULT_RESYNC the client must also reload
+ * its state, and after FAULT_NOT_OWNER the edge uses another router. */
 void router_session_close(const mesh_turn *turn, router_core *core, router_session *s, mesh_fault code);
 
 #endif

@@ -155,8 +155,8 @@ void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent)
     if (channel == NULL || sent->seq == channel->head) {
         return;
     }
-    /* Record the new head. Restoring a backup can move a channel's seq backwards, so accept a lower seq too, but only
-     * if the previous head has already been announced. */
+    /* Record the channel's latest seq. Restoring a backup can move the seq backwards, so accept a lower one too. But
+     * never replace a higher seq that has yet to be announced to the edges. */
     if (sent->seq > channel->head || channel->head == channel->announced) {
         channel->head = sent->seq;
     }

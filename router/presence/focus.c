@@ -134,7 +134,8 @@ router_focus *router_focus_sessionless(const mesh_turn *turn, router_core *core,
         open_chat = open_chat != NULL ? open_chat : add_open_chat(core, chat);
         Mesh__Focus focus = MESH__FOCUS__INIT;
         focus.user = user;
-        /* This focus has no session, so pick an unused session ID for its key. */
+        /* The table's key includes a session ID, but this user has no session. Make up an ID that is unused in this
+         * chat. */
         do {
             focus.session = UINT64_MAX - ++core->focuses->last_number;
         } while (router_focus_find(core, open_chat, focus.session) != NULL);

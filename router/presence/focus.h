@@ -24,8 +24,8 @@ TAILQ_HEAD(router_focus_list, router_focus);
 TAILQ_HEAD(router_open_chat_list, router_open_chat);
 
 typedef enum router_focus_check_state {
-    /* No check is queued or running. Either membership is confirmed, or the focus is suspended while a request to
-     * remove the user is in flight. */
+    /* No membership check is queued or running. Either membership is confirmed, or updates are suspended while a
+     * request to remove the user from the chat is in flight. */
     ROUTER_FOCUS_NONE,
     ROUTER_FOCUS_QUEUED, /* waiting for a membership check */
     ROUTER_FOCUS_ASKED
@@ -38,9 +38,9 @@ struct router_focus { /* one chat that is open in one session */
     router_open_chat *open_chat;
     mesh_peer edge;
     bool member; /* result of the last membership check */
-    /* the chat is a message request that has not been accepted, so typing indicators are not shared */
+    /* a stranger started the chat and the recipient has not accepted it, so typing indicators are not shared */
     bool silent;
-    /* This focus only holds a typing indicator that was set through the HTTP API. It has no session or edge, and
+    /* This record only holds a typing indicator that was set through the HTTP API. It has no session or edge, and
      * receives no updates. */
     bool sessionless;
     router_focus_check_state check_state;
@@ -73,10 +73,10 @@ struct router_open_chat { /* a chat that is open in at least one session */
     char chat[];
 };
 
-typedef struct router_focuses { /* all focuses of this router; part of router_core */
+typedef struct router_focuses { /* tracks which sessions have which chats open; part of router_core */
     mesh_table *open_chats, *focuses;
     uint64_t last_number;
-    struct router_focus_list queue;     /* focuses that wait for a membership check */
+    struct router_focus_list queue;     /* each router_focus that is waiting for a membership check */
     struct router_focus_list confirmed; /* focuses with confirmed membership, ordered by the time of their next check */
     struct router_focus_list typing;
     struct router_open_chat_list changes;
@@ -112,12 +112,12 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by);
 
 /* ---- shared with router/presence/focus_check.c and router/presence/hints.c ---- */
 router_open_chat *router_focus_find_chat(const router_core *core, const char *chat); /* NULL if not open anywhere */
-/* Returns NULL if the session does not have the chat open. */
+/* Returns the record that the session has this chat open, or NULL if there is none. */
 router_focus *router_focus_find(const router_core *core, const router_open_chat *open_chat, uint64_t session);
-/* Returns the focus that holds the typing indicator of a user without a session, such as a bot that uses the HTTP API.
- * Creates the focus if necessary, or returns NULL if there are already ROUTER_FOCUS_MAX focuses. Call this only right
- * after the store has confirmed that the user may type in the chat. When the confirmation expires, the focus is dropped
- * instead of being checked again. */
+/* Returns the record that holds the typing indicator of a user without a session, such as a bot that uses the HTTP API.
+ * Creates the record if necessary, or returns NULL if there are already ROUTER_FOCUS_MAX records. Call this only right
+ * after the store has confirmed that the user may type in the chat. That confirmation lasts ROUTER_FOCUS_VALID_MS, and
+ * the record is then dropped without another check. */
 router_focus *router_focus_sessionless(const mesh_turn *turn, router_core *core, char *chat, char *user);
 /* Frees the focus. Also frees its chat if no other session has the chat open. */
 void router_focus_drop(router_core *core, router_focus *f);

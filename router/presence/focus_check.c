@@ -119,8 +119,8 @@ void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t
         return; /* the session closed the chat, or the check was cancelled, before this response */
     }
     f->check_state = ROUTER_FOCUS_NONE;
-    /* Accept a member of any chat except a channel. A channel has no typing indicators or read counts, so the router
-     * stops tracking it for this session, as it does for a non-member. */
+    /* If the user is a member, let the session receive the chat's typing indicators and read counts. Channels have
+     * neither, so a channel's member is treated like a non-member. */
     if (response->body_case == MESH__MSG__BODY_MEMBER_LIST && !response->member_list->channel) {
         accept(turn, core, f, response->member_list);
     } else if (is_temporary(response)) {
@@ -175,9 +175,9 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 
 void router_focus_edited(router_core *core, const char *chat)
 {
-    /* A request to remove members has completed. Check the membership of every user who has the chat open, not only
-     * of the users who were suspended when the request was sent. A user may have opened the chat while the removal
-     * was in flight, and passed the membership check just before being removed. */
+    /* A request to remove members has completed. Recheck the membership of every user who has the chat open, not only
+     * of those whose updates were paused for the request. A user may have opened the chat while the removal was in
+     * flight, and passed the membership check just before being removed. */
     router_open_chat *open_chat = router_focus_find_chat(core, chat);
     for (router_focus *f = open_chat != NULL ? TAILQ_FIRST(&open_chat->focuses) : NULL; f != NULL;
          f = TAILQ_NEXT(f, of_chat)) {

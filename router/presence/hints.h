@@ -15,8 +15,8 @@
 #include "router/presence/focus.h"
 #include "router/state/state.h"
 
-#define ROUTER_HINTS_MS 250       /* normal interval between hint frames (one tick) */
-#define ROUTER_HINTS_SLOW_MS 4000 /* longest interval between hint frames, under overload */
+#define ROUTER_HINTS_MS 250       /* normal interval between batches of updates to the edges (one tick) */
+#define ROUTER_HINTS_SLOW_MS 4000 /* longest interval between those batches, under overload */
 #define ROUTER_HINTS_LATE_MS 25   /* if the event loop runs this late, the router counts as overloaded */
 #define ROUTER_HINTS_BEAT_MS 1000
 #define ROUTER_HINTS_IDLE_MS 5000  /* heartbeat interval for an edge that watches presence but has no open chats */
@@ -46,13 +46,13 @@ void router_hints_flush(const mesh_turn *turn, router_core *core);
 /* Skips one number in the sequence of hint frames for this edge. The edge then assumes that a frame was lost, and
  * sends its subscriptions again. */
 void router_hints_skip(router_core *core, mesh_peer edge);
-/* Call after a ring change. Records the slots that this router has gained, and lists them in the next hint frame to
- * each edge. The edges need that list because the router may have dropped their subscriptions while it did not own
- * those slots. */
+/* Call after a ring change. Records the slots that this router has gained, and lists them in the next batch of updates
+ * to each edge. An edge needs the list because its subscriptions in those slots may have been dropped while this router
+ * was not the owner. */
 void router_hints_ring(router_core *core);
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);
-/* Sets the typing indicator of the focus's user, or extends it if it is already set. */
+/* Marks the user of `f` as typing in the chat, or extends the typing indicator if it is already set. */
 void router_hints_start_typing(const mesh_turn *turn, router_core *core, router_focus *f);
 /* Lists in *list_p the sessions that have the chat open and receive its custom events, sorted by edge. Returns their
  * number. */

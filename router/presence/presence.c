@@ -6,8 +6,8 @@
 
 #include "mesh/alloc.h"
 
-/* The subscription array grows by this many entries at a time. They take 16 bytes, the granularity of malloc's block
- * sizes. */
+/* The subscription array grows by this many elements at a time. One step adds 16 bytes, the granularity of malloc's
+ * block sizes. */
 #define SUBSCRIPTIONS_STEP 8
 /* Initial capacity of the subscription array. At this capacity, a router_watched fills its malloc block exactly. */
 #define SUBSCRIPTIONS_FIRST 1
@@ -122,8 +122,8 @@ static router_subscription *find_subscription(const router_core *core, router_wa
 static router_subscription *add_subscription(router_core *core, presence_user *user, mesh_peer edge)
 {
     router_watched *watched = router_presence_watch(core, user);
-    /* The capacity is not stored. It is SUBSCRIPTIONS_FIRST plus a multiple of SUBSCRIPTIONS_STEP, so the array can be
-     * full only at such a count. */
+    /* Grow the array if it may be full. Its capacity is not stored, but is always SUBSCRIPTIONS_FIRST plus a multiple
+     * of SUBSCRIPTIONS_STEP. */
     if (watched->n_subscriptions % SUBSCRIPTIONS_STEP == SUBSCRIPTIONS_FIRST) {
         watched = mesh_realloc(watched, watched_size(watched->n_subscriptions + SUBSCRIPTIONS_STEP));
         user->watched = watched;
@@ -341,10 +341,10 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
 }
 
 /* The cleanup scan calls this for each user. If the user has moved to another router, drops all subscriptions to the
- * user. Otherwise drops the subscriptions that were made before their edge's last link failure.
+ * user. Otherwise drops a subscription only if the link to its edge has failed since the edge subscribed.
  *
- * Also queues the user for publishing if a subscription still has an unsent update. An update stays unsent if an edge
- * subscribes before this router has received the ring that makes it the user's owner. */
+ * Also queues the user for publishing if a subscription still has an unsent update. An edge can subscribe before this
+ * router learns that it owns the user, and the router cannot send the update until then. */
 static void clean(void *arg, presence_user *user)
 {
     router_core *core = arg;

@@ -72,10 +72,11 @@ struct router_presence {
     presence_permits *permits;
     uint64_t last_version;
     size_t *of_edge; /* by peer: number of users that the edge watches */
-    /* Per edge: the template from which a new subscription is copied. It holds the edge's current link_generation. */
+    /* Per edge: the initial value of a new subscription, which includes the edge's current count of link failures
+     * (link_generation). */
     router_subscription *templates;
-    /* Per edge: a copy of its `templates` entry from the end of the last cleanup scan. That scan removed all
-     * subscriptions with an older link_generation. */
+    /* Per edge: the value that `templates` had when the last cleanup scan finished. No remaining subscription has an
+     * older link_generation, so this shows when the 2-bit counter is about to reuse a value too early. */
     router_subscription *swept;
     size_t sweep;                       /* position of the cleanup scan */
     bool sweeping;                      /* a cleanup scan is in progress, after an edge loss or ring change */
@@ -94,7 +95,8 @@ void router_presence_free(router_core *core);
 
 /* ---- session and cluster events ---- */
 void router_presence_attached(router_core *core, router_session *s, const Mesh__Attach *attach);
-/* Call when the user has gained or lost a verified session. The user may no longer be in the registry. */
+/* Call when one of the user's authenticated sessions has started or ended. Safe to call even after the user has been
+ * removed from core->registry. */
 void router_presence_changed(router_core *core, const char *user);
 void router_presence_activity(router_core *core, mesh_peer from, const Mesh__Activity *activity);
 void router_presence_ring(router_core *core);
@@ -126,7 +128,7 @@ void router_presence_release_unused(router_core *core, presence_user *user); /* 
 /* Runs the presence timers. Returns the time of the next call. */
 mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core);
 
-/* ---- frames: router/presence/presence_publish.c, called by router/presence/hints.c ---- */
+/* ---- publishing updates to the edges (router/presence/presence_publish.c); called by router/presence/hints.c ---- */
 mesh_ms router_presence_next(const router_core *core); /* time of the next update to publish */
 /* Adds the presence updates that are due to the batches being built for the edges (router/presence/hints.h). `hints_ms`
  * is the current interval between those batches. When overload lengthens this interval, the interval between presence

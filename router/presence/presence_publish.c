@@ -1,5 +1,5 @@
-/* Adds presence changes to the hint frames that router/presence/hints.c builds. An edge receives a change only if one
- * of its clients may see it. This module also writes last-seen times to the stores. */
+/* Adds presence changes to the batches of updates that router/presence/hints.c sends to the edges. An edge receives a
+ * change only if one of its clients may see it. This module also writes last-seen times to the stores. */
 #include "mesh/alloc.h"
 #include "router/presence/hints.h"
 #include "router/presence/presence.h"
@@ -242,9 +242,9 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);
 }
 
-/* Writes the last-seen times of users who went offline. Runs every WRITE_MS. All routers together may write
- * ROUTER_LAST_SEEN_PER_S times per second and shard, and this router uses at most an equal share of that total. Users
- * are hashed to shards, so the writes spread evenly. */
+/* Writes the last-seen times of users who went offline. Runs every WRITE_MS. Each shard should receive at most
+ * ROUTER_LAST_SEEN_PER_S writes per second, and each router gets an equal share of that budget. Users are hashed to
+ * shards, so the writes spread evenly. */
 static void write_last_seen_batch(const mesh_turn *turn, router_core *core)
 {
     presence_core *people = core->presence->core;

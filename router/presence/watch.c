@@ -157,8 +157,9 @@ static void handle_subscribe(const mesh_turn *turn, router_core *core, mesh_peer
     const Mesh__Watch *watch = msg->watch;
     size_t n = watch->n_users + 1;
     if (core->presence->watches->waiting + n > ROUTER_WATCH_WAITING) {
-        /* Too many permission lookups are pending, so drop this Watch. Skip a number in the edge's sequence of hint
-         * frames, so that the edge assumes a lost frame and sends the Watch again. */
+        /* Too many permission lookups are pending, so drop this Watch request and make the edge resend it later. To do
+         * so, skip a number in the sequence of update batches: an edge that detects a lost batch resends its
+         * subscriptions. */
         router_hints_skip(core, from);
         return;
     }
@@ -221,8 +222,8 @@ void router_watch_edge_down(router_core *core, mesh_peer edge)
         if (viewer->edge != edge) {
             continue;
         }
-        /* Mark the Watch request (viewer) as having no edge. It cannot be freed yet if pending permission lookups
-         * still point to it. */
+        /* The edge is down, so its request needs no more results. Pending permission lookups may still point to
+         * `viewer`, so clear its edge, and free it only once they have completed. */
         viewer->edge = MESH_NO_PEER;
         if (viewer->ready) {
             TAILQ_REMOVE(&all->ready, viewer, due);

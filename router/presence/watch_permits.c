@@ -122,8 +122,8 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
     return paused ? all->pause_until : MESH_NEVER;
 }
 
-/* Caches what each watcher may see according to the store's response, and completes the lookups that were waiting
- * for it. */
+/* Handles a store's response that says how much of a user's presence each watcher may see. Caches these permissions,
+ * and completes the lookups that the response answers. */
 static void accept(const mesh_turn *turn, router_core *core, router_permit_query *query, size_t n,
                    const Mesh__Permits *permits)
 {
@@ -218,10 +218,10 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* A non-empty `permit->watchers` means that watchers only gained access, so the outdated cached permissions leak
-     * nothing. If the user is also offline, delay the invalidation until the user comes online. Otherwise invalidate
-     * the cache now. The delay saves load for a bot that writes through the HTTP API: it is never online, but may have
-     * many watchers. */
+    /* Invalidate the user's cached permissions. This can wait until the user comes online if the user is offline and
+     * watchers only gained access, which a non-empty `permit->watchers` indicates. The outdated permissions are then
+     * too strict, so they leak nothing. Waiting saves load for a bot that writes through the HTTP API: it is never
+     * online, but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

@@ -19,7 +19,9 @@ typedef struct router_pair { /* a pending lookup of what one watcher may see of 
 
 TAILQ_HEAD(router_pair_list, router_pair);
 
-struct router_viewer { /* a client's Watch request whose permissions are not all known or sent */
+/* a client's Watch request, kept until all of its permission lookups have completed and the edge has been sent the
+ * results */
+struct router_viewer {
     TAILQ_ENTRY(router_viewer) all;
     TAILQ_ENTRY(router_viewer) due; /* while `ready`: link in the list of requests with unsent results */
     mesh_peer edge;                 /* MESH_NO_PEER if the edge is down */
@@ -58,8 +60,8 @@ struct router_watches {
 };
 
 /* ---- router/presence/watch.c ---- */
-/* Records `may`, the permissions that the watcher of the Watch request `viewer` has for `user`, and queues this result
- * for the edge. `place` is the user's position in the client's watch list. */
+/* Records one permission result for the Watch request `viewer`, and queues it for the edge. `may` is what the client
+ * may see of `user`. `place` is the user's position in the client's watch list. */
 void router_watch_resolve(router_core *core, router_viewer *viewer, presence_user *user, unsigned place, unsigned may);
 /* Counts one permission lookup as completed. Frees the lookup's Watch request if the request has no other pending
  * lookups and no unsent results. */

@@ -41,7 +41,7 @@ size_t router_leaders_count(const router_leaders *leaders);
 uint32_t router_leaders_shard(const router_leaders *leaders, size_t i);
 uint64_t router_leaders_changes(const router_leaders *leaders); /* total number of leader changes */
 
-/* Store events. `store` must be a store in the configuration. */
+/* The following functions record what happened to a store. `store` must be a store in the configuration. */
 void router_leaders_up(router_leaders *leaders, mesh_peer store);
 void router_leaders_down(router_leaders *leaders, mesh_peer store, mesh_time now);
 void router_leaders_responded(router_leaders *leaders, mesh_peer store);

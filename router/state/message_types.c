@@ -63,7 +63,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_CHAT_CONVERT] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_CHAT_NOTIFY] = { ROW(EDGE, FORWARD) },
 
-    /* Messages from edges that the router handles itself. */
+    /* The router handles these edge messages itself. */
     [MESH__MSG__BODY_CHATS] = { ROW(EDGE, CHATS) },
     [MESH__MSG__BODY_HEADS] = { ROW(EDGE, HEADS) },
     [MESH__MSG__BODY_ATTACH] = { ROW(EDGE, ATTACH), .full_ttl = true },

@@ -41,7 +41,9 @@ typedef struct router_session {
     bool ack_in_flight;    /* an ack is in flight to the store */
     bool receipts;         /* the user shares delivery receipts, as of the last ack or attach */
     bool active;           /* the client reports that it is in active use */
-    bool became_active;    /* the session just became active, so an ack must tell the store */
+    /* the session just became active; send the store an inbox ack to report that, even if no new entry was
+     * acknowledged */
+    bool became_active;
     /* A store has accepted the session's token. Until then, the session does not affect presence or replace other
      * sessions. */
     bool verified;
@@ -52,8 +54,9 @@ typedef struct router_session {
     mesh_ms active_at; /* while away: time of last activity; PRESENCE_LONG_AGO if none */
     /* highest known position in the user's state feed, the log of changes to drafts, settings and similar state */
     uint64_t state_head;
-    /* When the session attached or, if later, when the router last asked the edge to catch up on the user's state feed.
-     * The router need not report updates that were lost before this time. */
+    /* When the edge last had to catch up on the user's state feed, either on attach or at the router's request. That
+     * also recovers any earlier update that never reached this router, so only a later loss requires another
+     * catch-up. */
     mesh_ms state_synced_at;
     char *name; /* display name, saved while syncing; NULL otherwise */
 } router_session;

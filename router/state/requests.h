@@ -34,7 +34,7 @@ typedef enum router_request_list {
     ROUTER_TRIED,  /* sent; if the store is unresponsive until `due`, another one is tried */
     ROUTER_PAUSED, /* to be sent at `due` */
     ROUTER_PARKED, /* to be sent when a store of its shard comes up */
-    ROUTER_UNSENT, /* never sent; collects the responses to other requests */
+    ROUTER_UNSENT, /* parent requests, which are never sent and only collect the responses to their subrequests */
     ROUTER_REQUEST_LISTS
 } router_request_list;
 

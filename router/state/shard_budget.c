@@ -46,9 +46,9 @@ static size_t common_part(const router_shard_budget *quota, size_t used)
     return used > quota->reserved ? used - quota->reserved : 0;
 }
 
-/* Divides the limit among the shards again if the number of shards has changed. A new shard shrinks each shard's
- * reserve, so more of the existing usage counts against the common pool. The pool may then exceed its maximum for a
- * while. */
+/* Recomputes each shard's reserved part of the budget if the number of shards has changed. Usage beyond a shard's
+ * reserve is charged to a pool that all shards share. Adding a shard shrinks every reserve, so the pool may exceed its
+ * maximum for a while. */
 static void divide(router_shard_budget *quota)
 {
     size_t shards = mesh_max(mesh_conf_shards(quota->conf), 1);

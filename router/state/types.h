@@ -6,11 +6,11 @@
 /* Limit on the total bytes of pending requests, which are kept for retries. Further requests fail with FAULT_BUSY. */
 #define ROUTER_HELD_BYTES_MAX (64u * 1024 * 1024)
 #define ROUTER_TRY_MS 1000       /* try another store after this long without any response */
-#define ROUTER_LIST_WAIT_MS 1500 /* chat list timeout, capped at half the requester's remaining time */
+#define ROUTER_LIST_WAIT_MS 1500 /* chat list timeout, capped at half the time left until the request's deadline */
 /* Maximum sessions per user; beyond it, a new session replaces the oldest once its token is verified. */
 #define ROUTER_USER_SESSIONS_MAX 20
-/* An attaching session counts as certainly newer than an existing session of the same device if its socket appears
- * younger by more than this. */
+/* Margin of error when the router compares the ages of a device's sockets, which delays can distort. An attaching
+ * session is taken to be the newer one if its socket is younger by more than this. */
 #define ROUTER_AGE_ERROR_MS 3000
 /* Number of sessions whose socket age router/handler/attach.c remembers. If an age is evicted, the session's edge must
  * report it again. */

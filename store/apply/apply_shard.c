@@ -1,10 +1,10 @@
-/* Handlers for the messages genesis, ring_set, ring and outbox_done, which the leader itself writes to the log
- * (store/leader.c).
+/* Handles the messages that the leader itself writes to the Raft log (store/leader.c). They initialize the shard,
+ * update the ring and remove completed outbox items.
  *
- * Danger: all replicas must write the same ring row. The row's list of routers must therefore come from the log or from
- * the previous row, never from fsm->ring. fsm->ring omits routers that are missing from this replica's config, and
- * configs differ between replicas during a rollout. The epoch and the slot map do not depend on the config, so they may
- * come from fsm->ring. */
+ * Danger: all replicas must store the same ring. Its list of routers must therefore come from the log or from the
+ * previously stored ring, never from fsm->ring. fsm->ring omits routers that are missing from this replica's config,
+ * and configs differ between replicas during a rollout. The ring's version (epoch) and its assignment of slots to
+ * shards do not depend on the config, so they may come from fsm->ring. */
 #include "store/apply/apply_shard.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Log entry handlers for shard-wide state: genesis, the ring and completed outbox items. */
+/* Handlers for the Raft log entries that initialize the shard, update the ring and remove completed outbox items. */
 #ifndef STORE_APPLY_SHARD_H
 #define STORE_APPLY_SHARD_H
 

@@ -95,9 +95,8 @@ static void respond_taken(store_fsm *fsm, const Mesh__SlotRows *part, bool whole
     answer->slot_taken = t;
 }
 
-/* Call for each chat row that arrives with a slot. A deleted chat can arrive before all of its entries are deleted. For
- * a deleted chat, this function schedules the background job that hides the remaining entries from this shard's
- * inboxes. */
+/* Call for each chat row that this shard receives during a slot move. If the chat is deleted, some of its entries may
+ * still exist, so this schedules the background job that hides them from this shard's inboxes. */
 static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -112,10 +111,11 @@ static void hide_deleted_chat(store_fsm *fsm, const store_key *key, mesh_slice v
     }
 }
 
-/* Stores one row of a slot that is moving to this shard. An inbox row ('i') arrives with the whole chat entry, but is
- * stored as a reference to that entry. This shard may already hold a copy of the entry for its own inboxes. The
- * original entry row ('m') replaces that copy when it arrives, unless the arriving rows may be outdated
- * (s->stale_copies). */
+/* Stores one row of a slot that is moving to this shard. Two kinds of row need extra work:
+ * - An inbox row ('i') arrives with the whole chat entry in it, but is stored as a reference to that entry.
+ * - A chat entry's row ('m') replaces any copy of the entry that this shard kept for its inboxes. The exception is a
+ *   slot that the old shard keeps serving during the move (s->stale_copies), where the copy may be newer than the
+ *   row. */
 static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, mesh_slice value)
 {
     ProtobufCMessage *entry;
@@ -171,7 +171,8 @@ static void apply_changes(store_fsm *fsm, const store_slot *s, mesh_slice change
     mesh_slice bytes, value;
     store_key key;
     while (store_slot_journal_next_change(&changes, &change, &bytes, &value) == MESH_OK) {
-        /* The change may overwrite text that was deleted on the source shard, so purge the old value from disk. */
+        /* The source shard may have deleted message text after sending it here. This change would then overwrite that
+         * text, so purge the old value from disk. */
         fsm->needs_purge = true;
         if (change == STORE_SLOT_CHANGE_COPY || change == STORE_SLOT_CHANGE_JOBS) {
             update_copies(fsm, change, value);
@@ -284,8 +285,8 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     respond_taken(fsm, part, part->last, answer);
 }
 
-/* Takes over pending deliveries that moved here with a slot. `value` is one 'w' row, which lists them. They become
- * outbox items of the current log entry. */
+/* Takes over the pending deliveries of a slot that has moved to this shard. `value` is one of the old shard's outbox
+ * rows. Its deliveries are added to this shard's outbox as part of the Raft log entry being applied. */
 static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -344,8 +345,8 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 
 /* ---- shard 0 ---- */
 
-/* Reads the ring from its row, which also lists routers that are missing from this replica's config. Returns NULL and
- * sets fsm->error on failure. */
+/* Reads the ring from the database. Unlike fsm->ring, the result includes routers that are missing from this replica's
+ * config. Returns NULL and sets fsm->error on failure. */
 static Mesh__Ring *stored_ring(store_fsm *fsm)
 {
     ProtobufCMessage *row;

@@ -1,4 +1,4 @@
-/* Handles ban_set and bans. */
+/* Handles the BanSet and Bans requests. */
 #include "store/apply/admission/apply_ban.h"
 
 #include <string.h>

@@ -1,4 +1,5 @@
-/* The requests that ban or mute a user, and list a chat's bans. store/apply/common/bans.h stores them. */
+/* Handles the requests to ban or mute a user and to list a chat's bans. Bans are stored by
+ * store/apply/common/bans.h. */
 #ifndef STORE_APPLY_BAN_H
 #define STORE_APPLY_BAN_H
 

@@ -1,4 +1,4 @@
-/* Handles invite_set and invites, and checks the links that users present. */
+/* Handles the InviteSet and Invites requests, and validates the invite links that users present. */
 #include "store/apply/admission/invites.h"
 
 #include <sodium.h>

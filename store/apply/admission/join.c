@@ -67,8 +67,8 @@ static void respond_summary(store_fsm *fsm, mesh_arena *arena, const store_chat 
     MESH_MSG(msg, HEADS, heads, &heads);
     store_read_heads(fsm, arena, &msg, answer);
     if (answer->body_case == MESH__MSG__BODY_CHAT_LIST && answer->chat_list->n_chats == 0) {
-        /* store_read_heads skips a chat whose last entry is missing from the database. Respond with the preview
-         * instead. */
+        /* store_read_heads skips a chat whose last entry is missing from the database. Fall back to the basic details
+         * that a user sees before joining, such as the name and member count. */
         respond_preview(arena, chat, role_of(fsm, arena, chat, join->user), answer);
     }
 }
@@ -108,8 +108,8 @@ void store_join_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
             return;
         }
         if (role_of(fsm, fsm->arena, chat, join->user) == MESH__ROLE__ROLE_NONE) {
-            /* The join succeeded but added no user, so it was a retry of an earlier join. The user has left or was
-             * removed since then. */
+            /* The join was acknowledged, yet the user is not a member. So the request was a retry of an earlier join
+             * and was not applied again, and the user has since left or been removed. */
             store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
             return;
         }

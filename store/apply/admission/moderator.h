@@ -4,8 +4,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns the group or channel if the user is its owner or an admin, or has admin access. Otherwise sets `answer` to
- * the error and returns NULL. */
+/* Returns the group or channel if the user may moderate it. That requires the owner or admin role in the chat, or an
+ * API key with the `admin` permission. Otherwise sets `answer` to the error and returns NULL. */
 store_chat *store_moderator_chat(store_fsm *fsm, mesh_arena *arena, const char *id, const char *user,
                                  Mesh__Msg *answer);
 

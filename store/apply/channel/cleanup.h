@@ -1,12 +1,11 @@
-/* Deletes the rows of a channel that no request reads anymore, and that are too many to delete at once:
+/* Deletes a channel's obsolete rows, which are too many to delete at once:
  * - the reaction rows of deleted and expired posts;
- * - the dedupe rows of requests that created no entry (such a row holds the seq that the request's ack reported, and
- *   is deleted once the entry with that seq has expired);
+ * - the dedupe rows of requests that created no chat entry, once the seq that the request's ack reported has expired;
  * - the slow mode rows of former subscribers, once the slow mode delay has ended.
  *
  * A cleanup pass visits these three tables of one channel in steps. The retention scan (store/retention_scan.h) logs
- * one Expire message for each step. The position of the pass is stored in the chat's row, so the pass continues after
- * a failover or a slot move. */
+ * one Expire message for each step. The position of the pass is stored in the chat's row, so the pass continues after a
+ * failover or a slot move. */
 #ifndef STORE_CLEANUP_H
 #define STORE_CLEANUP_H
 
@@ -23,7 +22,8 @@ bool store_cleanup_covers(const store_chat *chat);
 /* Schedules a cleanup pass and saves the chat. Does nothing if store_cleanup_covers is false for the chat, or if a pass
  * is already scheduled. */
 void store_cleanup_schedule(store_fsm *fsm, store_chat *chat);
-/* Returns true if store_cleanup_step has work to do. now_ms is the time of the retention clock. */
+/* Returns true if store_cleanup_step has work to do. now_ms must come from the clock that expires messages
+ * (store/apply/common/retention_clock.h). */
 bool store_cleanup_is_due(const Store__ChatRow *row, uint64_t now_ms);
 /* Runs one step of the chat's cleanup pass, if one is due or in progress, and then saves the chat. */
 void store_cleanup_step(store_fsm *fsm, store_chat *chat);

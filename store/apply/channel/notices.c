@@ -1,8 +1,10 @@
-/* Decides when a subscriber gets a notice about new posts, and runs the steps of a channel's notification pass, which
- * sends those notices.
+/* Notifies a channel's subscribers of new posts, by sending a short update (a notice) to their inboxes. Subscribers
+ * wait in a queue for the next post. One round through that queue is called a pass, and runs in steps.
  *
- * Invariant: at least one of three things is true of each subscriber. They have been sent a notice since their last
- * read, they wait in the channel's notice queue, or they want notices only for mentions. */
+ * Invariant: every subscriber meets at least one of these conditions:
+ * - The subscriber has been sent a notice since last reading the channel.
+ * - The subscriber is in the queue.
+ * - The subscriber wants notices only for mentions. */
 #include "store/apply/channel/notices.h"
 
 #include <string.h>
@@ -21,9 +23,9 @@
  * and a name of the maximum length, the notices of one request would exceed MESH_MSG_MAX. Danger: this value affects
  * how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NAMED_BYTES (384u * 1024)
-/* A recount corrects a subscriber's unread count after posts were deleted or expired. While a pass is sending notices,
- * recounts run more slowly: a step that may send 400 notices checks only 400 / NOTICES_PER_RECOUNT subscribers for a
- * recount. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* After posts are deleted or expire, the subscribers' unread counts are corrected in batches. While subscribers are
+ * also being notified of new posts, the size of those batches is divided by this number. Danger: this value affects how
+ * log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NOTICES_PER_RECOUNT 4
 
 typedef struct channel {
@@ -89,9 +91,11 @@ static void send_read_position(store_fsm *fsm, const store_chat *chat, const cha
     store_notice_send(fsm, &marks);
 }
 
-/* Sends the subscriber a notice if the last post is newer than both their last notice and their read position.
- * Otherwise adds the subscriber to the queue, to be notified of the next post. A subscriber with NOTIFY_ALL is
- * queued in both cases, and one with NOTIFY_MENTIONS is neither notified nor queued. Saves `row`. */
+/* Notifies the subscriber of the last post, or queues the subscriber to be notified of the next one. Saves `row`.
+ * - NOTIFY_MENTIONS: does neither.
+ * - NOTIFY_ALL: notifies if the last post is new to the subscriber, and always queues.
+ * - Any other setting: notifies if the last post is new to the subscriber, and queues if it is not.
+ * A post is new if it is later than both the subscriber's last notice and read position. */
 static void notify_or_wait(const channel *c, const char *user, Store__SubscriberRow *row)
 {
     Mesh__Notify setting = store_notices_setting(c->chat, row);
@@ -109,9 +113,9 @@ static void notify_or_wait(const channel *c, const char *user, Store__Subscriber
     store_subscriber_save(c->fsm, c->chat, user, row);
 }
 
-/* Saves the queue, along with the channel's current `notify` rule. If the rule has changed to a value other than
- * NOTIFY_MENTIONS, some subscribers who now want notices may not be in the queue. A scan of all subscribers then
- * starts, to add them. */
+/* Saves the queue of subscribers to notify of the next post, along with the channel's current `notify` rule.
+ * Subscribers under NOTIFY_MENTIONS are never queued. So if the rule has changed to any other value, starts a scan of
+ * all subscribers to add the missing ones. */
 static void close_channel(const channel *c)
 {
     Store__NoticeQueueRow *queue = c->queue;
@@ -140,9 +144,9 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
         notice.assigned = fsm->api_key != NULL;
         notice.adder_chat = store_blocks_direct_chat(user, by, &adder_chat);
     }
-    /* If the user was a member before, raise last_seq to the entry that ended the membership, because the user's inbox
-     * would reject a notice that is older than that entry. The entry may not be appended yet, so its seq can be above
-     * the chat's head. */
+    /* A former member's inbox would reject a notice that is older than the chat entry that ended the membership, so
+     * raise notice.last_seq to that entry's seq. That seq can be above the chat's head, because the entry might not
+     * have been appended yet. */
     const store_member *former = store_chat_member(chat, user);
     if (former != NULL) {
         notice.last_seq = mesh_max(notice.last_seq, former->spans[former->n_spans - 1].to);
@@ -195,7 +199,7 @@ void store_notices_posted(store_fsm *fsm, const store_chat *chat, const Mesh__En
     bool was_due = store_notice_queue_is_due(c.queue);
     c.queue->post_seq = post->seq;
     if (!was_due && c.queue->taken == c.queue->added) {
-        /* No subscriber is waiting for a notice, so this post needs no notification pass. */
+        /* No subscriber is queued to be notified of a new post, so mark this post as handled. */
         c.queue->pass_seq = post->seq;
     } else if (!was_due) {
         store_notice_queue_schedule(fsm, chat, c.queue);
@@ -408,8 +412,8 @@ static void scan_step(const channel *c, size_t limit)
     queue->scan_after = queue->scan ? users[n - 1] : (char *)(uintptr_t) "";
 }
 
-/* Runs one step of a pass: takes up to `limit` subscribers from the queue and notifies them. A subscriber who
- * already knows of the last post gets no notice, and is queued again for the next pass. */
+/* Takes up to `limit` subscribers from the queue and notifies them of the last post. A subscriber who already knows of
+ * that post is still waiting for a new one, and so goes back into the queue. */
 static void queue_step(const channel *c, size_t limit)
 {
     Store__NoticeQueueRow *queue = c->queue;
@@ -438,9 +442,9 @@ static void recount_step(const channel *c, size_t limit)
     queue->recount_after = n == limit ? users[n - 1] : (char *)(uintptr_t) "";
 }
 
-/* Returns true if a new notification pass may start. Normally the leader enforces the minimum interval between passes.
- * But while unread counts are being corrected (recounts), the leader submits steps without a pause. In that case, this
- * function enforces the interval. */
+/* Returns true if a new round of notifications (a pass) may start. Normally the leader keeps passes apart by waiting
+ * before it submits a ChannelPass message. While unread counts are being corrected, it submits those messages
+ * continuously, so this function must check the interval itself. */
 static bool may_start_pass(const channel *c)
 {
     const Store__NoticeQueueRow *queue = c->queue;
@@ -453,11 +457,11 @@ static bool may_start_pass(const channel *c)
     return queue->post_seq > queue->pass_seq && c->fsm->stamp >= queue->pass_ms + STORE_NOTICE_PASS_EVERY_MS;
 }
 
-/* Runs one step of a notification pass, which notifies the waiting subscribers of new posts. A new pass also starts to
- * correct the unread counts for removed posts (recounts), unless earlier recounts are still running.
+/* Notifies the next batch of queued subscribers of new posts. Also corrects a batch of unread counts if posts were
+ * removed. A round of corrections starts with a new pass through the queue, unless the previous round is still running.
  *
- * Notices never wait for recounts. Recounts slow down while notices are being sent, but do not stop, because a large,
- * busy channel always has notices to send. */
+ * Notifications have priority, so corrections slow down while notifications are being sent. They do not stop
+ * altogether: a large, busy channel always has notifications to send, and its counts would never be corrected. */
 static void pass_step(const channel *c, size_t limit)
 {
     Store__NoticeQueueRow *queue = c->queue;
@@ -489,8 +493,8 @@ void store_notices_apply_pass(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     } else if (err != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (!store_notice_budget_spent(fsm)) {
-        /* Run the step only if this log entry has not reached its limit on notices. Otherwise the pass stays due, and
-         * the leader logs another step. */
+        /* Notify more subscribers only if the current Raft log entry has not reached its limit on notices. Otherwise
+         * the work stays due, and the leader submits another ChannelPass message. */
         channel c = open_channel(fsm, chat);
         (c.queue->scan ? scan_step : pass_step)(&c, msg->channel_pass->limit);
         store_notice_queue_schedule(fsm, chat, c.queue);
