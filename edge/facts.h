@@ -13,7 +13,8 @@
 #include "edge/core/core.h"
 #include "edge/media/media.h"
 
-/* Appends the facts, except those whose names start with media_. `media` is NULL if file storage is disabled. */
+/* Appends this edge's report for `parley doctor`. The media_* items come from edge_media_sharing_report instead.
+ * `media` is NULL if file storage is disabled. */
 void edge_facts_print(const edge_core *core, const edge_media *media, size_t max_sockets, mesh_buf *out);
 
 #endif

@@ -71,8 +71,8 @@ static bool is_http_request(const edge_session *s)
     return s->web != NULL && !s->web->long_poll;
 }
 
-/* Returns true if the account request may run: `enabled` must be true, and the request must have arrived as its own
- * HTTP request. Otherwise responds with an error and returns false. */
+/* Returns true if the account request may run. `enabled` must be true, and the request must be a plain HTTP request,
+ * not a frame in a WebSocket or long-polling session. Otherwise responds with an error and returns false. */
 static bool check_available(const edge_ctx *ctx, bool enabled)
 {
     if (!is_http_request(ctx->session)) {
@@ -320,9 +320,9 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     Mesh__CodeUse use = MESH__CODE_USE__INIT;
     use.user = s->user;
     use.token = &token;
-    /* The store accepts a code a second time only for a retry, which it recognizes by the same request ID (use.by).
-     * Include the device in that ID, so that a second device cannot reuse the code. Otherwise the second device would
-     * get a token that stays valid after the first device logs out. */
+    /* The store accepts a used code again only if use.by is the same as the first time, which marks a retry. Include
+     * the device in use.by, so that a second device cannot pose as a retry. That device would get a token of its own,
+     * and the first device's logout would revoke only the first device's tokens. */
     char request[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;

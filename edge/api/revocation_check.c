@@ -1,4 +1,4 @@
-/* Holds a single HTTP request while the user's store checks its token for revocation. */
+/* Delays a plain HTTP request until the user's store confirms that the request's token is not revoked. */
 #include "edge/api/revocation_check.h"
 
 #include <stdio.h>
@@ -99,8 +99,8 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     return false;
 }
 
-/* Returns true if the held request is `account.delete`. If an API key sends that request for an unknown user, the edge
- * does not register the user. Otherwise a retry of the deletion would register the deleted user again. */
+/* Returns true if the waiting request is `account.delete`. When an API key acts for an unknown user, the edge may
+ * register that user first. It must not do so for this request, because a retried deletion would recreate the user. */
 static bool ends_account(const struct edge_held_request *held)
 {
     static const char name[] = "account.delete";

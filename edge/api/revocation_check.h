@@ -18,11 +18,11 @@
 #include "edge/session/http_types.h"
 #include "edge/upstream/pending.h"
 
-/* how long an accepted token is cached; a revoked token thus stops working within 5 s */
+/* How long an accepted token is cached. Must stay below the documented 5 s within which a revocation takes effect. */
 #define EDGE_REVOCATION_CHECK_MS 4000
 
-/* Returns true if the cluster registers unknown users on their first request. In that case, every request with an API
- * key also queries the user's store. */
+/* Returns true if the cluster registers unknown users on their first request. The revocation query also reports whether
+ * the user is registered. Such a cluster therefore runs the query for all API key requests too. */
 bool edge_revocation_check_registers_users(const edge_core *core);
 /* Starts the revocation check for the token of s. Returns true if the request can run now, because the token is in
  * the cache of accepted tokens. Otherwise returns false, saves a copy of the request for edge_revocation_check_take,
@@ -30,9 +30,9 @@ bool edge_revocation_check_registers_users(const edge_core *core);
  * error. */
 bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                                edge_on_response *on_response);
-/* Call this when the store has accepted the token. If the user is unknown and edge_revocation_check_registers_users is
- * true, registers the user before the request runs. Returns false if the request can run now. Returns true if it
- * cannot: either the registration was sent and its response goes to on_response, or the client got an error. */
+/* Registers the user if the user is unknown and edge_revocation_check_registers_users is true. Call this when the store
+ * has accepted the token. Returns true if the caller must not run the request now, because a registration is in flight
+ * or the client got an error. The response to the registration goes to on_response. */
 bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                edge_on_response *on_response);
 /* Called when the store has accepted the token. Caches that result and returns the request that was saved during the

@@ -34,9 +34,9 @@ typedef struct edge_api_key {
 typedef struct edge_api_keys { /* the set of API keys; a zero-initialized struct is an empty set */
     edge_api_key all[EDGE_API_KEYS_MAX];
     size_t n;
-    /* The default users of revoked keys, oldest first. These IDs stay reserved because they still own the chats that
-     * the keys created. The key file has a line "#reserved TENANT/USER" for each ID. Older versions of parley read that
-     * line as a comment. */
+    /* The user IDs that revoked keys acted as by default (edge_api_key.user), oldest first. They stay reserved, because
+     * those users still own the chats that the keys created. The key file has a line "#reserved TENANT/USER" for each
+     * ID. Older versions of parley read that line as a comment. */
     mesh_qid reserved[EDGE_API_KEYS_MAX];
     size_t n_reserved;
 } edge_api_keys;
@@ -49,10 +49,10 @@ const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *n
 /* Returns true if qid (a user ID with its tenant prefix) is the default user of any current key. If any_case is true,
  * user IDs are compared case-insensitively. */
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case);
-/* Returns true if the given user is the default user of a current or revoked key. */
+/* Returns true if a current key acts as the user `qid` by default, or if a revoked key did. */
 bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);
-/* Removes `key`, which must point into `keys`. The key's default user stays reserved (see `reserved` above). If that
- * list already has EDGE_API_KEYS_MAX IDs, the oldest ID is dropped. */
+/* Removes `key`, which must point into `keys`. The key's user ID moves to keys->reserved, unless another key still has
+ * that user. keys->reserved holds at most EDGE_API_KEYS_MAX IDs, and drops the oldest when it is full. */
 void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key);
 
 /* Reads the key file into *keys. A missing file counts as empty.

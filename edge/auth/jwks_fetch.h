@@ -28,7 +28,8 @@ edge_jwks_fetch *edge_jwks_fetch_new(mesh_loop *loop, const mesh_conf *conf, edg
 /* Starts a fetch. Returns false, and does nothing, if `fetch` is NULL or a fetch is already running. */
 bool edge_jwks_fetch_now(edge_jwks_fetch *fetch);
 bool edge_jwks_fetch_is_running(const edge_jwks_fetch *fetch); /* false if fetch is NULL */
-/* Call this before destroying the loop. Aborts a fetch in progress, which can take about a second. */
+/* Call this before destroying the loop. If a fetch is running, aborts it and blocks until its thread exits, which can
+ * take about a second. */
 void edge_jwks_fetch_destroy(edge_jwks_fetch **fetch_p);
 
 #endif

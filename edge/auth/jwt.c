@@ -65,8 +65,8 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
 bool edge_jwt_lacks_key(edge_jwt_reason reason)
 {
     /* A token signed with an unknown key can fail in three ways: its key ID (kid) is unknown, no key has its algorithm,
-     * or its signature is wrong. The signature error occurs if the token or a current key has no kid, because that key
-     * is then tried without comparing kids. */
+     * or its signature is wrong. The last case arises because kids are compared only if both the token and the key have
+     * one. Otherwise the edge tries the key, and the signature does not match. */
     return reason == EDGE_JWT_KID || reason == EDGE_JWT_ALGORITHM || reason == EDGE_JWT_SIGNATURE;
 }
 
@@ -232,10 +232,10 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* Decide whether the application itself signed the token. It did if a token.key verified the signature. A secret in
-     * the local JWK Set file that looks like a token.key is ambiguous: it may be the application's previous key or an
-     * identity provider's key. Providers always set the iss claim, so a token signed with such a secret counts as the
-     * application's if it has no iss claim. */
+    /* Decide whether the application signed the token, rather than an identity provider. It did if its own secret (the
+     * file token.key) verified the signature. A secret in the local JWK Set file may belong to either party if it has
+     * the format of token.key: 64 hex digits and no key ID. The iss claim then decides, because providers always set
+     * it. */
     *app_signed = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
                   (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {
@@ -389,9 +389,9 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
                                        const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
     bool app_signed = provider == NULL;
-    /* The application restricts its own tokens with the claims `rights` and `device`. `restricts` is true if these
-     * claims are enforced. They are enforced for the application's tokens, and for tokens signed with an HS256 key from
-     * the local JWK Set file, because that key may be the application's previous token.key. */
+    /* `restricts` is true if the claims `rights` and `device` are enforced. The application sets these claims to limit
+     * what a token may do. An HS256 key in the local JWK Set file may be the application's previous signing secret.
+     * Tokens signed with such a key may thus come from the application, so their limits must apply too. */
     bool restricts = app_signed || (provider->secret && provider->set.local);
     char digits[DIGITS_SIZE];
     const char *user = read_user(json_object_get(claims, app_signed ? "sub" : rules->user_claim), digits);

@@ -58,8 +58,8 @@ typedef struct edge_jwt_keys_set {
 /* Records that the keys from index `first` to the end came from the JWK Set `set`. The strings in `set` are borrowed
  * and must outlive `keys`. */
 void edge_jwt_keys_assign(edge_jwt_keys *keys, size_t first, edge_jwt_keys_set set);
-/* Returns true if a local JWK Set has a key that looks like a previous token.key; see
- * edge_jwt_keys_signer.like_token_key. */
+/* Returns true if a local JWK Set has a key that may be the application's previous signing secret. See
+ * edge_jwt_keys_signer.like_token_key for the criteria. */
 bool edge_jwt_keys_have_token_key_in_set(const edge_jwt_keys *keys);
 
 /* Returns the current token.key, with which this server signs tokens. The slice is borrowed, and empty if there is
@@ -77,9 +77,9 @@ typedef enum edge_jwt_keys_verdict {
 typedef struct edge_jwt_keys_signer { /* describes the JWK Set key that verified a signature */
     edge_jwt_keys_set set;
     bool secret; /* the key is an HS256 secret */
-    /* True if the key may be a previous token.key: it is in the local JWK Set file, has no key ID, and consists of 64
-     * hex digits. Before the setting edge.token_previous_key_file existed, operators kept the previous token.key in the
-     * JWK Set file. */
+    /* True if the key is in the local JWK Set file, has no key ID, and consists of 64 hex digits. The application's
+     * signing secret, in the file token.key, has that format, so this key may be a previous secret. Operators kept the
+     * previous secret in the JWK Set file before edge.token_previous_key_file existed. */
     bool like_token_key;
 } edge_jwt_keys_signer;
 

@@ -176,8 +176,8 @@ mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys)
 
 /* ---- warnings ---- */
 
-/* Returns true if the JWK Set file has a key that looks like a token.key. Errors in the file are ignored here, because
- * edge_key_files_read reports them. */
+/* Returns true if the JWK Set file has a key in the format of the application's signing secret: 64 hex digits and no
+ * key ID. Ignores errors in the file, because edge_key_files_read reports them. */
 static bool set_file_has_token_key(const mesh_conf *conf)
 {
     const char *path = mesh_conf_str(conf, JWKS_FILE);

@@ -20,9 +20,9 @@ typedef enum edge_request_flag {
     EDGE_REQUEST_ID_OPTIONAL = 1 << 0,
     /* Over HTTP, the request needs no token. */
     EDGE_REQUEST_PUBLIC = 1 << 1,
-    /* The next two flags control the audit log of requests made with an API key. By default, when the key acts as its
-     * default user, successful writes are logged and successful reads are not. If the key acts as another user or has
-     * the `admin` permission, every request is logged regardless of these flags. */
+    /* The next two flags control the audit log of API key requests. Without them, a write is always logged, and a read
+     * is logged only if it is denied (status 403). Regardless of the flags, every request is logged if the key has the
+     * `admin` permission or acts as a user other than its own. */
     EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2,  /* this read is logged even if it succeeds */
     EDGE_REQUEST_AUDIT_AS_READ = 1 << 3, /* this write is not logged if it succeeds */
     /* This read carries a secret that must stay out of URLs, so GET is rejected. */

@@ -172,8 +172,8 @@ static void start_read(const mesh_turn *turn, edge_core *core, edge_channel *cha
     set_phase(core->channels, channel, EDGE_CHANNEL_READING, now + EDGE_CHANNEL_READ_MS);
     channel->corr = edge_pending_corr(core);
     mesh_table_put(core->channels->by_corr, mesh_table_u64(&channel->corr), channel);
-    /* Reset `head`, the latest seq known to exist. Earlier announcements no longer matter, because the response to this
-     * read reports the channel's latest seq. Announcements that arrive from now on raise `head` again. */
+    /* Reset `head`, the latest seq known to exist. The router raises `head` by announcing new posts. The response to
+     * this read reports the channel's latest seq, so only announcements that arrive from now on matter. */
     channel->head = channel->seq;
 
     char *users[EDGE_CHANNEL_CHECK_MAX];

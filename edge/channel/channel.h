@@ -34,9 +34,9 @@ uint64_t edge_channel_position(const edge_viewer *viewer);
 
 /* Handles a router's announcements of new posts, and schedules a read of each affected channel. */
 void edge_channel_heads(edge_core *core, const Mesh__Hints *hints);
-/* Returns the channel `chat`, or NULL if this edge does not watch it. `removals` is the store's count of members
- * removed from the channel. If the edge has applied fewer removals, a removed user may still be a viewer. The function
- * then also returns NULL, and schedules a read of the channel from its store. */
+/* Returns the channel `chat` if this edge watches it and its list of viewers is up to date. Otherwise returns NULL.
+ * `removals` is the store's count of members removed from the channel. If the edge's own count is lower, a removed user
+ * may still be a viewer, so the function schedules a read from the store to catch up. */
 edge_channel *edge_channel_find_current(edge_core *core, const char *chat, uint64_t removals);
 /* Handles msg and returns true if it is the response to a channel read. */
 bool edge_channel_response(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg);

@@ -45,7 +45,7 @@ typedef struct edge_channel {
     mesh_ms due; /* when the phase ends */
     TAILQ_ENTRY(edge_channel) link;
     uint64_t corr;      /* correlation ID of the read in flight */
-    mesh_peer router;   /* the router of the last read */
+    mesh_peer router;   /* the router to which the latest ChannelRead request was sent */
     mesh_peer followed; /* the router at which the edge subscribed to new posts, or MESH_NO_PEER */
     /* follow_at is when to renew the subscription at the router. counts_at is when to read the member and reaction
      * counts again. */

@@ -70,9 +70,9 @@ static bool set_has(user_set set, const edge_viewer *viewer)
     return bsearch(&viewer->session->user, set.users, set.n, sizeof *set.users, by_id) != NULL;
 }
 
-/* Removes the viewers in `state` whose user is in `users`, and sends their clients a `posts` event with `ended` set. If
- * the chat is not a channel, `users` is NULL and all viewers in `state` are removed. In that case, only the viewers
- * that knew the chat as a channel (`in_channel`) get the event. */
+/* Removes viewers from the list channel->viewers[state], and sends each one a `posts` event with `ended` set. `users`
+ * selects the viewers to remove. NULL selects the whole list, and means that the chat is not a channel. The event then
+ * goes only to the viewers that had seen the chat as a channel (`in_channel`). */
 static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *channel, edge_viewer_state state,
                         const user_set *users)
 {
@@ -93,9 +93,9 @@ static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *ch
     event_fini(&ended);
 }
 
-/* Stops sending posts to the users that the store reports as removed, and queues a new permission check for them. Their
- * viewers stay in the channel until that check, because a removed user may have joined again, or the channel may be
- * readable by non-members. */
+/* Stops sending posts to the sessions of users that the store reports as removed, and queues a new permission check for
+ * each session. The sessions are not dropped yet, because the user may have joined again, or non-members may be allowed
+ * to read the channel. */
 static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const Mesh__ChannelPage *page)
 {
     if (page->n_removed == 0) {
@@ -119,7 +119,8 @@ static bool needs_recheck(const edge_channel *channel, const Mesh__ChannelPage *
 {
     uint64_t skipped_to = page->n_entries > 0 ? page->entries[0]->seq - 1 : page->last_seq;
     if (skipped_to > channel->seq && skipped_to > channel->checked_seq) {
-        return true; /* retention has deleted entries, which may have included a `rules` entry */
+        /* Retention deleted entries that this edge never saw. One of them may have changed the chat's rules. */
+        return true;
     }
     for (size_t i = 0; i < page->n_entries; i++) {
         const Mesh__Entry *entry = page->entries[i];
@@ -148,8 +149,8 @@ static void add_messages(mesh_arena *arena, edge_channel *channel, const Mesh__C
         channel->seq = entry->seq;
     }
     if (posts->n_messages == 0) {
-        /* The page has no new entries, so retention has deleted any unsent entries up to page->last_seq. Skip past
-         * them. */
+        /* The store returned no new entries. If entries up to page->last_seq still existed, it would have returned
+         * them, so retention has deleted any that this edge has not sent. Skip past them. */
         channel->seq = page->last_seq;
     }
 }
@@ -217,9 +218,9 @@ static void send_posts(const mesh_turn *turn, edge_core *core, edge_channel *cha
          viewer = next) {
         next = TAILQ_NEXT(viewer, link);
         if (edge_sendq_size(&viewer->session->queue) > EDGE_SENDQ_MAX) {
-            /* This client reads too slowly, so skip the event and treat the viewer as new. When the viewer is activated
-             * again, the client gets the channel's last_seq. The client can thus detect the gap even if no further post
-             * arrives. */
+            /* This client reads too slowly, so skip the event and make the viewer repeat its permission check. After
+             * that check, `admit` sends the client the channel's last_seq. The client can thus detect the gap even if
+             * no further post arrives. */
             edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
             mesh_stats_add(core->stats, EDGE_METRIC_CHANNEL_SKIPPED, 1);
         } else {
@@ -230,7 +231,8 @@ static void send_posts(const mesh_turn *turn, edge_core *core, edge_channel *cha
     event_fini(&event);
 }
 
-/* Activates the new viewers whose check has passed, and sends them the position at which their posts begin. */
+/* Activates the new viewers that have passed the permission check. Sends each one the seq after which it will receive
+ * posts, unless the client is already at that seq. */
 static void admit(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 {
     shared_event first = event_new(channel);
@@ -252,8 +254,9 @@ static void admit(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 static void apply_no_channel(const mesh_turn *turn, edge_core *core, edge_channel *channel)
 {
     for (edge_viewer_state state = EDGE_VIEWER_CHECKING; state < EDGE_VIEWER_STATES; state++) {
-        /* The store reports that the chat is not a channel, so remove the viewers. Viewers in state JOINING stay until
-         * the next read, because they may have opened the chat after the store responded. */
+        /* The chat is not a channel, so stop watching it for these sessions. The loop skips EDGE_VIEWER_JOINING. Those
+         * sessions may have opened the chat after the store responded, when it may already have become a channel. The
+         * next ChannelRead request decides for them. */
         end_viewers(turn, core, channel, state, NULL);
     }
     channel->known = false;

@@ -134,8 +134,8 @@ static bool parse_key(parser *p, char **key_p)
     return parse_string(p, key_p) && take(p, ':');
 }
 
-/* Returns the field named `key`, or NULL. `seen` has one bit for each field already parsed. Keys usually arrive in the
- * order of the schema, so the search starts after the highest of those fields. */
+/* Returns the field named `key`, or NULL. Bit i of `seen` is set if field i has been parsed. Keys usually arrive in
+ * schema order, so the search starts after the highest set bit. */
 static const ProtobufCFieldDescriptor *find_field(const ProtobufCMessageDescriptor *desc, const char *key,
                                                   uint64_t seen)
 {
@@ -202,8 +202,8 @@ static bool parse_body(parser *p, ProtobufCMessage *body, bool has_id, uint64_t 
         }
         has_id = has_id || is_id;
     }
-    /* If the frame has an `id` and the body type also has a field named `id`, leave the frame to the jansson parser.
-     * That parser stores the value in both places, but this parser sets only the frame's ID. */
+    /* If the body type has its own field named `id`, the JSON key "id" must set both that field and the frame's ID.
+     * This parser sets only the frame's ID, so it leaves such a frame to the jansson parser. */
     return take(p, '}') && (!has_id || protobuf_c_message_descriptor_get_field_by_name(body->descriptor, "id") == NULL);
 }
 

@@ -1,4 +1,4 @@
-/* Converts between feature names in `hello` and `welcome` and edge_feature bits. */
+/* Converts feature names to edge_feature bits and back. The names appear in `hello` and `welcome`. */
 #include "edge/common/features.h"
 
 #include <string.h>

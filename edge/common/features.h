@@ -11,8 +11,8 @@ typedef enum edge_feature {                         /* bits of edge_session.feat
                              * related fields of messages. */
                             EDGE_FEATURE_EDITS = 2,
                             EDGE_FEATURE_REQUESTS = 4, /* "requests": message requests from non-contacts */
-                            EDGE_FEATURE_CHANNELS = 8, /* "channels": notices and `posts`; implies "edits" */
-                            EDGE_FEATURE_EVENTS = 16,  /* "events": custom events of the chats in focus */
+                            EDGE_FEATURE_CHANNELS = 8, /* "channels": channel updates and posts; implies "edits" */
+                            EDGE_FEATURE_EVENTS = 16,  /* "events": custom events of chats open in the client */
                             EDGE_FEATURE_NAMED = 128,  /* the client listed at least one feature, even an unknown one */
                             EDGE_FEATURES_ALL = 159
 } edge_feature;

@@ -13,7 +13,7 @@
 /* The edge keeps the token from each WebSocket handshake until the client sends `hello`. This is the maximum total size
  * of those tokens. At the limit, further handshakes with a token are rejected. */
 #define EDGE_HELLO_TOKENS_MAX ((size_t)64 * 1024 * 1024)
-#define EDGE_FRAMES_PER_MESSAGE 256 /* maximum frames in one WebSocket message */
+#define EDGE_FRAMES_PER_MESSAGE 256 /* maximum parley protocol frames (requests) in one WebSocket message */
 /* Maximum bytes queued for one socket. Above this limit, the edge drops new inbox entries. It reads them from the store
  * again once half of the queue has been written. Responses to requests are still queued, up to EDGE_SENDQ_HARD_MAX. */
 #define EDGE_SENDQ_MAX (1024u * 1024)

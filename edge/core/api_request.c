@@ -110,8 +110,8 @@ static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session 
     if (ignored->count == 0) {
         return true;
     }
-    /* A request that waited for its token's revocation check is parsed twice, so clear any names saved the first
-     * time. */
+    /* Clear the saved names of unknown fields first. A request that waited for its token's revocation check is parsed
+     * twice, and would otherwise list each name twice. */
     mesh_buf_clear(&s->web->ignored);
     edge_json_print_ignored(ignored, &s->web->ignored);
     if (ignored->strict) {
@@ -123,8 +123,8 @@ static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session 
     return !ignored->strict;
 }
 
-/* Parses the request. Responds with an error and returns NULL if the request is malformed. Also rejects a write that
- * may have been delayed while this process was stalled (edge/session/stall.h). */
+/* Parses the request. Responds with an error and returns NULL if the request is malformed. Also rejects write requests
+ * just after this process was stalled, because a delayed write could undo a newer one (edge/session/stall.h). */
 static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
                                     const edge_api_request *call, edge_json_as *as)
 {
@@ -343,7 +343,8 @@ static void name_ignored(const mesh_buf *ignored, mesh_buf *frame)
     }
 }
 
-/* Builds the response to the open HTTP request of s from the events in its send queue. */
+/* Builds the response to the session's open HTTP request. The body consists of the events in the session's send
+ * queue. */
 static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge_reply *reply)
 {
     edge_http_session *web = s->web;

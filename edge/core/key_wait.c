@@ -150,9 +150,9 @@ mesh_ms edge_key_wait_turn(const mesh_turn *turn, edge_core *core, edge_key_wait
         next = TAILQ_NEXT(h, link);
         bool key_missing = core->key_missing;
         release(turn, core, &h->call, h->session);
-        /* If the token's signing key is still unknown, `release` sets key_missing to request another key fetch. That
-         * helps only `late` input. For other input, the last fetch started after the input arrived, so another fetch
-         * would not find the key either. Undo the request in that case. */
+        /* If the token's signing key is still unknown, `release` sets key_missing to trigger another key fetch. That
+         * helps only if the input arrived during the last fetch (`late`), because that fetch may predate the key. For
+         * all other input, another fetch would not find the key either, so restore key_missing. */
         if (!h->late) {
             core->key_missing = key_missing;
         }

@@ -25,7 +25,8 @@ void edge_key_wait_init(edge_core *core);
 void edge_key_wait_fini(edge_core *core);
 /* Sets the current state of the key fetch. Call this in every event loop iteration, before edge_key_wait_turn. */
 void edge_key_wait_set_fetch(edge_core *core, edge_key_fetch fetch);
-/* Returns true if new input may be held now, which requires that a key fetch is running or allowed. */
+/* Returns true if client input whose token has an unknown signing key may wait for a key fetch now. A fetch must be
+ * running, or the rate limit must allow a new one. */
 bool edge_key_wait_is_open(const edge_core *core);
 
 /* If the signing key of `token` has to be fetched, holds a copy of the HTTP request and returns true. */

@@ -126,8 +126,9 @@ static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, cons
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
-    /* Record the client's attempt counter, which orders its polls. If the router later reports that this session was
-     * replaced, the edge attaches again with this counter; see edge_attach_failed. */
+    /* Record the client's attempt counter, which orders its polls. The router knows only an older value, so it may
+     * wrongly conclude that a newer session has replaced this one. edge_attach_failed then attaches again with this
+     * value. */
     s->web->attempt = hello->attempt;
     s->web->resend = hello->last->answer != s->web->n_responses;
     if (!s->web->resend) {
@@ -188,8 +189,9 @@ mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_
     }
     if (s != NULL) {
         if (resume(turn, core, s, first->hello, call)) {
-            /* Handle the frames after `hello`. For server-sent events, skip them: the only such frame is a `focus`
-             * request, which the resumed session has already handled. */
+            /* Handle the frames after `hello`, except for server-sent events. An SSE client sends no frames: the edge
+             * builds them from the URL, and adds at most a `focus` request, which the resumed session has already
+             * handled. */
             take_frames(turn, core, s, is_events(call) ? (mesh_slice){ reader.rest.data, 0 } : reader.rest);
         }
         return MESH_OK;

@@ -28,8 +28,8 @@
 #define EDGE_LONG_POLL_WAIT_MS 25000 /* an idle poll gets an empty response after this time */
 #define EDGE_LONG_POLL_GAP_MS 10000  /* the session ends after this time without a poll */
 
-/* Called at the long-polling deadline s->web->until. If a poll is waiting and the store has accepted the session's
- * token, the poll gets its response. Otherwise the session is closed. */
+/* Called at the long-polling deadline s->web->until. Closes the session if no poll is waiting, or if the store has not
+ * yet accepted the session's token. Otherwise the waiting poll gets its response. */
 void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s);
 MESH_MUST mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 MESH_MUST mesh_err edge_long_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_api_request *call);

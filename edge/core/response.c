@@ -1,5 +1,5 @@
 /* Completes pending mesh requests. A response goes to the request's on_response callback, if it has one, and is
- * otherwise converted to a client event. Responses to attaches go to edge/inbox/attach.c. */
+ * otherwise converted to a client event. edge/inbox/attach.c handles the responses to attach requests. */
 #include "edge/core/response.h"
 
 #include <assert.h>
@@ -368,8 +368,8 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    /* A request that has not been sent yet can get a response in only one case: it forwards a message. The edge first
-     * reads the original message, and msg is the response to that read. */
+    /* An unsent request normally gets no response. The exception is a request in which a user forwards a chat message.
+     * Before sending that request, the edge reads the original chat message, and msg is the response to that read. */
     const bool was_unsent = r->unsent;
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->response_type)) ||
         (attach && !fault && msg->attached->session != s->id)) {

@@ -7,8 +7,8 @@
 
 void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size);
 void edge_response_expire(const mesh_turn *turn, edge_core *core);
-/* Sends FAULT_UNAVAILABLE for every client request that awaits a response from the router `peer`. Pending attaches are
- * not affected; edge/inbox/attach.h handles them. */
+/* Sends FAULT_UNAVAILABLE for every client request that awaits a response from the router `peer`. Requests to attach a
+ * session to its inbox are not affected; edge/inbox/attach.h handles them. */
 void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer);
 
 /* Called when an attachment has been marked as in use, which protects it from garbage collection. A message waits until

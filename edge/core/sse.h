@@ -14,7 +14,7 @@
 
 /* Appends the `hello` frame that is equivalent to this request, and `focus` if the request names a channel. */
 void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out);
-/* Converts the frames in reply to an event stream. */
+/* Rewrites the frames in reply->body as server-sent events. */
 void edge_sse_wrap(const edge_session *s, edge_reply *reply);
 /* Converts a temporary error (429 or 503) to a 200 response with a retry delay. SSE clients stop reconnecting after any
  * status other than 200. The HTTP server calls this for every response to GET /v1/events, including the rejections that

@@ -18,8 +18,8 @@
 bool edge_app_user_needs_claim(const edge_core *core, const char *user);
 /* Whether a verified token or one-time code with these claims may act as `user`. */
 bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims);
-/* Call this before `next` replaces the current API keys. If a key in `next` reserves a user ID that was not reserved
- * before, that user's open sessions expire. Their tokens must then pass the rules above. Has no effect unless
+/* Call this before `next` replaces the current API keys. If `next` makes an ordinary user ID the user of an API key,
+ * expires that user's open sessions. They then need a token with the claim `app`. Has no effect unless
  * edge.token_require_app_claim is on. */
 void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next);
 

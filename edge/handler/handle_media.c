@@ -268,8 +268,8 @@ const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *c
 
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
-    /* Send the forward request to the router even if the original message is missing or no longer readable. The request
-     * may be a retry of a forward that was already stored, and such a retry must succeed (router/handler/forward.c). */
+    /* Continue even if the original message is missing or no longer readable. The client may be retrying after the
+     * message was already forwarded, and such a retry must succeed (router/handler/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
                      (msg->fault->code == FAULT_NOT_FOUND || msg->fault->code == FAULT_DENIED);
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {

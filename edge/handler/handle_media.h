@@ -23,9 +23,9 @@
  * success, or the error message for the client. */
 const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
                                        const Client__Send *send);
-/* r is a request to forward a message, and msg is the store's response to reading the original message. Queues the
- * original's attachments to be marked as in use. Sets r->peer to the router that r will be sent to, or to MESH_NO_PEER
- * if that router is down. Returns false if the read failed, in which case r fails too. */
+/* Before the edge sends r, a request to forward a message, it reads the original message. This function handles the
+ * store's response, msg, and queues the original's attachments to be marked as in use. It sets r->peer to the router
+ * for r, or to MESH_NO_PEER if that router is down. Returns false if the read failed, in which case r fails too. */
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
 
 /* ---- for the I/O layer ---- */

@@ -55,9 +55,9 @@ static void respond(const edge_ctx *ctx, const Mesh__SearchState *state)
     edge_ctx_reply(ctx, &event);
 }
 
-/* Sends the search's next read to a store: a read of the current chat or, if there is no current chat, of the next page
- * of the user's chat list. Returns false if nothing was sent. If the first read of a request is not sent, the client
- * has already received an error. */
+/* Sends the search's next query to a store. The query searches the first chat in state->chats. If that list is empty,
+ * it fetches the next page of the user's chat list instead. Returns false if nothing was sent. In that case, the client
+ * has received an error only if this was the request's first query. */
 static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
 {
     Mesh__History history = MESH__HISTORY__INIT;

@@ -1,4 +1,4 @@
-/* Handlers for blocking, message requests, abuse reports, profiles and directory lookups. */
+/* Handlers for blocking, accepting or declining a stranger's chat, abuse reports, profiles and directory lookups. */
 #include "edge/handler/handle_users.h"
 
 #include <string.h>
@@ -46,8 +46,8 @@ void edge_handle_blocks(const edge_ctx *ctx, const Client__Blocks *blocks)
     edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_BLOCK_LIST);
 }
 
-/* Handles the store's response to declining a message request. The store returns the chat entry that it wrote, but the
- * client gets only `done`. */
+/* Handles the store's response after the user has declined a stranger's chat. The store returns the chat entry that it
+ * wrote, but the client gets only `done`. */
 static bool on_declined(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     (void)saved;

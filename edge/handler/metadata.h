@@ -5,8 +5,8 @@
 #include "edge/session/ctx.h"
 #include "mesh/fault.h"
 
-/* Stores the canonical form of `text` in *out, allocated in the turn's arena. Leaves *out unchanged if `text` is empty.
- * Returns NULL on success. Otherwise returns the error message and sets *fault. */
+/* Stores the canonical form of `text` in *out. The result is valid until ctx->turn->arena is reset. Leaves *out
+ * unchanged if `text` is empty. Returns NULL on success. Otherwise returns the error message and sets *fault. */
 const char *edge_metadata_convert(const edge_ctx *ctx, const char *text, char **out, mesh_fault *fault);
 
 /* Like edge_metadata_convert, but responds with the error and returns false. */

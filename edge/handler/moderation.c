@@ -25,7 +25,7 @@ struct edge_held_message {
     mesh_buf msg;     /* the encoded mesh message */
     uint64_t ticket;  /* identifies the webhook call; 0 once there is a verdict */
     mesh_ms deadline; /* when the wait for the verdict times out */
-    bool called;      /* the message has been passed to the I/O layer */
+    bool called;      /* the I/O layer has taken the message in order to call the webhook */
     edge_verdict_kind kind;
     /* the replacement text, rejection reason or error; see edge_verdict */
     char *text;

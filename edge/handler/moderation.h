@@ -29,8 +29,8 @@
 #include "edge/session/ctx.h"
 #include "edge/upstream/pending.h"
 
-#define EDGE_MODERATION_MAX 1000                  /* maximum held messages; further ones get FAULT_BUSY */
-#define EDGE_MODERATION_EVENTS_MAX 500            /* with this many held messages, custom events get FAULT_BUSY */
+#define EDGE_MODERATION_MAX 1000                  /* maximum messages that wait for moderation; more get FAULT_BUSY */
+#define EDGE_MODERATION_EVENTS_MAX 500            /* custom events get FAULT_BUSY once this many messages wait */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* maximum total size of the held messages */
 #define EDGE_MODERATION_FAILURES 5
 #define EDGE_MODERATION_BACKOFF_MS 1000 /* first backoff delay; doubles with each failure */
@@ -64,8 +64,8 @@ typedef enum edge_verdict_kind {
 } edge_verdict_kind;
 typedef struct edge_verdict { /* the webhook's decision about one message; `text` is borrowed */
     edge_verdict_kind kind;
-    /* Depends on the kind of verdict. For NONE, it is the error message. For CHANGE, it is the replacement text. For
-     * REFUSE, it is the reason shown to the client. It may be empty. */
+    /* The replacement text (CHANGE), the reason shown to the client (REFUSE), or the error with which the webhook call
+     * failed (NONE). May be empty. */
     const char *text;
 } edge_verdict;
 
@@ -75,9 +75,9 @@ void edge_moderation_fini(edge_core *core); /* all sessions must have been freed
  * webhook's verdict. msg is a send, change, chat_edit, chat_create or chat_event. On failure, responds with an
  * error. */
 void edge_moderation_submit(const edge_ctx *ctx, Mesh__Msg *msg);
-/* Like edge_moderation_submit, for a mesh message that sets a display name or status text: `profile`, the `user_add` of
- * a sign-up, or a `state_set` with a status. The caller charges the rate limit. If on_response is not NULL, it is
- * called with the store's response. Its argument `saved` is the NUL-terminated name or status text. */
+/* Like edge_moderation_submit, but for a request that sets a display name or status text. msg is a `profile`, the
+ * `user_add` of a sign-up, or a `state_set` with a status. The caller charges the rate limit. on_response may be NULL.
+ * Otherwise it receives the store's response, and the NUL-terminated name or status text as `saved`. */
 void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
 void edge_moderation_forget(edge_core *core, edge_session *s); /* drops the held messages of s */
 /* handles webhook timeouts; returns the next deadline */

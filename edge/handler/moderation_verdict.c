@@ -20,10 +20,9 @@ edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Handles a request that the moderation webhook rejected. The request may be a retry of one that is already stored, so
- * the edge asks the store. The store only compares send->request_hash with the earlier request's hash, and saves
- * nothing. A Send can therefore represent any request type here, if it carries the hash that the store computes for
- * that type. */
+/* Asks the store whether a request that the moderation webhook rejected is a retry of one that is already stored. The
+ * store only compares send->request_hash with the earlier request's hash, and saves nothing. Callers therefore use a
+ * Send message for every request type, with the hash that the store computes for the original type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -56,8 +55,9 @@ static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
     return pass_refused(ctx, &send);
 }
 
-/* Sends msg to the store after the webhook has changed or rejected it. `body` is the replacement text, or NULL if
- * the webhook rejected the message. */
+/* Sends msg to the store after the webhook has changed or rejected it. `body` is the replacement text, or NULL for a
+ * rejection. A rejected message is not saved, but the store must check whether it is a retry of a message that was
+ * accepted earlier. */
 static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, const char *body)
 {
     if (is_of_chat(msg)) {
@@ -136,8 +136,8 @@ void edge_moderation_apply_verdict(const edge_ctx *ctx, Mesh__Msg *msg, const ed
         break;
     case EDGE_VERDICT_REFUSE:
         mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_REFUSED, 1);
-        /* Reject a display name, status or custom event without asking the store. Unlike a message, such a request has
-         * no client_msg_id, so the store could not recognize it as a retry. */
+        /* A rejected message may be a retry of one that was accepted earlier, so the store must check it. A display
+         * name, status or custom event has no client_msg_id by which to recognize a retry, so reject it at once. */
         if (profile_text(msg) != NULL || is_event(msg)) {
             edge_ctx_error(ctx, FAULT_REFUSED, verdict->text[0] != '\0' ? verdict->text : NULL);
             break;

@@ -30,8 +30,8 @@ bool edge_policy_allows_direct(const edge_ctx *ctx, Mesh__Msg *msg)
         mesh__begin__init(msg->begin);
     }
     msg->begin->existing_only = true;
-    /* Reject the request if any node is too old to support channels. Such an old store would ignore
-     * existing_only and create the chat. */
+    /* An old store would ignore existing_only and create the chat, so reject the request until all nodes are upgraded.
+     * Every node that supports channels also supports existing_only, so the same check serves both. */
     return edge_handle_channels_ready(ctx);
 }
 

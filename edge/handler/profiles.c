@@ -66,8 +66,8 @@ static bool on_cards(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice 
     return true;
 }
 
-/* Fills ask->users with the first user in `list` whose profile is missing, and all other such users on the same
- * shard. Clears their `missing` flag, so that each profile is requested only once. */
+/* Fills ask->users with the users in `list` whose profiles are missing, but only for one shard: that of the first such
+ * user. Clears their `missing` flag, so that each profile is requested only once. */
 static void take_missing(const edge_ctx *ctx, const Mesh__Msg *list, Mesh__Cards *ask)
 {
     const mesh_ring *ring = ctx->core->ring;

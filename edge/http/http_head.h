@@ -3,9 +3,9 @@
  * A head that violates RFC 9112 is rejected: a bare CR or LF, a folded line, a NUL, a duplicate Host, or a body with
  * conflicting lengths or no defined end.
  *
- * For a WebSocket upgrade, libwebsockets gets a minimal head that the edge builds, not the client's head. The reason is
- * that libwebsockets 4.1 truncates the subprotocol list at 127 bytes, which is too short for the token in that list. It
- * also accepts other upgrades, such as h2c.
+ * For a WebSocket upgrade, the edge builds a minimal head and passes that to libwebsockets, for two reasons:
+ * - A client may send its token in the subprotocol list, which libwebsockets 4.1 truncates at 127 bytes.
+ * - Given the client's own head, libwebsockets would also accept other upgrades, such as h2c.
  *
  * References: RFC 9112 (HTTP/1.1), RFC 6455 section 4 (WebSocket handshake), RFC 6750 (Authorization: Bearer). */
 #ifndef EDGE_HTTP_HEAD_H

@@ -34,8 +34,8 @@ typedef struct edge_media_conns_conf {
     const edge_media *media;                              /* must use directory storage */
     void (*release)(void *arg, edge_conn_limit *address); /* called after a socket is closed */
     void *release_arg;
-    /* Asks the store whether `user`, who requested a signed URL, is banned. Returns the correlation ID of the query, or
-     * 0 if the query cannot be sent. The callback gets release_arg as `arg`. It may be NULL. */
+    /* Optional callback that asks the store whether `user`, who requested a signed URL, is banned. `arg` is
+     * release_arg. Returns the correlation ID of the query, or 0 if the query cannot be sent. */
     uint64_t (*check_user)(void *arg, const char *user);
 } edge_media_conns_conf;
 
@@ -43,7 +43,8 @@ edge_media_conns *edge_media_conns_new(const edge_media_conns_conf *conf);
 /* Closes all remaining connections and waits for running jobs. */
 void edge_media_conns_destroy(edge_media_conns **conns_p);
 
-/* Takes ownership of fd, which must be nonblocking. `request` holds the head and any bytes after it, and is copied. */
+/* Takes ownership of fd, which must be nonblocking. `request` holds the bytes read so far: the HTTP request line, the
+ * headers and anything after them. These bytes are copied. */
 void edge_media_conns_add(edge_media_conns *conns, int fd, edge_conn_limit *address, mesh_slice request);
 /* Returns the number of transfers in progress. Here and in the functions below, conns may be NULL. */
 size_t edge_media_conns_count(const edge_media_conns *conns);

@@ -33,8 +33,10 @@ typedef struct edge_http_static_client {
     bool ready;    /* false makes /healthz return 503 */
     /* the client pipelined more bytes after the request, which disables keep-alive */
     bool more;
-    int fd;                                    /* the client socket */
-    const char *admin_url;                     /* where to redirect a /metrics request from another OS user, or NULL */
+    int fd; /* the client socket */
+    /* Only clients that run as the same OS user as this process may read /metrics here. Other clients are redirected to
+     * this URL, or get 404 if it is NULL. */
+    const char *admin_url;
     void (*metrics)(void *arg, mesh_buf *out); /* prints the /metrics page */
     void *arg;
 } edge_http_static_client;

@@ -55,8 +55,8 @@ mesh_ms edge_acks_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_session *s;
     while ((s = TAILQ_FIRST(&core->ack_queue)) != NULL) {
-        /* Stop at the first ack that is not due yet, unless the edge is draining. The clients of a draining edge are
-         * about to reconnect to other edges. After that, the router would reject their acks from this edge. */
+        /* Stop at the first ack that is not due yet. A draining edge sends all acks at once instead, because the router
+         * rejects a client's acks from this edge as soon as the client has reconnected to another edge. */
         if (s->ack_due > turn->now.mono && !core->draining) {
             return s->ack_due;
         }

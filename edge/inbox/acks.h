@@ -1,7 +1,8 @@
 /* Forwards the clients' acks to the routers. Each forwarded ack costs a write on the user's shard, and usually a
- * delivery receipt. If the session has caught up with its inbox, its ack therefore waits briefly. One ack can then
- * cover more inbox entries, and share a Raft log entry with the acks of other sessions. If the edge fails before
- * forwarding an ack, the only effect is that the entries are sent again. */
+ * delivery receipt. To save writes, acks wait briefly: one ack can then cover more inbox entries, and share a Raft log
+ * entry with the acks of other sessions. A session that is still catching up does not wait, because a delay could stall
+ * its delivery. If the edge fails before forwarding an ack, the only effect is that the inbox entries are sent
+ * again. */
 #ifndef EDGE_ACKS_H
 #define EDGE_ACKS_H
 

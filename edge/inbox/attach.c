@@ -119,9 +119,9 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* This attach carries the session's current token to the store for the revocation check, so clear token_unsent. But
-     * keep the flag if an earlier attach is still pending. The router treats the new attach as a repeat of that one, so
-     * the store might check only the earlier token. */
+    /* token_unsent means that the store still has to check the current token for revocation. This attach request
+     * carries the token, which normally clears the flag. If an earlier attach request is pending, however, the router
+     * treats this one as a repeat, and the store might check only the earlier token. The flag then stays set. */
     s->token_unsent = s->token_unsent && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
@@ -288,10 +288,9 @@ void edge_attach_check_token(edge_core *core, edge_session *s)
 
 void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t fault)
 {
-    /* The router reports that a newer session of this device has replaced the long-polling session s. The router finds
-     * the newer session by comparing the client's attempt counters. For s, it knows only the counter of the poll that
-     * created s. If a later poll has resumed s, then s may in fact be the newer session. Attach again with the latest
-     * counter, so that the router repeats the comparison. */
+    /* The router may be wrong that a newer session has replaced this long-polling session. It keeps the device's
+     * session with the highest attempt counter, but it has not seen the counters of the polls that resumed s. Attach
+     * again with the latest counter, so that the router repeats the comparison. */
     if (fault == FAULT_REPLACED && s->web != NULL && s->web->attempt > s->attempt) {
         s->attempt = s->web->attempt;
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);

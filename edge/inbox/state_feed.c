@@ -1,4 +1,5 @@
-/* Sends per-user state to sessions as `state` events, from pushed updates or by reading it from the store. */
+/* Sends per-user state to sessions as `state` events. The edge either forwards updates as they arrive or reads the
+ * state from the store. */
 #include "edge/inbox/state_feed.h"
 
 #include "edge/common/features.h"

@@ -7,10 +7,10 @@
 
 /* Returns the 24-hour quota of the session's user; 0 means unlimited. */
 uint64_t edge_daily_quota_limit(const edge_session *s, mesh_tenant_limit limit);
-/* Adds the user's daily quotas to msg, for the stores to enforce. msg sends a message, creates a chat or adds members.
- * If `chat` is true, msg counts towards the quota for new chats. If `people` is true, it counts towards the quota for
- * invitations. Also records in msg which of its users are the default user of an API key, because the limit on chats
- * per user does not apply to them. */
+/* Adds the user's daily quotas to msg, for the stores to enforce. msg is a request to send a message, create a chat or
+ * add members. It counts towards the quota for new chats if `chat` is true, and towards the quota for invitations if
+ * `people` is true. The stores also limit the number of chats per user, but exempt the users that belong to API keys.
+ * This function therefore lists any such users in msg. */
 void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const edge_session *s, bool chat, bool people,
                             Mesh__Msg *msg);
 /* If the fault reports an exhausted quota, counts it in the metrics and returns the error message for the client,

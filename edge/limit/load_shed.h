@@ -20,9 +20,8 @@
 #define EDGE_LOAD_SHED_MS 300   /* target for the maximum queueing delay */
 #define EDGE_LOAD_SHED_SLOW 250 /* a response slower than this many ms indicates queueing */
 #define EDGE_LOAD_SHED_MIN 128  /* lower bound of an edge's limit on requests in flight per shard */
-/* Upper bound on the sum of all edges' minimum limits for one shard. With many edges, each edge's minimum is an equal
- * share of this value instead of EDGE_LOAD_SHED_MIN. Without this bound, the minimums of many edges could add up to
- * seconds of queued work at a shard. */
+/* If every edge could always have EDGE_LOAD_SHED_MIN requests in flight, many edges together could queue seconds of
+ * work at a shard. An edge's lower bound is therefore at most this value divided by the number of edges. */
 #define EDGE_LOAD_SHED_MIN_TOTAL 1024
 #define EDGE_BUSY_MS 500 /* mean retry delay for FAULT_BUSY, with 50% jitter */
 

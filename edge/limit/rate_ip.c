@@ -61,8 +61,8 @@ static int64_t free_at(const row *r)
     return last;
 }
 
-/* Returns the table row of the address. If the address has none, evicts one of the rows in which it can be stored: the
- * row whose buckets will be full again soonest. */
+/* Returns the table row of the address. Each address hashes to EDGE_ADDRESS_WAYS candidate rows. If none of them holds
+ * the address, reuses the candidate whose rate limits will have fully recovered first. */
 static row *take(edge_rate_ip *rates, uint64_t address)
 {
     row *ways = &rates->rows[first_way(address)];

@@ -26,7 +26,9 @@
 #define EDGE_COST_USERS 10         /* this many members added or removed, or users looked up */
 #define EDGE_COST_IMPORTED 10      /* this many imported messages */
 #define EDGE_COST_READ_BYTES 16384 /* this many response bytes */
-#define EDGE_COST_ROWS 50 /* this many rows in a page, or this many recipients of a message beyond the first 50 */
+/* Reading 50 rows costs as much as sending one message. So does each group of 50 recipients of a message, except that
+ * the first 50 recipients are free. */
+#define EDGE_COST_ROWS 50
 
 /* each chat in a chat list counts as this many rows, because it takes several reads */
 #define EDGE_COST_CHAT_ROWS 5
@@ -36,11 +38,12 @@
 /* Extra cost, in requests, of a `chat.join` or `chat.peek` for an unknown chat or invite link. It slows down
  * guessing. */
 #define EDGE_COST_GUESS 20
-/* The cost, in messages, of a search request's first store read. Each further read costs one message. */
+/* A search request's first query to a store counts as this many messages against the rate limit. Each further query
+ * counts as one message. */
 #define EDGE_COST_SEARCH 5
 /* Cost of a user's custom event, in messages. A user can therefore send events at half the rate of messages. */
 #define EDGE_COST_EVENT 2
-/* When an API key acts as its own user, this many custom events cost as much as one message. */
+/* For an API key that is not acting for another user, this many custom events cost as much as one message. */
 #define EDGE_COST_APP_EVENTS 10
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
@@ -53,7 +56,8 @@ bool edge_rate_user_search(const mesh_turn *turn, edge_core *core, edge_session 
 bool edge_rate_user_event(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t *after_ms);
 /* Charges the user's login bucket for the backlog of `rows` rows that the session must receive after login. */
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows);
-/* Charges for msg before it is sent to the mesh. Over the limit, charges nothing, sets *after_ms and returns false. */
+/* Deducts the cost of the request msg from the user's rate limit. Call this before sending msg to a router. If the user
+ * is over the limit, deducts nothing, sets *after_ms and returns false. */
 bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
                            uint32_t *after_ms);
 /* Charges the user for costs that are known only from the response: its rows, bytes and message recipients. `size` is

@@ -1,4 +1,4 @@
-/* Maintains the retention clock file of `media.dir`. */
+/* Maintains <media.dir>/clock, the shared clock that decides when uploaded files expire. */
 #include "edge/media/media_clock.h"
 
 #include <fcntl.h>

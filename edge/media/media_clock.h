@@ -1,9 +1,9 @@
-/* Retention clock for files in `media.dir`, which protects them from jumps of the system clock.
+/* The retention clock decides when files in `media.dir` expire, so that a jump of the system clock cannot delete them.
  *
  * A system clock can be off by a month, and deletion is permanent. Retention therefore uses a shared clock in
  * <media.dir>/clock. Each edge advances this clock when it scans for files to delete. Uploads get their timestamps from
- * the same clock. Otherwise a host that boots in 1970 and synchronizes later would create files that expire
- * immediately.
+ * the same clock. With system timestamps, a host that boots with its clock at 1970 would create files that look decades
+ * old and expire immediately.
  *
  * The retention clock follows the system clock but does not follow small steps backwards. If the two clocks differ by
  * more than EDGE_MEDIA_CLOCK_JUMP_MS in either direction, the system clock is distrusted. The retention clock then
@@ -13,8 +13,9 @@
  * EDGE_MEDIA_CLOCK_DISTRUST_MS. In that case the edge adopts the system time. It assumes that the hosts really were
  * down during the jump, or that the retention clock was incorrect.
  *
- * Messages use similar rules (store/apply/common/retention_clock.h). An S3 bucket needs no retention clock, because S3
- * rejects signatures that have expired or are dated more than 15 minutes ahead. */
+ * Messages use similar rules (store/apply/common/retention_clock.h). An S3 bucket needs no retention clock, because an
+ * edge whose clock is far off cannot delete anything there: S3 rejects signatures that have expired or are dated more
+ * than 15 minutes ahead. */
 #ifndef EDGE_MEDIA_CLOCK_H
 #define EDGE_MEDIA_CLOCK_H
 
@@ -27,17 +28,17 @@
 
 typedef struct edge_media_clock {
     mesh_ms now; /* 0 if the clock has not been initialized */
-    /* When the system clock became distrusted, as measured by the retention clock. It is 0 while the system clock is
-     * trusted. */
+    /* The value of `now` when the system clock was first found to differ from it by more than EDGE_MEDIA_CLOCK_JUMP_MS.
+     * 0 while the system clock is trusted. */
     mesh_ms distrusted_since;
 } edge_media_clock;
 
-/* Returns the next state of the retention clock c, given the system time `wall`. Does no I/O. `own` is this edge's
- * estimate of the retention clock: the last value that the edge read, plus the monotonic time elapsed since that read.
- * `own` is 0 on the first call. */
+/* Returns the next state of the clock. Does no I/O. c is the state in the shared clock file, and `wall` is the system
+ * time. `own` is the time that this edge expects the clock to show: the last value that the edge read, plus the
+ * monotonic time elapsed since. `own` is 0 on the first call. */
 edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall);
-/* Advances the directory's retention clock and returns its time. Returns `wall` if the clock file cannot be read or
- * written. */
+/* Advances the clock in <media.dir>/clock with edge_media_clock_tick, which describes `own` and `wall`, and returns the
+ * new time. Returns `wall` if the clock file cannot be opened or written. */
 mesh_ms edge_media_clock_now(const edge_media_dir *dir, mesh_ms own, mesh_ms wall);
 
 #endif

@@ -40,7 +40,8 @@ typedef struct edge_media_part { /* temporary file of an upload in progress */
     char name[EDGE_MEDIA_NAME_SIZE];
 } edge_media_part;
 
-/* Opens the directory, and creates it and its key if necessary. Errors, all logged: MESH_IO, MESH_NO_SPACE. */
+/* Opens the directory. If necessary, creates the directory and the key file that signs file references and URLs.
+ * Errors, all logged: MESH_IO, MESH_NO_SPACE. */
 MESH_MUST mesh_err edge_media_dir_open(const char *path, edge_media_dir *dir);
 void edge_media_dir_close(edge_media_dir *dir);
 

@@ -12,8 +12,7 @@
 static const char START[] = MESH_CONTENT_REF;
 #define START_SIZE (sizeof START - 1)
 #define PROOF_BYTES 16
-/* Offset of the character EDGE_MEDIA_CLEANED in a file ID. That character marks a file in a bucket with garbage
- * collection. */
+/* Offset in a file ID at which EDGE_MEDIA_CLEANED appears if the file was uploaded to a garbage-collected S3 bucket. */
 #define CLEANED_AT 8
 
 static bool is_hex(const char *text, size_t n)

@@ -1,11 +1,12 @@
-/* Signed references. An attachment uses one to identify a file stored on this server. Does no I/O. The format is:
+/* Creates and verifies the signed references by which attachments identify uploaded files. Does no I/O. The format is:
  *
  *   parley:<id>.<proof>
  *
- * The ID has 32 hex digits: 8 for the Unix time of the upload request in seconds, and 24 random ones. For a bucket with
- * garbage collection, the ninth character is EDGE_MEDIA_CLEANED instead. Garbage collection requires every edge to
- * record which messages reference such a file. Older parley releases cannot record this, so the special character
- * causes them to reject those messages.
+ * The ID has 32 hex digits: 8 for the Unix time of the upload request in seconds, and 24 random ones.
+ *
+ * In a garbage-collected S3 bucket, the letter EDGE_MEDIA_CLEANED replaces the first random digit. Garbage collection
+ * relies on every edge recording which messages use a file, which older parley releases do not do. The letter is not a
+ * hex digit, so those releases reject a message with such a file instead of leaving it unrecorded.
  *
  * The proof is 32 hex digits of an HMAC over the ID, user, chat, content type and size. A client can therefore attach a
  * file only to its own messages, in the chat that it requested the upload for, and with the declared type and size. A

@@ -26,13 +26,16 @@ typedef struct edge_media_use {
     uint64_t seq; /* 0 if sender and client_msg_id identify the message */
     mesh_qid sender;
     char client_msg_id[MESH_ID_MAX + 1];
-    uint64_t next; /* directory backend: offset of the next reference in <id>.named */
+    /* For files in a directory: the offset of the next record in <id>.named, which lists the messages that reference
+     * the file. */
+    uint64_t next;
 } edge_media_use;
 
 typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize it */
     char id[EDGE_MEDIA_ID + 1];
     bool exists;
-    bool is_unreadable; /* some metadata could not be read or parsed, so the file is treated as referenced */
+    /* Some metadata could not be read or parsed. A message may still use the file, so it does not count as unused. */
+    bool is_unreadable;
     /* Number of messages with this file whose outcome is unknown: the number of "sent" records minus the number of
      * "rejected" records. Only earlier releases wrote such records. */
     int n_in_flight;

@@ -24,8 +24,8 @@ struct edge_media_s3_gc {
     bool is_cleaned;
     mesh_ms keep_ms;
     atomic_bool give_up;
-    /* Two HTTP clients, used by separate threads: `marks` records references, and `sweeps` sends the requests of
-     * sweeps. */
+    /* Two HTTP clients, one for each thread. The client `marks` records which messages reference a file. The client
+     * `sweeps` scans the bucket and deletes files. */
     edge_media_s3_client *marks, *sweeps;
     long status; /* HTTP status of the last failed request in this sweep, or 200 */
     /* IDs of the files in this sweep that have a ".gone" object, which marks them as unreferenced. Each ID ends in a
@@ -158,8 +158,9 @@ static edge_media_retention decide_retention(const edge_media_s3_gc *b, const ed
     return is_noted ? edge_media_retention_classify(file, b->keep_ms, wall) : EDGE_MEDIA_RETENTION_KEEP;
 }
 
-/* Fills in one file's metadata from the object names in a listing. Stops after EDGE_MEDIA_USES references from
- * messages. Returns false if the listing fails. */
+/* Fills in one file's metadata from a listing. The metadata is stored in the names of empty objects, including one
+ * object for each message that references the file. Stops after EDGE_MEDIA_USES such messages. Returns false if the
+ * listing fails. */
 static bool read_file(edge_media_s3_gc *b, listing *l, edge_media_metadata *file)
 {
     *file = (edge_media_metadata){ 0 };
@@ -177,8 +178,8 @@ static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_metadata *
     return read_file(b, &l, file) && file->id[0] != '\0';
 }
 
-/* Deletes the objects whose names start with the file ID `id` followed by the suffix `note`. If `note` is empty,
- * deletes the file itself and then all marker objects that hold its metadata. */
+/* Deletes the objects whose names start with the file ID `id` plus `note`. For example, ".gone." selects one kind of
+ * metadata object. An empty `note` deletes the file itself and then all of its metadata objects. */
 static bool drop_all(edge_media_s3_gc *b, const char *id, const char *note)
 {
     char prefix[EDGE_MEDIA_ID + 8];
@@ -270,9 +271,9 @@ static void save_cursor(const sweep *s)
     (void)put(s->b, EDGE_MEDIA_S3_GC_CURSOR, text);
 }
 
-/* Applies the retention rules to one scanned file, which is deleted, kept, or queued for a check. For a check, the
- * messages that reference the file are added to s->uses, and the caller finds out whether they still exist. Returns
- * false if those messages do not fit in s->uses. The next sweep then processes the file. */
+/* Applies the retention rules to one scanned file. The rules may keep the file, delete it, or require a check that the
+ * messages that reference it still exist. For such a check, adds those messages to s->uses, for the caller to look up.
+ * Returns false if they do not fit in s->uses. The next sweep then processes the file. */
 static bool scan_file(sweep *s, const edge_media_metadata *file)
 {
     edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_RETENTION_KEEP;
@@ -289,9 +290,9 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
     return true;
 }
 
-/* Continues the scan of the bucket from the cursor s->after, and advances the cursor. Each file has several objects:
- * its content and its metadata markers. A file is processed once all of those objects, or EDGE_MEDIA_USES of its
- * references, have been listed. The cursor always stops between two files.
+/* Continues the scan of the bucket from the cursor s->after, and advances the cursor. Each file has one object for its
+ * content and several for its metadata, including one per message that references the file. A file is processed once
+ * all of its objects, or EDGE_MEDIA_USES of those messages, have been listed. The cursor always stops between files.
  *
  * Returns false if the listing failed at the very start of the bucket, where the cursor is still empty. The caller must
  * not save that cursor, because an empty saved cursor means that the scan is complete. */
@@ -316,7 +317,7 @@ static bool scan(sweep *s)
             (void)edge_media_s3_list_add(&file, l.name);
         } else if (n >= EDGE_MEDIA_S3_GC_OBJECTS && file.n_uses == EDGE_MEDIA_USES) {
             if (scan_file(s, &file)) {
-                /* Move the cursor past this file: "~" sorts after the names of all its marker objects. */
+                /* Skip this file's remaining metadata objects: "<id>~" sorts after all of their names. */
                 snprintf(s->after, sizeof s->after, "%s~", file.id);
             }
             stopped = true;

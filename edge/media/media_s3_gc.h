@@ -4,10 +4,10 @@
  * Garbage collection requires `media.s3_clean`. Operators can leave that setting off if the bucket already contains
  * files, or if the credentials may only read and write. With the setting off, nothing is deleted.
  *
- * A file that is uploaded with the setting on has the character EDGE_MEDIA_CLEANED in its ID. The edge always records
- * references to such a file, even if the setting is turned off later. With the setting off, the edge sends no other
- * requests to the bucket. A file without that character has no recorded references, so it is deleted only when it is
- * older than `media.keep_days`.
+ * A file that is uploaded with the setting on has the character EDGE_MEDIA_CLEANED in its ID. For each message
+ * that references such a file, the edge writes a record to the bucket. It keeps doing so if the setting is turned off
+ * later, and those writes are then its only requests to the bucket. A file without that character has no such records,
+ * so it is deleted only when it is older than `media.keep_days`.
  *
  * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). All objects are scanned once
  * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_S3_GC_CURSOR), so edges share the work and a restart

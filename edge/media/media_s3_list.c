@@ -1,4 +1,5 @@
-/* Parses ListObjectsV2 responses, and encodes and decodes the names of marker objects. */
+/* Parses ListObjectsV2 responses. Also encodes and decodes file metadata, which is stored in the names of empty
+ * objects. */
 #include "edge/media/media_s3_list.h"
 
 #include <inttypes.h>
@@ -76,8 +77,8 @@ static bool read_element(mesh_slice *xml, const char *begin, const char *end, ch
     return true;
 }
 
-/* Even the name of another application's object must be decoded exactly, because any name can become the cursor from
- * which the next listing continues. */
+/* The bucket may also contain objects of other applications, with any characters in their names. Their XML escapes must
+ * be decoded correctly too, because any name can become the cursor from which the next listing continues. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     return read_element(xml, "<Key>", "</Key>", name, EDGE_MEDIA_OBJECT_SIZE);
@@ -104,8 +105,8 @@ bool edge_media_s3_list_is_truncated(mesh_slice xml)
 /* ---- object names ---- */
 
 #define SEGMENT_MAX 255 /* maximum bytes between two slashes in an object name; MinIO and SeaweedFS reject more */
-/* Separator that splits a long object name into path segments. Earlier releases cannot parse a marker name that
- * contains this separator. That is safe, because they keep a file whose markers they cannot parse. */
+/* Separator that splits a long object name into path segments. Earlier releases cannot parse metadata from a name that
+ * contains this separator. That is safe, because they keep a file whose metadata they cannot parse. */
 #define FOLD "~/~"
 #define FOLD_SIZE (sizeof FOLD - 1)
 
@@ -187,7 +188,7 @@ static bool read_use(const char *note, edge_media_use *use)
         return false;
     }
     if (use->seq == 0) {
-        /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): with seq 0 there are five words */
+        /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the check of n above ensures that words[4] is set */
         snprintf(use->client_msg_id, sizeof use->client_msg_id, "%s", words[4]);
         return read_id(words + 2, &use->sender) && mesh_id_valid(words[4]);
     }

@@ -4,7 +4,7 @@
  * ID as a prefix, so one listing returns them together:
  *
  *   <id>                                           the file
- *   <id>.named.0.<chat>~<sender>~<client_msg_id>   this message references the file, if it was stored
+ *   <id>.named.0.<chat>~<sender>~<client_msg_id>   a message with the file was sent, but may not have been stored
  *   <id>.gone.<second>                             no message has referenced the file since this time
  *
  * A chat and a sender are written as <tenant>~<id>, with "/", "~" and "%" in the ID percent-encoded.
@@ -34,7 +34,8 @@ bool edge_media_s3_list_is_complete(mesh_slice xml);
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE]);
 void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE]);
 
-/* Adds an object name to the file's metadata, keeping at most EDGE_MEDIA_USES references. Returns false, and changes
- * nothing, if the object does not belong to this file. */
+/* Decodes `name`, one object name from a bucket listing, and updates *file with the metadata that it encodes. Records
+ * at most EDGE_MEDIA_USES messages that reference the file. Returns false, and changes nothing, if the object does not
+ * belong to this file. */
 bool edge_media_s3_list_add(edge_media_metadata *file, const char *name);
 #endif
