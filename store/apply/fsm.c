@@ -229,7 +229,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         return fsm->error;
     }
     if (fsm->needs_purge) {
-        /* purge_index is stored in the applied row, which must be identical on all replicas. Older versions do not
+        /* write_applied_row stores purge_index, and every replica must write an identical row. Older versions do not
          * write the field, so it stays 0 until every voter supports it. */
         fsm->purge_index = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_needs_purge(fsm->rows);

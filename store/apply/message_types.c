@@ -198,8 +198,8 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report_done, .keyed = true,
         .validate = store_validate_report_done, .level = STORE_GROUP_LEVEL_CONVERSATION, .from_operator = true },
 
-    /* Writes to a user's rows. An append does not set `keyed` (the slot ownership check), because its recipients are
-     * in several slots. Its handler checks the slot of each recipient. */
+    /* The following messages change a user's rows. APPEND adds a chat entry to the inboxes of users in several slots,
+     * so it does not set `keyed` (the slot ownership check). Its handler checks the slot of each recipient. */
     [MESH__MSG__BODY_APPEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_append, .validate = store_validate_append,
         .body_level = append_level },

@@ -43,8 +43,8 @@ static bool is_partial(const Mesh__Entry *copy)
     return copy->kind == MESH__ENTRY_KIND__ENTRY_NONE;
 }
 
-/* Returns a score that is higher for the more complete of two copies of the same message version. For example, a
- * copy made from a quote lacks the mentions and the time of the edit. */
+/* Scores how much of a message a copy contains, to choose between two copies of the same version. For example, a copy
+ * that was built from the excerpt quoted in a reply scores lower, because it lacks the mentions and the edit time. */
 static size_t completeness(const Mesh__Entry *copy)
 {
     return copy->body.len + strlen(copy->metadata) + copy->n_mentions + (copy->mention_all ? 1 : 0) +
@@ -83,8 +83,8 @@ static bool merge_sender(Mesh__Entry *copy, const Mesh__Entry *other)
     return learns || erases;
 }
 
-/* Returns true if the copy's list of mentions is reliable. It is not if the copy's text comes from a quote, or was
- * withheld from the delivery. */
+/* Returns true if the copy has the message's real list of mentions. The list is missing if the text was taken from a
+ * reply's quote, or if the delivery left out the text and mentions (store_entry_resolve_withhold). */
 static bool knows_mentions(const Mesh__Entry *copy)
 {
     if (copy->edited_seq == 0) {
@@ -132,17 +132,17 @@ static bool merge_fields(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry
     return true;
 }
 
-/* Returns true if the partial copy `part` was built from a reply, edit or deletion that is older than the message
- * `whole`. Such a part cannot be about `whole`. It describes an earlier message with the same seq, which was lost when
- * a damaged database was salvaged. */
+/* Returns true if `part` describes a different, earlier message than the complete copy `whole`. `part` was built from a
+ * reply, edit or deletion, which cannot be older than its own message. If it is older than `whole`, its message was
+ * lost when a damaged database was salvaged, and `whole` reused the seq. */
 static bool predates(const Mesh__Entry *part, const Mesh__Entry *whole)
 {
     return is_partial(part) && !is_partial(whole) && part->id != 0 && part->id < whole->id;
 }
 
-/* Merges two partial copies. The ID of a partial copy identifies the reply, edit or deletion that supplied its text. If
- * `other` has a later ID, `copy` adopts that ID, unless `copy` has the better text (see has_better_text). In that case
- * the ID would name an entry that did not supply the text. */
+/* Merges two partial copies (see copy_merge.h). Each has the ID of the reply, edit or deletion that supplied its text.
+ * `copy` takes the later of the two IDs. However, if `copy` has the better text, it keeps its own ID, so that the ID
+ * still identifies the source of the text. */
 static bool merge_parts(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *other, uint32_t level)
 {
     bool later = level >= STORE_GROUP_LEVEL_CHANNELS && other->id > copy->id && !has_better_text(copy, other, level);

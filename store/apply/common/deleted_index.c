@@ -1,11 +1,11 @@
-/* Reads and updates the trees of sums that count a chat's deleted messages. */
+/* Counts a chat's deleted messages. The totals are stored in trees, which deleted_index.h describes. */
 #include "store/apply/common/deleted_index.h"
 
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-/* Danger: these values define the format of the stored rows. Tree level 0 has the leaves. The root row grows by one sum
- * per 65,536 messages. */
+/* Danger: these values define the format of the stored rows. Level 0 of a tree has one counter per message, and each
+ * higher level sums 256 counters of the level below. The root row grows by one counter per 65,536 messages. */
 #define LEVELS 3
 #define BITS 8
 
@@ -18,12 +18,12 @@ typedef struct tree {
     const char *user;
 } tree;
 
-/* The row at one level of the tree that covers a given message. The row is an array of sums, each of which counts the
- * deleted messages in one range. */
+/* One stored row of a tree, loaded to look up one message. The row is an array of sums. Each sum is the number of
+ * deleted messages in one range of messages. */
 typedef struct node {
     store_key key;
     Store__DeletedRow row;
-    uint64_t at; /* index of the sum that includes the message; it may be beyond the row's end */
+    uint64_t at; /* index in row.sums of the range that contains the message; may be past the array's end */
 } node;
 
 static node load(const tree *t, uint64_t count, unsigned level)

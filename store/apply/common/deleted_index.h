@@ -1,11 +1,12 @@
 /* A chat's index of deleted messages (table 'U'). The index is used to count how many messages after a read position
  * are deleted.
  *
- * A message is identified by its `count`, which is its position among the chat's messages. The chat has one tree for
- * the messages that were deleted for everyone. Each user has another tree for the remaining messages that this user
- * deleted with `for_me`. A tree has three levels of sums, which count the deletions in ranges of 1, 256 and 65,536
- * messages. An update or a query therefore touches at most three of its rows. A row is stored only if it covers at
- * least one deletion.
+ * A message is identified by its `count`, which is its position among the chat's messages. The index consists of trees
+ * of counters. The three levels of a tree count the deletions in ranges of 1, 256 and 65,536 messages. An update or a
+ * query therefore touches at most three rows per tree. A row is stored only if it covers at least one deletion.
+ *
+ * One tree counts the messages that were deleted for everyone. Each user also has a tree for the messages that this
+ * user deleted with `for_me`. A message that is in the first tree is not in any user's tree.
  *
  * Deletions are indexed only from the feature level STORE_GROUP_LEVEL_OPERATIONS on. Errors are reported in
  * fsm->error. */
@@ -14,23 +15,24 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Adds a deleted message to the index. `deletion` is the new entry that deletes it. Set `hidden` if some user may
- * already have deleted the message with `for_me`. In that case, a deletion for everyone also removes the message from
- * the per-user trees, and sets deletion->ref_hidden if any of them had it. */
+/* Adds a deleted message to the index. `deletion` is the new chat entry that deletes it. Set `hidden` if some member
+ * may already have deleted the message with `for_me`. A deletion for everyone then replaces those `for_me` deletions,
+ * so that the message is not counted twice. If it replaces any, deletion->ref_hidden is set. */
 void store_deleted_index_add(store_fsm *fsm, const store_chat *chat, Mesh__Entry *deletion, bool hidden);
 /* Call for each entry that expires. If it is a deletion, removes its message from the index. */
 void store_deleted_index_expire(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
-/* Returns how many messages after the first `count` are deleted for everyone or for the user. */
+/* Returns the number of messages after position `count` that were deleted for everyone or only for `user`. */
 uint64_t store_deleted_index_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user,
                                    uint64_t count);
-/* Adds a recount (the number of deleted messages after the read position) to the notice `marks`. The notice must carry
- * a read position, and be addressed to a current member or a subscriber. Does nothing if no message after that position
- * is deleted. */
+/* Sets the recount_* fields of `marks`, which tell the recipient's shard how many of the recipient's unread messages
+ * are deleted. Does nothing if there are none. marks->to must be a current member or a subscriber, and
+ * marks->read_count must be that user's read position. */
 void store_deleted_index_attach(store_fsm *fsm, const store_chat *chat, Mesh__Marks *marks);
-/* Sets the read position in the notice `marks` so that all of the chat's expired messages count as read. */
+/* Sets marks->read_seq and marks->read_count so that all of the chat's expired messages count as read. */
 void store_deleted_index_skip_expired(const store_chat *chat, Mesh__Marks *marks);
-/* Like store_deleted_index_attach, but first moves the read position past any unread messages that have expired. */
+/* Fills in `marks` so that the recipient's unread count excludes both expired and deleted messages. Advances the
+ * recipient's read position in `marks` past the expired messages, then calls store_deleted_index_attach. */
 void store_deleted_index_attach_removed(store_fsm *fsm, const store_chat *chat, Mesh__Marks *marks);
 
 #endif

@@ -9,7 +9,8 @@
 
 void store_entry_respond_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code);
 
-/* Responds that the slot is on another shard. The router retries shortly, with a newer map. */
+/* Responds that this shard does not serve the request's slot. The router retries shortly, by which time it may know the
+ * slot's new shard. */
 void store_entry_respond_elsewhere(mesh_arena *arena, Mesh__Msg *answer);
 
 /* Handles an unreadable row: sets fsm->error and responds with FAULT_UNAVAILABLE. */
@@ -51,24 +52,26 @@ void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user,
 
 /* ---- chat entries ---- */
 
-/* Reads a chat entry and fills in its chat ID and its references to other messages
- * (store/apply/common/entry_resolve.h). The entry is allocated in arena. Errors: MESH_NOT_FOUND if the entry is missing
- * although all database files are present; MESH_CORRUPT. */
+/* Reads a chat entry into arena, and fills in its chat ID and its references to other messages
+ * (store/apply/common/entry_resolve.h). Errors: MESH_NOT_FOUND if the entry does not exist; MESH_CORRUPT if it is
+ * unreadable, or if a database file that may contain it is missing. */
 MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                                     Mesh__Entry **entry_p);
 
-/* Like store_entry_read, for the entry that an inbox row of the older format references instead of holding its body
- * (store/apply/user/inbox_legacy.h). If the chat is not on this shard, reads the legacy copy of the entry. */
+/* Like store_entry_read, but also looks among the copies that this shard keeps for old-format inbox rows
+ * (store/apply/user/inbox_legacy.h). Such a row may omit the entry's body, and the entry's chat may be on another
+ * shard. */
 MESH_MUST mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                                Mesh__Entry **entry_p);
 
-/* Reads an entry exactly as stored, from the chat's row or else from the legacy copy. Errors: MESH_NOT_FOUND if the
- * entry or its database file is missing; MESH_CORRUPT. */
+/* Reads a chat entry exactly as stored. If the chat has no such row here, reads the copy kept for old-format inbox rows
+ * (store/apply/user/inbox_legacy.h). Errors: MESH_NOT_FOUND, even if the cause is a missing database file;
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
                                         Mesh__Entry **entry_p);
 
-/* Call when neither an entry nor a copy of it was found. Returns MESH_CORRUPT if the cause is a missing database file,
- * and MESH_NOT_FOUND otherwise. */
+/* Call after a lookup found neither a chat entry nor this shard's copy of it. LevelDB also reports "not found" for the
+ * keys in a missing database file. Returns MESH_CORRUPT in that case, and MESH_NOT_FOUND otherwise. */
 MESH_MUST mesh_err store_entry_confirm_absent(store_fsm *fsm, const char *chat, uint64_t seq);
 
 /* Rewrites the row of an existing entry. */
@@ -78,10 +81,10 @@ void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry 
 Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *sender, const char *sender_name,
                              const char *client_msg_id);
 
-/* Appends the entry to the chat: assigns the next seq, ID, count and timestamp, writes its row, and queues it for the
- * outbox. An entry that already has a timestamp is imported history. It keeps its timestamp and does not increase the
- * chat's message count. The caller saves the chat and its members. Pointers such as entry->users must stay valid until
- * the next log entry. */
+/* Appends a chat entry: assigns its seq, ID and timestamp, writes its row, and queues it for the outbox. Sets
+ * entry->count to the chat's number of messages so far. A chat entry that already has a timestamp is imported history.
+ * It keeps that timestamp and is not counted. The caller saves the chat and its members. Pointers such as entry->users
+ * must stay valid until the next Raft log entry. */
 void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
 /* Queues the entry for the outbox. It must stay valid until the next log entry. */
 void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry);
@@ -99,10 +102,11 @@ MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, cons
                                          Store__UserChatRow *row);
 
 /* Returns true if the chat is in the user's chat list. A chat is listed once the inbox has received one of its entries
- * or channel notices. */
+ * or, for a channel, an update for subscribers (Mesh__ChannelNotice). */
 bool store_entry_user_has_chat(const Store__UserChatRow *row);
-/* Returns true if the user is a subscriber according to this row: the inbox has received a channel notice for the chat,
- * and no chat entry that is newer than the notice. */
+/* Returns true if this row shows that the user is a channel subscriber. A subscriber's inbox receives summaries
+ * (Mesh__ChannelNotice) instead of the chat's entries, so a chat entry after the last summary means that the user is no
+ * longer a subscriber. */
 bool store_entry_user_is_subscriber(const Store__UserChatRow *row);
 
 #endif

@@ -1,4 +1,5 @@
-/* Fills in quotes, edited text and user names when an entry is read, and updates copies when a message changes. */
+/* Fills in quotes, edited text and user names when an entry is read. After an edit or deletion, also updates the
+ * entries that still contain the message's old text. */
 #include "store/apply/common/entry_resolve.h"
 
 #include <string.h>
@@ -60,8 +61,8 @@ static bool is_named(const char *user, const char *name, const Mesh__Entry *now)
     return name[0] != '\0' && strcmp(user, now->sender) == 0;
 }
 
-/* Returns true if the message `now` was deleted because its sender is being erased, and `copy` contains that sender's
- * display name. */
+/* Returns true if `copy` contains the display name of a user who is being erased. `now` is the current state of a
+ * message. Its `erased` flag means that its sender is being erased. */
 static bool names_erased(const Mesh__Entry *copy, const Mesh__Entry *now)
 {
     bool names = is_named(copy->sender, copy->sender_name, now);

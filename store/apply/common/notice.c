@@ -1,5 +1,5 @@
-/* Sends and queues notices. Queued notices become outbox items at the end of the log entry
- * (store/apply/notice_dispatch.c), and are delivered like messages. */
+/* Sends notices, the one-way updates between chats and users (see notice.h). Queued notices move to the outbox at the
+ * end of the Raft log entry (store/apply/notice_dispatch.c), and are delivered like messages. */
 #include "store/apply/common/notice.h"
 
 #include "mesh/array.h"

@@ -1,22 +1,23 @@
 /* Notices: one-way updates between a chat and a user, which may be stored on different shards. A notice is a
- * Mesh__Marks. It carries delivery and read receipts (store/apply/chat/receipts_chat.h), blocks, names, push token
- * claims or erasure steps.
+ * Mesh__Marks. It can carry delivery and read receipts (store/apply/chat/receipts_chat.h), a block, a new display name,
+ * the new owner of a push token, or one step of erasing a user.
  *
- * If the recipient is on this shard, the current log entry applies the notice. Otherwise the notice is queued, and the
- * outbox delivers it to the other shard's log. The values in notices only increase, so a duplicate or late notice has
- * no effect. */
+ * A notice for a recipient on this shard is applied immediately. Any other notice goes through the outbox to the Raft
+ * log of the recipient's shard. A duplicate or late notice has no effect, because notices carry numbers that only
+ * increase. For example, a receipt has a seq, and a name or a block has a change counter. */
 #ifndef STORE_NOTICE_H
 #define STORE_NOTICE_H
 
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-/* When a receipt position advances, the store reads the newly covered messages to find their authors, and notifies only
- * those authors. Above this number of messages, it notifies all members instead. */
+/* When messages become delivered or read, the store loads them to find their authors, and sends receipts only to those
+ * authors. If more than this number of messages change at once, it sends receipts to all members instead. */
 #define STORE_RECEIPTS_AUTHORS 256
-/* The notice budget of one log entry. STORE_NOTICE_WORK limits messages read plus notices applied, and
- * STORE_NOTICE_BYTES limits the size of queued notices. Once either is reached, requests that would create notices fail
- * with FAULT_BUSY, and notices from other shards are refused and retried later. */
+/* Limits on the work that notices may cause in one Raft log entry. Each applied notice counts toward STORE_NOTICE_WORK,
+ * as does each message that is read to find its author. STORE_NOTICE_BYTES limits the size of the queued notices. At
+ * either limit, requests that would create notices fail with FAULT_BUSY, and notices from other shards are rejected and
+ * retried later. */
 #define STORE_NOTICE_WORK 20000
 #define STORE_NOTICE_BYTES (256u * 1024)
 #define STORE_NOTICES_PER_ITEM 1000 /* notices per outbox item */
@@ -27,7 +28,7 @@
 #define STORE_SCAN_ROWS 2000   /* maximum chats that one step of such a scan examines */
 #define STORE_MENTIONS_MAX 100 /* maximum unread mentions counted per user and chat */
 
-/* Returns true if the current log entry has used up its notice budget. */
+/* Returns true if the current Raft log entry has reached STORE_NOTICE_WORK or STORE_NOTICE_BYTES. */
 bool store_notice_budget_spent(const store_fsm *fsm);
 /* Sends a notice to marks->to: applies it now if the recipient is on this shard, and otherwise queues a copy. */
 void store_notice_send(store_fsm *fsm, const Mesh__Marks *marks);

@@ -12,8 +12,8 @@ uint64_t store_retention_clock_now(const store_fsm *fsm)
     return fsm->retention_clock.ms != 0 ? fsm->retention_clock.ms : fsm->stamp;
 }
 
-/* Returns the retention clock's initial value, for the first tick: the time of the shard's last message, or the log
- * entry's timestamp if there are no messages. */
+/* Returns the time at which the clock for message expiry starts (see retention_clock.h). This is the time of the
+ * shard's last message or, if there is none, of the current Raft log entry. */
 static uint64_t first_ms(const store_fsm *fsm)
 {
     return fsm->last_id != 0 ? fsm->last_id >> 22 : fsm->stamp;

@@ -1,4 +1,5 @@
-/* Computes retention cutoffs. Also turns the expired last row of a chat or inbox into a tombstone. */
+/* Computes retention cutoffs and builds tombstones. The last row of a chat or inbox is never deleted, so it becomes a
+ * tombstone when it expires. */
 #include "store/apply/common/retention_rules.h"
 
 #include "mesh/num.h"
@@ -17,9 +18,10 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t previous_keep
     return now_ms < keep_from_ms ? previous_keep_days : keep_days;
 }
 
-/* keep_from_ms is the time at which a shorter retention period takes effect. While one user of a direct chat blocks the
- * other, the chat postpones that time indefinitely (UINT64_MAX). Inboxes need no such postponement, because their rows
- * only duplicate the chat's rows. The entry's keep_from_ms is therefore at most one grace period from now. */
+/* Copies the chat's retention settings into the entry, for the inboxes. keep_from_ms is the time at which a shorter
+ * period takes effect. A direct chat postpones that time indefinitely (UINT64_MAX) while one user blocks the other.
+ * Inboxes need not wait that long, because they only duplicate the chat's rows. The entry's value is therefore capped
+ * at STORE_RETENTION_RULES_GRACE_MS from now. */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);
@@ -34,8 +36,8 @@ uint64_t store_retention_rules_cutoff(uint64_t now_ms, uint32_t keep_days, uint3
     return keep_ms > 0 && now_ms > keep_ms ? now_ms - keep_ms : 0;
 }
 
-/* The entry's ID encodes the time at which the entry was stored (store_entry_append). ts_ms is used only if there is no
- * ID, because an imported message keeps its original timestamp in ts_ms. */
+/* Takes the time from the entry's ID (see store_entry_append), because the ts_ms of an imported message is its original
+ * send time. Falls back to ts_ms if the entry has no ID. */
 uint64_t store_retention_rules_stored_ms(const Mesh__Entry *entry)
 {
     return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;
@@ -64,8 +66,8 @@ bool store_retention_rules_reference_expired(store_fsm *fsm, const Mesh__Entry *
     return store_retention_rules_is_expired(fsm, row->chat, row->seq);
 }
 
-/* Edits, reactions and other changes (ENTRY_EDITED and later kinds) count as content too, because they describe a
- * message that has expired. */
+/* Edits, reactions and other changes (ENTRY_EDITED and later kinds) must be blanked like messages, because they reveal
+ * information about the expired message. */
 bool store_retention_rules_has_content(const Mesh__Entry *row)
 {
     return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;

@@ -6,8 +6,8 @@
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_RETENTION_RULES_COPIES_DAYS 1
-/* Grace period before a shorter retention period takes effect. It covers a weekend, plus the hour by which the
- * retention clock may lag. */
+/* Grace period before a shorter retention period takes effect. It covers a weekend, plus one hour because the clock for
+ * message expiry advances only hourly (retention_clock.h). */
 #define STORE_RETENTION_RULES_GRACE_MS (73 * 3600 * 1000ull)
 
 /* Returns the retention period in days that is in effect at now_ms: previous_keep_days before keep_from_ms, and
@@ -30,8 +30,8 @@ bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_m
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat, uint64_t seq);
 
 /* Call for an inbox row whose chat entry is missing. Returns true if the entry has expired, as opposed to being lost.
- * If the chat has since moved to another shard, this shard cannot check, and treats any entry more than a day old as
- * expired. */
+ * If the chat has moved to another shard, this shard no longer knows which entries have expired. It then assumes expiry
+ * if the entry is older than one day, the shortest possible retention period. */
 bool store_retention_rules_reference_expired(store_fsm *fsm, const Mesh__Entry *row);
 
 /* Returns true if the row has content that expiry must remove. Used for the last row of a chat or inbox, which is

@@ -59,8 +59,8 @@ mesh_err store_state_feed_read(store_fsm *fsm, mesh_arena *arena, const store_ke
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Returns the part of the user's state feed that the current log entry has in memory. Returns NULL and sets
- * fsm->error on failure. */
+/* Returns the user's in-memory state feed items, which last until the end of the current Raft log entry. Returns NULL
+ * and sets fsm->error on failure. */
 static store_state *state_of(store_fsm *fsm, store_user *user)
 {
     uint64_t head;
@@ -221,8 +221,8 @@ static void save_item(store_fsm *fsm, store_state *state, store_state_item *item
     store_key_change(&key, user->slot, user->id, item->row.state_seq);
     store_rows_put(fsm->rows, &key, (mesh_slice){ (const uint8_t *)item->name, strlen(item->name) }, STORE_ROW_ONLY);
     store_key_state(&key, user->slot, user->id, item->name);
-    /* If the store keeps unread totals for this user, cache this row for the rest of the log entry. Saving another item
-     * of the user's feed can add this chat's unread counts to the totals, which requires reading this row. */
+    /* An uncached row cannot be read back until the write batch is committed. Cache the row if the user has stored
+     * unread totals (store/apply/user/totals.h), because updating the totals may read it before then. */
     store_rows_pack(fsm->rows, &key, &item->row, store_fsm_has_totals(fsm, user) ? STORE_ROW_ENTRY : STORE_ROW_ONLY);
     strip(&item->row);
     mesh_stats_add(fsm->stats, STORE_M_STATE_CHANGES, 1);

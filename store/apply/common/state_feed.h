@@ -1,7 +1,7 @@
 /* A user's state feed: last-write-wins state that is synchronized to all of the user's devices.
  *
- * The feed has one row per key. A key is a chat (the user's own state in it), the settings, or another user. Each
- * change assigns the next state_seq to the row, so a device that was offline receives ten changes to one key as a
+ * The feed has one row per key. A row holds the user's settings, or the user's state for one chat or one other user.
+ * Each change assigns the next state_seq to the row, so a device that was offline receives ten changes to one key as a
  * single item. A second table indexes the keys by state_seq, so that a device can resume from the last one it has.
  *
  * Rows:
@@ -12,9 +12,9 @@
  * plus the ID of a contact. The number of keys is already bounded by the per-user limits on chats, blocks
  * (STORE_USER_BLOCKS_MAX) and contacts (STORE_USER_CONTACTS_EVER), so the feed needs no limit of its own.
  *
- * A log entry changes items in memory, and store_state_feed_save writes each changed item once at its end. The leader
- * then sends StateNews to the user's router. That message may be lost, so a receiver that sees a gap reads the feed to
- * catch up. */
+ * While a Raft log entry is applied, items change only in memory. At the end of the log entry, store_state_feed_save
+ * writes the changed items. The leader then sends StateNews to the user's router. That message may be lost, so a
+ * receiver that sees a gap reads the feed to catch up. */
 #ifndef STORE_STATE_FEED_H
 #define STORE_STATE_FEED_H
 
@@ -37,7 +37,7 @@ typedef struct store_state_item {
     char *name;
 } store_state_item;
 
-/* The part of a user's feed that one log entry reads or changes. Allocated in fsm->arena. */
+/* The items of a user's state feed that one Raft log entry reads or changes. Allocated in fsm->arena. */
 typedef struct store_state {
     struct store_state *next;
     store_user *user; /* valid only until the end of the log entry */
@@ -57,20 +57,21 @@ store_state_item *store_state_feed_contact(struct store_fsm *fsm, store_user *us
 store_state_item *store_state_feed_audience(struct store_fsm *fsm, store_user *user);
 store_state_item *store_state_feed_status(struct store_fsm *fsm, store_user *user);
 
-/* Builds the key of the row about another user. `table` is STORE_STATE_PERSON or STORE_STATE_CONTACT. An empty `person`
- * gives the prefix of all such rows. */
+/* Builds the key of the row in which `user` keeps state about `person`. `table` is STORE_STATE_PERSON for a block, or
+ * STORE_STATE_CONTACT for a contact. An empty `person` gives the prefix of all such rows. */
 void store_state_feed_user_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person);
 /* Returns an iterator over the user's block rows or contact rows, as selected by `table`, in ID order. It starts after
  * the ID `after`, or at the first row if `after` is empty. */
 store_kv_iter *store_state_feed_iter_users(struct store_fsm *fsm, const char *user, char table, const char *after);
-/* Reads one row outside of a log entry. If the row does not exist, no field of *row is set. Borrows from arena. Errors:
- * MESH_CORRUPT. */
+/* Reads one row directly, for use when no Raft log entry is being applied. If the row does not exist, *row is
+ * initialized as empty. Borrows from arena. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_state_feed_read(struct store_fsm *fsm, mesh_arena *arena, const store_key *key,
                                          Mesh__StateItem *row);
 
 /* Stores the state_seq of the user's latest change in *head_p. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_state_feed_head(struct store_fsm *fsm, store_user *user, uint64_t *head_p);
-/* Runs at the end of a log entry and writes the changed items. They stay in fsm->states until the next entry. */
+/* Writes the state feed items that the current Raft log entry has changed. Call it at the end of that log entry. The
+ * items remain in fsm->states until the next log entry, so that the leader can send them to the routers. */
 void store_state_feed_save(struct store_fsm *fsm);
 
 /* Fills a page with the items whose state_seq is above `after`, in ascending order. Errors: MESH_CORRUPT. */

@@ -1,4 +1,4 @@
-/* Maintains the rows of the webhook queue, and handles the hooks and hook_done log entries.
+/* Maintains the rows of the webhook queue, and applies the Hooks and HookDone messages from the Raft log.
  * store/apply/read/read_webhook_job.c builds jobs from the rows. */
 #include "store/apply/common/webhook_queue.h"
 
@@ -114,8 +114,8 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
 
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
-    /* Reads do not see a deletion until the write batch is committed. An empty value is therefore cached too, so that
-     * later messages of this log entry treat the row as deleted. */
+    /* Reads do not see a deletion until the write batch is committed. Put an empty value in the row cache, so that the
+     * rest of this Raft log entry treats the row as deleted. */
     store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, key);
 }
@@ -249,7 +249,8 @@ void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__Hoo
 
 /* ---- acknowledged events ---- */
 
-/* Advances the webhook's cursor past done->upto. An older HookDone has no effect. */
+/* Records that the webhook has processed the chat's entries up to done->upto. The webhook's cursor never moves
+ * backward. */
 static mesh_err advance_cursor(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
@@ -283,9 +284,9 @@ static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
         event_key(&key, fsm, done->chat, done->hook, done->news[i]);
         err = store_webhook_queue_row(fsm, &key, &row);
         const Mesh__HookNews *sent = done->news[i];
-        /* Keep a `joined` or `left` row if its kind or time differs from the acknowledged event, because it is then
-         * a newer event. Comparing seqs is not enough: a subscriber can join and leave several times at the same
-         * seq. */
+        /* A subscriber's `joined` and `left` events share one row, which a newer event may have overwritten since
+         * `sent` was sent. Such a row must be kept. Compare the kind and time, because a subscriber can join and leave
+         * several times while the chat's seq stays the same. */
         bool replaced =
             row != NULL && store_webhook_queue_is_roster(row) && (row->kind != sent->kind || row->ts_ms != sent->ts_ms);
         if (err == MESH_OK && row != NULL && row->seq <= sent->seq && !replaced) {

@@ -24,17 +24,17 @@
 #define STORE_WEBHOOK_QUEUE_EVENTS 100          /* maximum events per job */
 #define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* bytes of entries per job; a larger entry is sent alone */
 #define STORE_WEBHOOK_QUEUE_SCAN 1000           /* maximum entries examined per job */
-#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job omits the member list if the chat has more members */
+#define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* maximum length of a job's member list; a longer list is omitted */
 /* Maximum rows deleted by one HookDone. Danger: this value affects how log entries are applied. */
 #define STORE_WEBHOOK_QUEUE_DELETE_ROWS 1000
 
 /* Kinds of bookkeeping rows for store/apply/chat/webhook_undelivered.c. They are not events, and sort after all values
  * of HookKind. */
 
-/* Row kind that records a chat's first message whose delivery has not been checked yet, and the time at which that
- * message was stored. */
+/* A row of this kind marks where the next check for undelivered messages starts. It holds the chat's oldest unchecked
+ * message and the time at which that message was stored. */
 #define STORE_WEBHOOK_QUEUE_DUE 0xf0u
-/* Row kind that records that an `undelivered` event was already queued for a user, so that it is not repeated. */
+/* A row of this kind prevents duplicate `undelivered` events. It exists once such an event was queued for a user. */
 #define STORE_WEBHOOK_QUEUE_REPORTED 0xf1u
 
 /* Hook.ok_ms, the stored time of a webhook's last successful request, is updated at most once in this interval. Danger:
@@ -56,7 +56,7 @@ void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__Hoo
 
 /* Returns the webhook that subscribes to `undelivered` events, or NULL. */
 const store_webhook *store_webhook_queue_undelivered(const store_fsm *fsm);
-/* Returns true if the webhook's `undelivered` delay has passed for a message stored at ts_ms. */
+/* Returns true if a message stored at ts_ms is old enough (hook->undelivered_s) to be reported as undelivered. */
 bool store_webhook_queue_is_due(const store_webhook *hook, uint64_t ts_ms, uint64_t now_ms);
 
 /* Reads a queue row into the arena. *row_p is NULL if it does not exist. Errors: MESH_CORRUPT. */
@@ -74,7 +74,7 @@ const store_webhook *store_webhook_queue_find(const store_fsm *fsm, const char *
 /* Returns true if the event reports that a subscriber has joined or left a channel. */
 bool store_webhook_queue_is_roster(const Mesh__HookNews *news);
 
-/* Returns true for a regular message that is not deleted. Imported messages have a count of 0 and are excluded. */
+/* Returns true for a message that is neither deleted nor imported. An imported message has entry->count == 0. */
 bool store_webhook_queue_is_new_message(const Mesh__Entry *entry);
 
 store_fsm_handler store_apply_webhooks;

@@ -71,8 +71,8 @@ void store_chats_destroy(store_chats **chats_p)
     *chats_p = NULL;
 }
 
-/* Updates the chat's weight, which counts toward the cache's limit on members. This runs on every use, because a cached
- * chat can gain members. */
+/* Updates the total number of cached members, which limits the cache's size. Runs on every lookup of the chat, because
+ * a cached chat can gain members. */
 static void count_members(store_chats *chats, store_chat *chat)
 {
     chats->members -= chat->cache_weight;
@@ -277,7 +277,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     return MESH_OK;
 }
 
-/* Loads the chat's head. *sender_p is the sender of the last entry, allocated in chats->arena. */
+/* Sets the chat's head_* fields from its last entry. *sender_p is that entry's sender, allocated in chats->arena. */
 static mesh_err load_head(store_chats *chats, store_chat *chat, const char **sender_p)
 {
     store_key prefix;

@@ -3,11 +3,11 @@
  * A span is the range of seqs [from, to] of one period of membership. A member receives exactly the entries in their
  * spans. Only the last span ever changes, so a member never loses access to an old entry.
  *
- * For an entry with seq s, `prev` is the entry that the member received before it. This is normally s - 1. If s is
- * the first seq of a span, `prev` is the last seq of the previous span.
+ * To detect gaps, a delivery of seq s names the previous seq that the member received (store_member_prev). This is
+ * normally s - 1. If s is the first seq of a span, it is the last seq of the previous span.
  *
- * Chats are kept in an LRU cache, and none is evicted while a log entry is being applied. The rows are
- * authoritative. */
+ * Chats are kept in an LRU cache, and none is evicted while a log entry is being applied. The chat's rows in LevelDB
+ * are the source of truth. */
 #ifndef STORE_CHAT_H
 #define STORE_CHAT_H
 
@@ -21,8 +21,8 @@
 #define STORE_SPANS_MAX 64          /* times a user may be added to one chat; more fail with FAULT_INVALID */
 #define STORE_MEMBER_ROWS_MAX 20000 /* maximum current plus former members per chat (FAULT_TOO_MANY_MEMBERS) */
 
-/* Limits the total number of members in the cache to this value times the cache's capacity in chats. Each cached chat
- * counts as its number of members plus 2. */
+/* The average number of members that the cache allows per chat. A cache for N chats holds at most N times this number
+ * of members in total. Each chat counts as 2 additional members. */
 #define STORE_CHATS_MEMBERS_EACH 25
 
 /* Maximum pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries
@@ -42,24 +42,27 @@ typedef struct store_member {
     uint64_t hide;          /* increasing counter; odd while the member hides read receipts */
     /* Blocking and message requests; see store/apply/user/blocks.h. */
     uint32_t block;           /* increasing counter; odd while the member blocks the peer of this direct chat */
-    uint32_t request;         /* increasing counter; odd while the chat is an unanswered message request */
+    uint32_t request;         /* increasing counter; odd while a stranger's chat awaits this member's acceptance */
     bool left;                /* the member has left this direct chat */
-    uint64_t frozen_read_seq; /* the peer sees this read_seq after the member left or blocked the direct chat */
+    uint64_t frozen_read_seq; /* read_seq when the member left or blocked; the peer sees only this value */
     char *name;               /* display name; NULL if unknown */
     uint32_t name_version;    /* version of the profile name; 0 if `name` was copied from the member's messages */
     bool app;                 /* the member is an API key's user; set it with store_chat_set_app */
-    bool subscriber;          /* a temporary record without a member row; see store/apply/channel/subscriber.h */
-    bool admin;               /* a temporary record for admin access; see store/apply/model/admin.h */
-    uint64_t posted_ms;       /* time of the member's last message in slow mode */
-    /* Number of membership periods. It is 0 if the user blocked the peer before the direct chat was created, and so
-     * was never a member. */
+    /* True for a channel subscriber. The record is temporary and has no member row
+     * (store/apply/channel/subscriber.h). */
+    bool subscriber;
+    bool admin;         /* a temporary record for admin access; see store/apply/model/admin.h */
+    uint64_t posted_ms; /* time of the member's last message in slow mode */
+    /* Number of membership periods. It is 0 for a user who blocked the other user before their direct chat was created.
+     * Such a user was never a member, and the record exists to store the block. */
     unsigned n_spans;
     store_span *spans;
     char user[];
 } store_member;
 
-/* The two lowest delivery or read positions among the members, and how many members are at each. A position is
- * UINT64_MAX if it does not exist. */
+/* The lowest and second-lowest seq up to which a member has received the chat (or read it), and the number of members
+ * at each. `second` is UINT64_MAX if all counted members are at the same seq. Both are UINT64_MAX if no member
+ * counts. */
 typedef struct store_lowest {
     uint64_t first, second;
     uint32_t n_first, n_second;
@@ -73,14 +76,14 @@ typedef struct store_chat {
     char *name, *creator;
     char *metadata;        /* JSON text; NULL if there is none */
     uint32_t member_count; /* current members only */
-    uint32_t app_count;    /* number of current members that are users of API keys; 0 in a direct chat */
+    uint32_t app_count;    /* number of current members that represent an API key; 0 in a direct chat */
     uint64_t created_ms;
     uint64_t head_seq, head_count, head_id, head_ts; /* fields of the last entry; 0 if there is none */
     uint64_t preview_seq; /* last entry that is not an edit, reaction or other change; previewed in the chat list */
     /* The role required for each action. ROLE_NONE selects the default (store/apply/model/permissions.h). */
     Mesh__Role required_role[STORE_ACTIONS];
     size_t n_pinned;
-    uint64_t *pinned; /* in pinning order; NULL until the first pin, then STORE_PINNED_MAX elements */
+    uint64_t *pinned; /* in pinning order; NULL until the first pin; the capacity is STORE_PINNED_MAX */
     /* Message retention (store/apply/chat/message_retention.h). keep_days is the chat's retention period, or 0 if it
      * has none. */
     uint32_t keep_days;
@@ -92,8 +95,10 @@ typedef struct store_chat {
     char *picture;          /* file ref of the avatar; NULL if there is none */
     bool deleted;           /* the chat was deleted; see store/apply/chat/delete_chat.h */
     uint64_t purge_steps;
-    bool redelivered;        /* the one-time redelivery pass is over or not needed; see ChatRow in proto/store.proto */
-    uint64_t redelivery_seq; /* the entry at which that pass continues */
+    /* A chat created below feature level 8 is scanned once, to send other shards the edits, deletions and expiries that
+     * they missed (store/apply/chat/redelivery.h). True if that scan is finished or not needed. */
+    bool redelivered;
+    uint64_t redelivery_seq; /* the seq at which the redelivery scan continues */
     /* Channels; see ChatRow in proto/store.proto. */
     bool channel;
     uint32_t subscribers;
@@ -118,7 +123,7 @@ typedef struct store_chat {
     /* The fields `delivered` and `read` below cache the members' lowest receipt positions. True if that cache is up to
      * date. See store/apply/chat/receipts_chat.c. */
     bool lowest_known;
-    bool lowest_ignores_apps; /* `delivered` and `read` were computed without the users of API keys */
+    bool lowest_ignores_apps; /* `delivered` and `read` exclude members that represent an API key */
     store_lowest delivered, read;
     /* Start time of the next cleanup pass, and number of cleanup steps so far. See ChatRow in proto/store.proto. */
     uint64_t cleanup_ms, cleanup_steps;
@@ -161,20 +166,20 @@ uint32_t store_chat_size(const store_chat *chat);
 /* Returns true if the member counts toward receipts and the displayed size. An API key's user does not count in a group
  * or channel. In a direct chat that user does count, as the other member's peer. */
 bool store_chat_counts_member(const store_chat *chat, const store_member *member);
-/* Returns the member count that clients show: store_chat_size without the users of API keys. */
+/* Returns the member count that clients show: store_chat_size minus the members that represent an API key. */
 uint32_t store_chat_displayed_size(const store_chat *chat);
 void store_chat_set_app(store_chat *chat, store_member *member, bool app);
 /* Returns a current or former member, or NULL if the user never was one. */
 store_member *store_chat_member(const store_chat *chat, const char *user);
-/* Returns the user's member record, creating it if needed. Creating a record does not make the user a member. Unlike
- * store_chat_member, this also finds the record of a user who blocked the peer of a direct chat and was never a
- * member. */
+/* Returns the user's member record, creating it if needed. A record alone does not make the user a member. For example,
+ * a user who blocked a direct chat before it was created has only a record. This function finds such a record, but
+ * store_chat_member does not. */
 store_member *store_chat_ensure_member(store_chat *chat, const char *user);
 void store_member_rename(store_member *member, const char *name);
 /* Returns the index of the first member whose ID sorts after `user`. */
 size_t store_chat_index_after(const store_chat *chat, const char *user);
-/* Adds or re-adds the user as a member from seq onward. Errors: MESH_FULL if there are too many spans or member
- * rows. */
+/* Adds or re-adds the user as a member from seq onward. Errors: MESH_FULL if the user has already joined
+ * STORE_SPANS_MAX times, or if the chat would exceed STORE_MEMBER_ROWS_MAX. */
 MESH_MUST mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, uint64_t seq,
                                    store_member **member_p);
 /* Ends the membership of a current member. seq is the last entry that the member receives. */

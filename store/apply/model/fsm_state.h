@@ -13,11 +13,11 @@
  * - A row is unreadable: a LevelDB checksum is wrong, a file is missing, or the bytes do not parse. This replica's disk
  *   is bad. fsm->error is set and nothing more is applied. The caller quarantines the data and fetches a snapshot from
  *   another replica.
- * - A readable row references an entry that is missing. All replicas have the same rows, so the entry is missing on all
- *   of them. Danger: quarantining the data in this case would take down one replica after another. Instead,
- *   store_entry_log_missing counts the problem and logs it once, and processing continues. A request that needs the
- *   entry fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and deliveries omit the entry. The
- *   outcome depends only on the rows, so it is the same on every replica. */
+ * - A readable row references a chat entry that is missing. All replicas have the same rows, so the chat entry is
+ *   missing on all of them. Danger: quarantining the data in this case would take down one replica after another.
+ *   Instead, store_entry_log_missing counts the problem and logs it once, and processing continues. A request that
+ *   needs the chat entry fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and deliveries omit
+ *   the chat entry. The outcome depends only on the rows, so it is the same on every replica. */
 #ifndef STORE_FSM_STATE_H
 #define STORE_FSM_STATE_H
 
@@ -50,15 +50,16 @@
  * This is the maximum number of such extra entries per log entry. Beyond it, the announcement is omitted. Danger: this
  * value affects how log entries are applied. */
 #define STORE_ENTRY_EXTRA_ITEMS 48
-/* Additional outbox items that carry notices. The limits in store/apply/common/notice.h bound their number. */
+/* Room for outbox items that carry notices, in addition to STORE_ENTRY_OUTBOX_ITEMS. The limits in
+ * store/apply/common/notice.h keep one Raft log entry within this number. */
 #define STORE_ENTRY_NOTICE_ITEMS 64
-/* A log entry appends its new chat entries directly to the inboxes on this shard (store_apply_inboxes). To bound that
- * work, it processes at most this many current and former members, summed over its chat entries. The outbox delivers to
- * the remaining inboxes. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
- * proto/README.md. */
+/* Limits the inbox writes in one Raft log entry. store_apply_inboxes adds new chat entries directly to the inboxes on
+ * this shard. Each chat entry costs its chat's number of current and former members. A chat entry that would exceed
+ * this limit is left to the outbox. Danger: this value affects how log entries are applied. To change it, follow rule 6
+ * in proto/README.md. */
 #define STORE_ENTRY_APPENDS_MAX 4096
-/* The capacity of the hot row cache (store/apply/model/rows.h) is this value times the setting `store.cache_users`.
- * That cache holds inbox positions per user and chat. */
+/* Rows to cache per cached user (the setting `store.cache_users`). The row cache (store/apply/model/rows.h) holds
+ * frequently used rows, such as a user's position in a chat. */
 #define STORE_ROWS_HOT_PER_USER 2
 
 /* A chat entry created by the current log entry, which the outbox must deliver to the chat's members. */
@@ -98,8 +99,8 @@ typedef struct store_sweep {
     store_sweep_phase phase;
     store_key next;   /* the key at which the current phase continues; empty at the start of a phase */
     uint64_t step_ms; /* timestamp of the log entry that ran the last step */
-    /* True once the cluster has a second shard. From then on, the shard also counts the inbox rows that reference
-     * entries of its own chats (store/apply/common/copy.h). */
+    /* True once the cluster has a second shard, so that chats can move away. The shard then counts inbox references to
+     * its own chats' entries, to know which entries to keep after a move (store/apply/common/copy.h). */
     bool counting;
     bool has_name_jobs; /* true if jobs that remove erased users' names may exist */
 } store_sweep;
@@ -132,14 +133,14 @@ typedef struct store_fsm {
     uint32_t level;       /* the shard's feature level: the highest that any applied entry needed; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
     store_slot *slots; /* indexed by slot */
-    /* True once any slot has started to move away. While it is false, store_slot_leaving skips its search. */
+    /* True once any slot has started to move to another shard. Until then, store_slot_leaving need not scan `slots`. */
     bool any_slot_left;
     /* a slot is being copied to another shard while this shard still serves it; see store/apply/slot_journal.h */
     bool journaling;
     mesh_slot journal_slot; /* that slot */
     mesh_buf journal;       /* the journal records of the current log entry */
-    /* For each slot that moved here, the `era` that its inboxes had on the previous shard. 0 means that this shard's
-     * `era` applies. */
+    /* For each slot that moved here, the ID of its inboxes' history on the previous shard (see `era`). 0 means that the
+     * slot uses this shard's `era`. */
     uint64_t eras[MESH_SLOTS];
     store_webhook hooks[MESH_HOOKS_MAX];
     size_t n_hooks;
@@ -156,25 +157,25 @@ typedef struct store_fsm {
     /* The API key that authenticated the current message or read. NULL if there is none, or if the key belongs to
      * another tenant. */
     const Mesh__ApiKey *api_key;
-    Mesh__RoomCheck quota_check;    /* how to check the chat limits of users on other shards */
+    Mesh__RoomCheck quota_check;    /* how to enforce the maximum number of chats for users on other shards */
     bool registered_only;           /* the current message may only add registered users to a chat */
     const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
-    const Mesh__Fault *quota_fault; /* the error to return for a quota or a rejected new member, or NULL */
-    /* Users on other shards whose chat limits this shard cannot check. They are returned with FAULT_ASK_ROOM, so that
-     * the router checks them. */
+    const Mesh__Fault *quota_fault; /* the error for an exceeded quota or a rejected new member, or NULL */
+    /* Users who are stored on other shards, so this shard cannot check whether they may join another chat. The response
+     * FAULT_ASK_ROOM lists these users, and the router then runs the check. */
     char **fault_users;
     size_t n_fault_users;
     mesh_slot slot; /* slot of the current message's key */
     /* wall-clock time of the read request being served; log entry handlers must use `stamp` instead */
     uint64_t read_ms;
     bool needs_purge;    /* this entry deletes or replaces text, which must be purged from disk */
-    bool pass_scheduled; /* a channel's notification pass is due; see store/apply/channel/notice_queue.h */
+    bool pass_scheduled; /* a channel has subscribers to notify; see store/apply/channel/notice_queue.h */
     bool ring_changed;
     bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
-    mesh_slot *moved;   /* slots for store_slot_settle to process after the last message */
+    mesh_slot *moved;   /* moving slots that this log entry has changed; see store_slot_settle */
     size_t n_moved, cap_moved;
-    /* When a slot moves here, its pending deliveries arrive in 'w' rows. True if this log entry has already transferred
-     * one such row to the outbox. */
+    /* True if this log entry has already added one row of moved deliveries to the outbox. Such rows (table 'w') hold
+     * the pending deliveries of a slot that moved here from another shard. */
     bool adopted_outbox_row;
     bool absent_logged;
     store_pending_entry *pending; /* chat entries for the outbox, in creation order */
@@ -182,13 +183,13 @@ typedef struct store_fsm {
     size_t at;                                    /* index of the current message, counting those inside a send_many */
     struct store_push_candidate *push_candidates; /* users who may need a push notification; store/apply/user/push.h */
     struct store_webhook_pending *webhook_chats; /* chats with new webhook events; store/apply/common/webhook_queue.h */
-    struct store_state *states;                  /* state feeds read or changed; store/apply/common/state_feed.h */
+    struct store_state *states;                  /* state feed items in use; store/apply/common/state_feed.h */
     struct store_presence_update *presence_updates; /* presence visibility changes; store/apply/user/presence.h */
     struct store_erase_job *erasing;                /* pending erasure steps; store/apply/user/erase.h */
     struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
     Mesh__Marks **notices;                          /* queued notices; store/apply/common/notice.h */
     size_t n_notices, cap_notices;
-    /* Work and bytes that this log entry has spent on notices. STORE_NOTICE_WORK and STORE_NOTICE_BYTES limit them. */
+    /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
     size_t notice_work, notice_bytes;
     size_t totals_budget;   /* number of chats that this log entry may still add to stored unread totals */
     mesh_arena *row_arena;  /* scratch space for one row at a time */
@@ -202,16 +203,16 @@ typedef struct store_fsm {
 /* Shrinks the caches to their limits. Call it after reads that happen outside a log entry. */
 void store_fsm_evict(store_fsm *fsm);
 
-/* Returns true if this shard currently serves the slot. This is the only authority on ownership. For a slot that has
- * ever moved, the slot's state decides (store/apply/model/slot_move_state.h). For other slots, the ring's map of slots
- * to shards decides. The state and the map both come from the log. */
+/* Returns true if this shard currently serves the slot. This is the only authority on ownership. A slot that has ever
+ * moved has its own state, which decides (store/apply/model/slot_move_state.h). Any other slot belongs to the shard
+ * that the ring assigns it to. Both sources come from the Raft log, so all replicas agree. */
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot);
 bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
 /* Returns the era of the slot's inboxes: a random ID of their history. A cursor from another era is invalid. */
 uint64_t store_fsm_era(const store_fsm *fsm, mesh_slot slot);
 
-/* Returns true until the background conversion of legacy inbox rows has finished. A legacy row can reference a copy of
- * a chat entry without being included in that copy's reference count (store/apply/user/inbox_sweep.h). */
+/* Returns true while inbox rows in the old format are still being converted (store/apply/user/inbox_sweep.h). Reference
+ * counts do not include those rows, so a copy of a chat entry may still be needed even if its count is 0. */
 bool store_fsm_has_legacy_inboxes(const store_fsm *fsm);
 /* Returns true if a background step has budget left and no error has occurred. */
 bool store_fsm_sweep_may_continue(const store_fsm *fsm, const store_sweep_budget *left);
@@ -222,9 +223,11 @@ void store_fsm_sweep_spend(store_sweep_budget *left, size_t bytes);
  * every case with only a few chats. Danger: these values affect how log entries are applied. To change one, follow rule
  * 6 in proto/README.md. */
 typedef struct store_totals_limits {
-    size_t min_chats;  /* a user with fewer chats has no stored totals */
-    size_t open_chats; /* per user, at most this many recently changed chats are left out of the totals */
-    size_t load_chats; /* while totals are first built, one log entry adds at most this many existing chats */
+    size_t min_chats; /* unread totals are stored only for users with at least this many chats */
+    /* Maximum number of a user's recently changed chats that are counted separately from the unread totals. A new
+     * message in such a chat does not have to rewrite the totals. */
+    size_t open_chats;
+    size_t load_chats; /* maximum chats that one log entry scans while first building unread totals */
 } store_totals_limits;
 extern store_totals_limits store_fsm_totals_limits;
 /* Returns true if the shard maintains stored unread totals for the user. */

@@ -10,7 +10,7 @@ enum store_metric {
     STORE_M_DUPS,     /* retried requests */
     STORE_M_CONFLICTS,
     STORE_M_ENTRIES, /* log entries applied */
-    STORE_M_OPS,     /* messages in applied log entries */
+    STORE_M_OPS,     /* requests and other protocol messages in applied log entries */
     STORE_M_APPENDS,
     STORE_M_APPEND_DUPS,
     STORE_M_APPEND_GAPS,

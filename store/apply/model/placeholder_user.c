@@ -1,5 +1,5 @@
-/* Loads placeholder users and converts them to regular users. store/apply/user/apply_inbox.c decides which rows they
- * get. */
+/* Loads placeholders (users who have never connected) and converts them to regular users.
+ * store/apply/user/apply_inbox.c skips the inbox rows for such users. */
 #include "store/apply/model/placeholder_user.h"
 
 #include <string.h>
@@ -62,8 +62,8 @@ void store_placeholder_user_wake(store_user *user, store_rows *rows)
     if (user->head == 0) {
         return;
     }
-    /* When a regular user is loaded, the inbox's head (its last position) is taken from the key of the last inbox row.
-     * A placeholder has no inbox rows, so write an empty one to preserve the head. No device reads this row. */
+    /* From now on, loading this user takes the inbox's last position (`head`) from the key of the last inbox row. The
+     * user has no inbox rows yet, so write an empty one at that position. No device reads this row. */
     Mesh__Entry last = MESH__ENTRY__INIT;
     store_key key;
     store_key_inbox(&key, user->slot, user->id, user->head);
@@ -92,8 +92,8 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);
-    /* Convert all of the slot's cached placeholders. These include users that the loop missed because their first
-     * row is written by this log entry. */
+    /* Convert every cached placeholder in the slot to a regular user. The cache also has the users whose first row is
+     * written by this Raft log entry. The iterator above cannot see those uncommitted rows. */
     store_users_wake(users, slot, rows);
     return err;
 }

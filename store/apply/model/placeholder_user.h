@@ -1,17 +1,19 @@
 /* Placeholder users: users who were sent a message or added to a group, but have never attached a device. Any ID is a
  * valid user, so there can be very many placeholders.
  *
- * A placeholder is stored as one 'u' row per chat. That row holds the user's position in the chat: the last entry that
- * the inbox would contain. There is no user row. There are no inbox rows either, because no device would read them: the
- * user's first device attaches without a cursor, so it starts by loading the chat list. The list is built from the
- * positions, and the messages come from the chats. After that first attach, the inbox gets rows.
+ * For a placeholder, the store keeps only one row per chat (table 'u'), with the seq of the last chat entry delivered
+ * to the user. There is no user row. There are no inbox rows either, because no device would read them. The user's
+ * first device has no cursor, so it loads the chat list from the 'u' rows and the messages from the chats.
  *
- * Placeholders are used once the log shows that every voter supports STORE_GROUP_LEVEL_SPARSE. Users who already have
- * inbox rows continue to get them.
+ * Placeholders exist from the feature level STORE_GROUP_LEVEL_SPARSE on. Users who already have inbox rows continue to
+ * get them.
  *
- * The first attach converts a placeholder to a regular user ("wakes" it). A placeholder is also woken in these cases:
- * - It has many chats, like an application that only receives webhooks. Loading it would read all of its positions.
- * - It has written in a chat and receives a read receipt there. */
+ * The first attach converts a placeholder to a regular user ("wakes" it). Other reasons to convert one include:
+ * - The user has many chats, like an application that only receives webhooks. Loading a placeholder reads all of its
+ *   'u' rows, which would be slow.
+ * - The user has written in a chat and receives a read receipt there. The receipt must be stored in the state feed,
+ *   which a placeholder lacks.
+ * - A change must be stored in the user row, such as a new name, block or contact. */
 #ifndef STORE_PLACEHOLDER_USER_H
 #define STORE_PLACEHOLDER_USER_H
 
@@ -19,17 +21,19 @@
 #include "store/apply/model/user.h"
 
 /* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
-/* A placeholder with this many chats becomes a regular user. Applies at feature level STORE_GROUP_LEVEL_APPS and
- * above. */
+/* A user who has never connected becomes a regular user at this number of chats, because loading a placeholder reads
+ * one row per chat. Applies at feature level STORE_GROUP_LEVEL_APPS and above. */
 #define STORE_PLACEHOLDER_USER_CHATS_MAX 5000
 
-/* Loads a user who has neither a user row nor an inbox row. If the user also has no device, marks the user as a
- * placeholder (`is_placeholder`) and derives `head` and `chats` from the user's per-chat rows. Errors: MESH_CORRUPT. */
+/* Finishes loading a user for whom no user row or inbox row was found. If the user has no device either, sets
+ * `is_placeholder`. The user's last inbox position (`head`) and chat counts are then computed from the per-chat 'u'
+ * rows. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user);
-/* Converts a placeholder to a regular user with rows. Does nothing for other users. */
+/* Converts a placeholder (see above) to a regular user, who has a user row and receives inbox rows. Does nothing for
+ * other users. */
 void store_placeholder_user_wake(store_user *user, store_rows *rows);
-/* Converts all placeholders in a slot that is moving, because the voters of the new shard may not support placeholders.
- * Errors: MESH_CORRUPT. */
+/* Converts all placeholders in a moving slot to regular users, because the slot's new shard may run a release that does
+ * not support placeholders. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh_slot slot, store_rows *rows);
 
 #endif
