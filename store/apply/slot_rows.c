@@ -1,5 +1,6 @@
-/* Tracks the slots that move between shards. Persists their state, completes their state changes at the end of a log
- * entry, and splits their rows into parts for the new shard. store/slot_move.c sends the parts. */
+/* Tracks the slots that move between shards, and saves the state of each move. Some steps of a move must wait until the
+ * whole Raft log entry is applied; store_slot_settle runs those steps. This file also splits a slot's rows into parts,
+ * which store/slot_move.c sends to the new shard. */
 #include "store/apply/slot_rows.h"
 
 #include <stdlib.h>
@@ -119,10 +120,12 @@ void store_slot_touch(store_fsm *fsm, mesh_slot slot)
     fsm->slots_changed = true;
 }
 
-typedef struct collector { /* writes a leaving slot's pending deliveries to 'w' rows */
+/* Collects the pending deliveries of a slot that is moving to another shard. They are saved in table 'w', whose rows
+ * move with the slot. */
+typedef struct collector {
     store_fsm *fsm;
     mesh_slot slot;
-    uint64_t number; /* sequence number in the key of the next 'w' row */
+    uint64_t number; /* number in the key of the next row to write */
     Store__OutboxItem items[STORE_SLOT_OUTBOX_ITEMS];
     Store__OutboxItem *list[STORE_SLOT_OUTBOX_ITEMS];
     size_t n;
@@ -170,9 +173,10 @@ static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
     return err;
 }
 
-/* Copies the pending outbox items of the slot's chats into 'w' rows, which move with the slot. The new shard delivers
- * them, including any that were already sent but not confirmed. Items created by the current log entry have no outbox
- * row yet, so they are taken from fsm->pending. */
+/* Copies the pending deliveries of the slot's chats from the outbox into table 'w'. The rows of that table move with
+ * the slot, and the outbox does not. The new shard sends these deliveries, including any that were already sent but not
+ * confirmed. Deliveries created by the current Raft log entry have no outbox row yet, so they come from
+ * fsm->pending. */
 static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
 {
     collector *c = mesh_arena_alloc(fsm->arena, sizeof *c);
@@ -187,8 +191,8 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
         err = mesh_wire_unpack(&store__outbox_row__descriptor, store_kv_iter_value(it), fsm->arena, &message);
         const Store__OutboxRow *row = (const Store__OutboxRow *)message;
         for (size_t i = 0; err == MESH_OK && i < row->n_items; i++) {
-            /* Only chat entries move with the slot. Notices (`marks`) stay in this shard's outbox, because any shard
-             * can send them. */
+            /* Only chat entries move with the slot. An item with `marks` set is an update for another shard, such as a
+             * read receipt. This shard can still send that update after the move, so the item stays here. */
             if (row->items[i]->marks.len == 0) {
                 collect(c, row->items[i]->chat, row->items[i]->seq);
             }
@@ -235,8 +239,8 @@ void store_slot_evict(store_fsm *fsm)
 /* ---- batches of rows for the new shard ---- */
 
 /* Replaces an inbox row, which only references a chat entry, with the whole entry, because the new shard may not have
- * that entry. Below the feature level STORE_GROUP_LEVEL_REFERENCES, the new shard passes the row to the user as it is.
- * At those levels, this function removes any text that the user may not see. */
+ * that entry. If the feature level is below STORE_GROUP_LEVEL_REFERENCES, this function also removes any text that the
+ * user may not see, because the new shard then passes the row to the user unfiltered. */
 static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry **entry_p)
 {
     bool legacy = fsm->level < STORE_GROUP_LEVEL_REFERENCES && (*entry_p)->body_elsewhere;
@@ -254,9 +258,9 @@ static mesh_err expand_inbox_row(store_fsm *fsm, mesh_arena *arena, const char *
     return err == MESH_OK && legacy ? store_entry_resolve_inbox(fsm, arena, user, *entry_p) : err;
 }
 
-/* Builds a self-contained copy of a row for transfer to the new shard. An entry that was committed without content
- * checks may be too large to send, so mesh_content_repair is applied to it. `id` is the user or chat that owns the
- * row. */
+/* Writes a self-contained copy of a row that holds a chat entry to `whole`, for transfer to the new shard. If the
+ * entry's content was not validated before it was stored, the entry may be too large to send. mesh_content_repair
+ * therefore cuts it down to the limits. `id` is the user or chat that owns the row. */
 static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
 {
     ProtobufCMessage *message;
@@ -290,7 +294,7 @@ typedef struct part {
     store_fsm *fsm;
     mesh_arena *arena;
     mesh_buf *rows;
-    mesh_buf whole; /* buffer for an expanded row */
+    mesh_buf whole; /* scratch buffer for store_slot_export_row */
     bool full;
 } part;
 

@@ -17,21 +17,23 @@ bool store_slot_is_copying(const store_slot *s);
  * this shard. */
 uint64_t store_slot_outgoing_move(const store_slot *s);
 
-/* Returns the slot that is being copied or is leaving, or MESH_SLOTS if none is. Only one slot leaves at a time. */
+/* Returns the slot that is moving from this shard to another, whether or not this shard still serves it. Returns
+ * MESH_SLOTS if there is none. A shard moves out only one slot at a time. */
 mesh_slot store_slot_leaving(const store_fsm *fsm);
 
 /* Marks the slot as changed by the current log entry, for store_slot_settle and store_slot_evict. */
 void store_slot_touch(store_fsm *fsm, mesh_slot slot);
 
-/* Runs at the end of a log entry, before its writes are queued. Takes ownership of slots that have arrived. For a slot
- * that starts to leave, copies its pending outbox items into rows that move with the slot (table 'w'). Sets fsm->error
- * if a row is unreadable. */
+/* Completes the slot move steps of the current Raft log entry. Call it after applying that entry, before its writes are
+ * queued. If a slot's last rows have arrived, this shard starts serving the slot. If this shard has just stopped
+ * serving a slot, the slot's pending deliveries are copied from the outbox to table 'w', which moves to the new shard.
+ * Sets fsm->error if a row is unreadable. */
 void store_slot_settle(store_fsm *fsm);
 
 /* Evicts the changed slots from all caches. Call it after the rows are queued. */
 void store_slot_evict(store_fsm *fsm);
 
-/* Returns true if the row with this key moves with the slot. */
+/* Returns true if moving `slot` to another shard also moves the row with this key. */
 bool store_slot_has(mesh_slot slot, mesh_slice key);
 
 /* Converts a row's value to the form in which it is sent to the new shard. *value may then point into `whole`. Errors:

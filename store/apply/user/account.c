@@ -11,7 +11,7 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/user_ban.h"
 
-/* Loads the user's 'z' row. If it does not exist, all fields are empty. Errors: MESH_CORRUPT. */
+/* Loads the user's account row. If the row does not exist, all fields are empty. Errors: MESH_CORRUPT. */
 static mesh_err load(store_fsm *fsm, mesh_arena *arena, const store_user *user, Store__PersonRow *row)
 {
     store_key key;
@@ -69,7 +69,8 @@ mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_us
 static bool has_activity(store_fsm *fsm, const store_user *user)
 {
     store_key key;
-    /* The account row ('z') counts as activity too, because other users cannot cause it to be written. */
+    /* Other users cannot create this user's account row. If the row exists, the ID is therefore really in use, and has
+     * not merely received messages. */
     mesh_slice row;
     store_key_person(&key, user->slot, user->id);
     return store_rows_get(fsm->rows, &key, false, &row) != MESH_NOT_FOUND || user->answered_chats > 0 ||
@@ -89,8 +90,8 @@ mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, bool *never_p
     return err;
 }
 
-/* Sets *may if an account with this password may be created: the ID was never used, or this is a retry of the request
- * that created the account. */
+/* Checks whether the user can sign up with this password, and stores the result in *may. Sign-up is allowed if the ID
+ * was never used, or if this request is a retry of the one that created the account. */
 static mesh_err may_create(store_fsm *fsm, store_user *user, const Store__PersonRow *row, const char *password,
                            bool *may)
 {

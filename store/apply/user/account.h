@@ -2,8 +2,8 @@
  *
  * With `cluster.users = known`, only registered users can be sent messages or added to groups (store_chat_quota_check).
  * Most users register by attaching a device, and the device row is the record of that. The account row (table 'z')
- * records users who registered without a device: through the token of an HTTP request, by being added by the
- * application, or by creating an account.
+ * records users who have registered without a device. That happens when a user sends an HTTP request with a token or
+ * creates an account, or when the application adds the user.
  *
  * The account row also tracks daily quotas, such as uploaded bytes and directory lookups. The quotas are therefore
  * shared by all edges, and restarting an edge does not reset them.
@@ -12,8 +12,8 @@
  * take too much CPU time on a store. The application's backend may set an initial password for any user with user_put,
  * which requires STORE_GROUP_LEVEL_APPS.
  *
- * A user who deletes their account is unregistered until they return with a new token. Signing up for an account fails
- * for that ID, and for any other ID that has ever been active. */
+ * A user who deletes their account is unregistered until they return with a new token. Sign-up accepts only an ID
+ * that has never been active, so the ID of a deleted account cannot be used to sign up again. */
 #ifndef STORE_ACCOUNT_H
 #define STORE_ACCOUNT_H
 
@@ -30,7 +30,8 @@
 
 /* Sets *registered_p to whether the user is registered. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *registered_p);
-/* Sets *never_p if this user has never been active, with or without a device. Errors: MESH_CORRUPT. */
+/* Sets *never_p to true if the user is not registered and has never done anything, such as writing in a chat, blocking
+ * a user or adding a contact. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, bool *never_p);
 /* Serves account_ask: returns the user's password hash, name and revocation time. */
 store_fsm_reader store_account_read;
@@ -38,9 +39,9 @@ store_fsm_reader store_account_read;
 store_fsm_reader store_account_read_profile;
 /* Serves `cards`: returns the profiles of the requested users, omitting those who are not registered. */
 store_fsm_reader store_account_read_profiles;
-/* Applies the password change or account deletion that a revocation may carry. Errors: FAULT_CONFLICT if the password
- * has changed in the meantime; FAULT_NOT_FOUND if there is no account; FAULT_UNAVAILABLE if a row is unreadable (see
- * fsm->error). */
+/* Changes the password or deletes the account, if `revoke` asks for that. Both operations also revoke the user's
+ * tokens, so they arrive as Revoke requests. Errors: FAULT_CONFLICT if the stored password hash differs from
+ * revoke->was; FAULT_NOT_FOUND if there is no account; FAULT_UNAVAILABLE if a row is unreadable (see fsm->error). */
 mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke);
 
 /* Charges `amount` to one of the user's daily quotas. Errors: FAULT_RATE_LIMITED if too little remains (see

@@ -21,10 +21,10 @@
 #include "store/apply/user/receipts_user.h"
 #include "store/apply/user/user_ban.h"
 
-/* A device numbers its connection attempts (Hello.attempt). For this long after the device's last use, an attach with a
- * lower number than that of the current session is rejected as outdated. The value matches how long an edge keeps an
- * idle socket. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
- * proto/README.md. */
+/* A device numbers its connections (Hello.attempt). The store rejects an attach request as outdated if its number is
+ * lower than that of the device's current session. This check applies only for this long after the device was last
+ * used. The value matches how long an edge keeps an idle socket. Danger: this value affects how log entries are
+ * applied. To change it, follow rule 6 in proto/README.md. */
 #define ATTEMPT_MS 60000
 
 /* Loads the user, and the user's devices if `devices` is set. If a row is unreadable, fills in `answer` and returns
@@ -94,10 +94,10 @@ static bool raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t epoch, Mesh__Ms
     return true;
 }
 
-/* Returns true if the attach has a lower connection attempt number than the device's current session. Danger: a
- * device's counter starts from its clock. If the device loses the counter and its clock is set back, it sends lower
- * numbers from then on. To avoid rejecting such a device forever, the numbers are compared only within ATTEMPT_MS of
- * its last use. */
+/* Returns true if the attach request comes from an older connection than the device's current session. The device
+ * numbers its connections with a counter. Danger: the device initializes that counter from its clock. If it loses the
+ * counter and its clock is set back, it sends lower numbers from then on. To avoid locking such a device out forever,
+ * the check applies only within ATTEMPT_MS of the time when the device was last used. */
 static bool is_outdated(const store_fsm *fsm, const store_device *device, const Mesh__Attach *attach)
 {
     bool recent = fsm->stamp < device->used_ms + ATTEMPT_MS && device->used_ms < fsm->stamp + ATTEMPT_MS;
@@ -120,8 +120,8 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
         bool again = once && attach->session != 0 && attach->session == device->session;
         device->generation += again ? 0 : 1;
     } else if (attach->attempt > device->attempt && device->attempt > 0) {
-        /* This session is reattaching, but an older session now holds the device, because the older session's hello
-         * arrived late through another router. Give the device back to this newer session. */
+        /* The device's newest session is reattaching. An older session replaced it in the device row, because that
+         * session's hello arrived late through another router. Make the newest session the current one again. */
         device->generation = attach->generation > device->generation ? attach->generation : device->generation + 1;
     } else if (attach->generation < device->generation) {
         return NULL;
@@ -133,9 +133,10 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
     return device;
 }
 
-/* Sends the delivery receipts for an attach. `had` is the highest inbox cursor of the user's devices before the
- * attach, and `has` is this device's new cursor. After a resync the device fetches the chat list instead of
- * individual inbox entries, so the receipts come from a scan of the chats. */
+/* Reports the entries that an attaching device already has as delivered. `had` is the highest inbox cursor of the
+ * user's devices until now, and `has` is this device's new cursor. `resync` means that the device could not resume from
+ * its cursor. It then loads the chat list instead of inbox entries, so the delivery receipts come from a scan of the
+ * user's chats. */
 static void send_delivery_receipts(store_fsm *fsm, store_user *user, uint64_t had, uint64_t has, bool resync)
 {
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
@@ -155,14 +156,14 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     if (!store_user_ban_admits(fsm, fsm->arena, user, fsm->stamp, answer)) {
-        /* The rejected attach has put the user's name into the Raft log. If the user was erased, purge the log from
-         * disk. */
+        /* The request was written to the Raft log before this check, and it contains the user's name. An erased user's
+         * name must not stay on disk, so ask for a purge. */
         fsm->needs_purge = fsm->needs_purge || user->erasing != NULL;
         return;
     }
     if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
-        /* The rejected attach has put the user's name into the Raft log. If the user was erased, purge the log from
-         * disk. */
+        /* The request was written to the Raft log before this check, and it contains the user's name. An erased user's
+         * name must not stay on disk, so ask for a purge. */
         fsm->needs_purge = fsm->needs_purge || user->erasing != NULL;
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
@@ -174,9 +175,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     store_placeholder_user_wake(user, fsm->rows);
-    /* The log entry can contain fields that some voters do not support, because a leader on an older release logs a
-     * newer router's request unchanged. Replicas on the older release ignore those fields. All replicas must write the
-     * same rows, so this replica also ignores the fields until all voters support them. */
+    /* Ignore the request's newer fields until all voters support them, because all replicas must write the same rows
+     * and an older release ignores those fields. The fields can reach the Raft log before then, because a leader on an
+     * older release logs a newer router's request unchanged. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
@@ -203,9 +204,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (attach->marks) {
         send_delivery_receipts(fsm, user, had, cursor, resync);
     } else if (first && all_know) {
-        /* Before the first attach, the user had no state feed. Start a scan of the user's chats, which copies each
-         * chat's unread mentions into the new feed. A Sweep describes what a scan sends to the chats, and this scan
-         * sends nothing. */
+        /* This is the user's first device, so the user had no state feed until now. Scan the user's chats to copy each
+         * chat's unread mentions into the new feed. A scan can also send updates to the chats. None are needed here, so
+         * the struct that lists them is left empty. */
         Mesh__Sweep mentions = MESH__SWEEP__INIT;
         store_receipts_scan(fsm, user, &mentions);
     }
@@ -348,9 +349,9 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             device->seen_ms = fsm->stamp;
         }
         if (fsm->level < STORE_GROUP_LEVEL_ATTACH_ONCE) {
-            /* At this feature level, device rows do not record the session. device->session can still be set if the
-             * slot came from a shard at a higher feature level. A replica on the previous release would write the row
-             * without that field, so clear it here too, to keep the replicas identical. */
+            /* At this feature level, some replicas may run a release that does not know device->session and writes the
+             * row without it. Clear the field, so that all replicas write the same row. The field can be set here if
+             * the slot came from a shard at a higher feature level. */
             device->session = 0;
         }
         store_user_save_device(user, device, fsm->rows);

@@ -1,5 +1,5 @@
-/* Appends entries to users' inboxes exactly once and in order, and trims old inbox rows. Responses to append go to the
- * user's router, which forwards new entries to the sessions. */
+/* Appends entries to users' inboxes exactly once and in order, and trims old inbox rows. The store sends the result of
+ * an `append` request to the user's router, which forwards the new entries to the user's sessions. */
 #include "store/apply/user/apply_inbox.h"
 
 #include <string.h>
@@ -91,8 +91,8 @@ void store_inbox_acked(store_fsm *fsm, store_user *user, uint64_t from, uint64_t
     }
 }
 
-/* Reads the last inbox row, which is kept because it defines the head. Returns NULL if there is none, or on failure
- * (see fsm->error). */
+/* Reads the newest inbox row. That row is never deleted, because its key records the inbox's latest sequence number.
+ * Returns NULL if there is no such row, or on failure (see fsm->error). */
 static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *key)
 {
     mesh_slice value;
@@ -100,7 +100,7 @@ static Mesh__Entry *head_row(store_fsm *fsm, const store_user *user, store_key *
     store_key_inbox(key, user->slot, user->id, user->head);
     mesh_err err = store_rows_get(fsm->rows, key, false, &value);
     if (err == MESH_NOT_FOUND) {
-        return NULL; /* a placeholder user has no inbox rows */
+        return NULL; /* a user who has never connected has no inbox rows */
     }
     if (err != MESH_OK || mesh_wire_unpack(&mesh__entry__descriptor, value, fsm->arena, &message) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
@@ -117,7 +117,8 @@ static void tombstone_head(store_fsm *fsm, const store_key *key, Mesh__Entry *ro
     store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
 }
 
-/* Removes the content of the last inbox row, which cannot be deleted. */
+/* Removes the content of the newest inbox row. The row itself must stay, because its key records the inbox's latest
+ * sequence number. */
 static void blank_head(store_fsm *fsm, const store_user *user)
 {
     static char none[] = "";
@@ -171,7 +172,9 @@ typedef struct delivery {
     const Mesh__Entry *entry;
     mesh_buf *row; /* the serialized inbox row */
     store_row_use use;
-    bool counted;  /* the new inbox rows must be added to the reference count of the entry's copy */
+    /* True if the new inbox rows must be reference-counted. This shard keeps its copy of a chat entry for as long as
+     * inbox rows refer to that copy. */
+    bool counted;
     uint64_t rows; /* inbox rows written so far */
     bool accepted; /* at least one recipient accepted the entry or already had it */
 } delivery;
@@ -190,8 +193,8 @@ static delivery begin_delivery(store_fsm *fsm, const Mesh__Entry *entry, size_t 
     return d;
 }
 
-/* Updates this shard's copies of the entry and of the message that it refers to. This runs once per delivery, not
- * once per recipient. */
+/* Updates this shard's copy of the delivered entry. If the entry quotes or changes an earlier message, also updates the
+ * copy of that message. Runs once, after all recipients are handled. */
 static void end_delivery(store_fsm *fsm, const delivery *d)
 {
     if (d->counted && d->accepted) {
@@ -261,8 +264,8 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         store_blocks_on_entry(fsm, user, entry, &position);
         store_receipts_user_on_entry(fsm, user, entry, &position);
-        /* Record the chat's message total. A channel notice with a higher total may have arrived before this entry,
-         * so in that case keep the higher value. */
+        /* Record the chat's message total. In a channel, a notice about newer posts may have reached the inbox before
+         * this entry. The total from that notice must not be lowered. */
         position.count = entry->seq <= position.news_seq ? mesh_max(position.count, entry->count) : entry->count;
     }
     if (user->n_push_devices > 0 && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT &&
@@ -294,10 +297,12 @@ static mesh_err append_one(store_fsm *fsm, delivery *d, store_user *user, uint64
     return fsm->error;
 }
 
-/* Accepts an edit or deletion for a former member. It adds no inbox row, and only updates this shard's copy of the
- * message. The inbox must first have all entries from the time of the membership. Otherwise the original message could
- * arrive later and create a copy with the old text. Success is reported as DUP, so that the router does not look for a
- * new inbox entry. */
+/* Accepts an edit or deletion for a former member of the chat. Only this shard's copy of the message changes; the user
+ * gets no inbox row. Success is therefore reported as APPEND_DUP, so that the router does not look for a new inbox
+ * entry.
+ *
+ * The result is APPEND_GAP until the inbox has all entries up to span_end, where the membership ended. Otherwise the
+ * original message could arrive after the edit and create a copy with the old text. */
 static mesh_err update_one(store_fsm *fsm, delivery *d, const store_user *user, uint64_t span_end,
                            Mesh__AppendResult *result)
 {
@@ -341,7 +346,8 @@ static mesh_err append_unless_fenced(store_fsm *fsm, delivery *d, const Mesh__Re
     return err;
 }
 
-/* Appends a channel notice to an inbox, unless it is a duplicate or outdated. Returns the inbox's head. */
+/* Adds an inbox row that tells a subscriber that a channel has changed, unless the notice is a duplicate or outdated.
+ * Returns the inbox's latest sequence number. */
 static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
 {
     Store__UserChatRow position;
@@ -370,12 +376,14 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
     return user->head;
 }
 
-/* Applies an append that carries notices instead of a chat entry, one notice per recipient. Success is reported as DUP,
- * so that the router does not forward the append's entry to sessions.
+/* Applies an `append` request that carries notices (updates such as read receipts), one per recipient. append->entry is
+ * only a container for them and must not reach any session. Success is therefore reported as APPEND_DUP, for which the
+ * router forwards nothing.
  *
- * A channel notice can add an inbox row. Its result therefore contains the inbox's head, so that the router makes the
- * user's sessions read the inbox. Only the user's current router can do that, so a channel notice from an outdated
- * router is rejected. Other notices are accepted from any router. */
+ * A notice about a change in a channel can add an inbox row. The result for such a notice contains the inbox's latest
+ * sequence number, so that the router makes the user's sessions read the new row. Only the user's current router can do
+ * that, so such a notice is rejected if it comes from an outdated router. Other notices are accepted from any
+ * router. */
 static void apply_notices(store_fsm *fsm, const Mesh__Append *append, uint64_t epoch, Mesh__Appended *appended)
 {
     for (size_t i = 0; i < append->n_users && fsm->error == MESH_OK; i++) {
@@ -430,11 +438,11 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 
 /* ---- entries created by the current log entry ---- */
 
-/* Appends the entry to the inboxes of the chat's members on this shard. No router is involved, so the check for
- * outdated routers (the slot's fence) is skipped.
+/* Appends the chat entry to the inboxes of the chat's members on this shard. No router is involved, so there is no need
+ * to check for an outdated router.
  *
- * If an inbox reports GAP, an earlier entry of the chat is still on its way there, and the outbox will deliver both
- * in order. The remaining members probably lack the earlier entry too, so this function leaves them to the outbox. */
+ * Stops at the first inbox that still lacks an earlier entry of the chat (APPEND_GAP), because the remaining inboxes
+ * probably lack that entry too. The outbox then delivers both entries to them in order. */
 static mesh_err append_own(store_fsm *fsm, store_pending_entry *pending, const store_chat *chat)
 {
     delivery d = begin_delivery(fsm, pending->entry, chat->n_members, STORE_ROW_ONLY);

@@ -9,7 +9,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/push.h"
 
-/* ---- users for the leader to check ---- */
+/* ---- users who may need a push notification ---- */
 
 void store_push_schedule(store_fsm *fsm, store_user *user)
 {
@@ -180,8 +180,9 @@ static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim
     bool same = strcmp(row.user, claim->user) == 0 && strcmp(row.device, claim->device) == 0;
     if (claim->off) {
         if (same && row.number <= claim->number) {
-            /* store_rows_delete leaves the row readable for the rest of this log entry. It is harmless if a later
-             * claim in this entry still finds it. */
+            /* The deleted row stays readable until the end of this Raft log entry, so a later registration of the token
+             * may still find it. That is harmless: the registration is compared with the row as if it had arrived just
+             * before this deletion. */
             store_rows_delete(fsm->rows, &key);
         }
     } else if (claim->number < row.number) {

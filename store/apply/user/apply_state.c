@@ -112,7 +112,9 @@ static mesh_fault set_settings(store_fsm *fsm, store_user *user, const Mesh__Set
     }
     if (other_hide) {
         Mesh__Sweep sweep = MESH__SWEEP__INIT;
-        sweep.hide = ++settings->hide; /* odd while read receipts are hidden */
+        /* The `hide` counter grows with each toggle, so that a chat can ignore an outdated update. An odd value means
+         * that read receipts are hidden. */
+        sweep.hide = ++settings->hide;
         store_receipts_scan(fsm, user, &sweep);
     }
     return FAULT_NONE;

@@ -1,5 +1,6 @@
-/* Blocking and message requests on the user's shard. Tracks which chats count toward the user's limits, which chats
- * are message requests, and which users are blocked. Changes reach the chats as notices. */
+/* Tracks, on the user's shard, the user's block list and which chats count toward the user's limits. Also tracks
+ * message requests: chats that a stranger started and the user has not accepted yet. Changes are sent to the chats'
+ * shards (store/apply/common/notice.h). */
 #include "store/apply/user/blocks.h"
 
 #include <string.h>
@@ -21,7 +22,7 @@ static bool is_odd(uint32_t number)
     return number % 2 == 1;
 }
 
-/* ---- standings: whether a chat is asked, answered or left (see blocks.h) ---- */
+/* ---- which of the user's limits a chat counts toward (its "standing"; see blocks.h) ---- */
 
 /* Rows from older releases (STORE_STANDING_OLD) have no `wrote` flag. In such a row, own_count (the position of the
  * user's last message in the chat) is nonzero if the user has written a message. */
@@ -46,13 +47,15 @@ static void set_standing(store_fsm *fsm, store_user *user, Store__UserChatRow *p
     count(&user->answered_chats, position->standing == STORE_STANDING_ANSWERED, standing == STORE_STANDING_ANSWERED);
     count(&user->unanswered_chats, position->standing == STORE_STANDING_ASKED, standing == STORE_STANDING_ASKED);
     position->standing = (uint32_t)standing;
-    if (!user->is_placeholder) { /* a placeholder has no user row; its chats are counted when it is loaded */
+    /* A user who has never connected has no user row to save. For such a user, the chats are recounted whenever the
+     * user is loaded. */
+    if (!user->is_placeholder) {
         store_user_save(user, fsm->rows);
     }
 }
 
-/* Tells the chat whether it is a pending message request for this user. The notice is queued until the end of the log
- * entry, because the chat's current entry may not have reached all inboxes yet. */
+/* Informs the chat's shard whether this user has yet to accept the chat. Even within one shard, the update waits until
+ * the end of the Raft log entry, because a new chat entry may not have reached all of this shard's inboxes yet. */
 static void notify_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t request)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -81,9 +84,9 @@ static void answer(store_fsm *fsm, store_user *user, const char *chat, Store__Us
     if (is_odd(position->request)) {
         notify_request(fsm, user, chat, ++position->request);
         if (!mesh_id_is_direct(chat) && store_presence_is_shared_in_groups(fsm, chat)) {
-            /* The user has answered the group's message request, so the group's members may now see the user's
-             * presence. The condition above depends on this replica's config, which may differ from that of other
-             * replicas. That is safe, because notifying the router changes no row. */
+            /* The user has responded to being added to the group, so the group's members may now see the user's
+             * presence. Whether groups share presence is a config setting, which can differ between replicas. Their
+             * rows still stay identical, because notifying the router changes no row. */
             store_presence_notify_router(fsm, user->id, true);
         }
     }
@@ -104,8 +107,8 @@ char *store_blocks_direct_chat(const char *user, const char *person, mesh_qid *c
     return chat->s;
 }
 
-/* Returns true if the other user of the direct chat `direct` is a stranger, which means that this user has neither
- * written in that chat nor accepted it. Also returns true if `direct` is empty. */
+/* Returns true if `user` has neither written in nor accepted the direct chat `direct`. The peer in that chat is then a
+ * stranger to `user`. Also returns true if `direct` is empty. */
 static bool is_stranger(store_fsm *fsm, const store_user *user, const char *direct)
 {
     Store__UserChatRow row;
@@ -121,9 +124,9 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *dire
     return row.standing != STORE_STANDING_ANSWERED && (row.standing != STORE_STANDING_OLD || row.own_count == 0);
 }
 
-/* Call when another user adds this user to a chat. Records the chat as unanswered, or as assigned if an API key added
- * the user. If the user has message requests enabled and was added by a stranger, also marks the chat as a message
- * request. */
+/* Call when another user adds this user to a chat. The chat then counts toward the limit on chats that the user has not
+ * responded to, unless the request used an API key (`assigned`). If a stranger added the user and the user's `requests`
+ * setting is on, the chat is also marked as waiting for the user to accept it. */
 static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *adder_chat, bool assigned,
                 Store__UserChatRow *position)
 {
@@ -140,8 +143,8 @@ static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *
     }
 }
 
-/* Sends the user's name to a chat that is new to the user. If this log entry may not send any more notices, the chat
- * learns the name from the user's first entry in that chat instead. */
+/* Sends the user's name to the shard of a chat that the user has just joined. Does nothing if the current Raft log
+ * entry has reached its limit on such updates. The chat then gets the name from the user's first chat entry instead. */
 static void notify_name(store_fsm *fsm, const store_user *user, const char *chat)
 {
     if (user->name[0] != '\0' && !store_notice_budget_spent(fsm)) {
@@ -163,9 +166,9 @@ static bool names(const Mesh__Entry *entry, const char *user)
     return i < entry->n_users;
 }
 
-/* Returns true if the chat's next entry starts a new membership for the user. That is the case if the user has never
- * been in the chat, or if the chat is a channel that the user has left. A subscriber who is promoted to member does not
- * count as new, so the chat stays answered or unanswered as before. */
+/* Returns true if the chat's next entry starts a new membership: the user has never been in the chat, or the chat is a
+ * channel that the user has left. Promoting a channel's subscriber to its staff does not start one, so the user does
+ * not have to accept the channel again. */
 static bool is_new_member(const Store__UserChatRow *position)
 {
     return position->roster_version > 0 ? position->standing == STORE_STANDING_LEFT : position->last_seq == 0;
@@ -185,8 +188,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         notify_name(fsm, user, entry->chat);
     }
     if (entry->seq <= position->news_seq) {
-        /* A newer channel notice has overtaken this entry and already recorded whether the chat is unanswered, answered
-         * or left. Keep that state. */
+        /* A newer update from the channel arrived before this entry. That update has already recorded whether the user
+         * joined, accepted or left the channel, so do not overwrite the result. */
         return;
     }
     if ((entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT && own) ||
@@ -199,8 +202,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
         ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct),
             entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
     } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
-        /* A subscriber who has not accepted the channel's message request has just become a member. Tell the chat about
-         * the pending request again, because the chat stores that state only for members. */
+        /* A channel's subscriber has just been promoted to its staff, but has not accepted the channel yet. Report that
+         * to the channel's shard again, because it does not record this state for mere subscribers. */
         notify_request(fsm, user, entry->chat, position->request);
     }
 }
@@ -216,9 +219,9 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
     if (notice->own) {
         answer(fsm, user, chat, position, STORE_STANDING_ANSWERED);
     } else if (joins) {
-        /* Another user has added this user to the channel. adder_chat is the direct chat of the two users, which shows
-         * whether the adding user is a stranger. Only the first notice carries it. If a later notice arrives first,
-         * adder_chat is empty, and the adding user counts as a stranger. */
+        /* Another user has added this user to the channel. That user counts as a stranger unless this user has written
+         * in or accepted their direct chat, adder_chat. Only the notice about the addition sets adder_chat. If a later
+         * notice overtakes that one, adder_chat is empty, which also counts as a stranger. */
         ask(fsm, user, chat, notice->adder_chat, notice->assigned, position);
     }
     if (joins) {
@@ -291,9 +294,12 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
     item->changed = true;
 }
 
-/* Notices go to the direct chat and to the blocked user even if the block is unchanged, because their shards may have
- * been restored from an older backup. The notice to the blocked user is always queued, even within one shard. It thus
- * passes through that user's router, which caches presence visibility (store/apply/user/presence.h). */
+/* Sends the block state to the shards of the direct chat and of the blocked user. It does so even if the state is
+ * unchanged, because those shards may have been restored from an older backup.
+ *
+ * The blocked user's router caches who may see that user's presence, so it must learn of the block
+ * (store/apply/user/presence.h). The update for that user therefore always goes through the outbox and that router,
+ * even within one shard. */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on)
 {
     mesh_qid chat;
@@ -308,7 +314,7 @@ mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person
         set_blocked(fsm, user, item, on);
     }
     if (item->row.person->block == 0) {
-        return FAULT_NONE; /* the user has never blocked this person, so no notices are needed */
+        return FAULT_NONE; /* the user has never blocked this person, so there is nothing to send */
     }
     mesh_id_direct(user->id, person, &chat);
     Mesh__Marks marks = MESH__MARKS__INIT;

@@ -60,7 +60,8 @@ bool store_chat_quota_is_app(const store_fsm *fsm, const char *user)
     return i < n;
 }
 
-/* Lists the users on other shards in fsm->fault_users. Only a user's own shard can check the user's limits. */
+/* Fills fsm->fault_users with the users who are stored on other shards. Only a user's own shard can check the user's
+ * limits. */
 static void list_remote_users(store_fsm *fsm, const char *const *users, size_t n)
 {
     fsm->fault_users = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->fault_users);

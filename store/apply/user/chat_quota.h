@@ -4,10 +4,11 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Checks whether `by` may add each of these users to one more chat. Chats that have not reached a user's inbox yet are
- * not counted, and users of API keys have no limit (Begin.apps). Errors:
- * - FAULT_TOO_MANY_CHATS: one of the users is at the limit. fsm->quota_fault names the user and the limit. The limits
- *   on unanswered chats do not apply to a request with an API key.
+/* Checks whether `by` may add each of these users to one more chat. A chat counts toward a user's limits only once it
+ * has reached the user's inbox. A user ID that belongs to an API key has no limits (store_chat_quota_is_app). Errors:
+ * - FAULT_TOO_MANY_CHATS: one of the users is at a limit. fsm->quota_fault names the user and the limit. There are
+ *   separate limits on chats that a user was added to but has not responded to. Those are not checked if the request
+ *   was authenticated with an API key.
  * - FAULT_NO_SUCH_USER: fsm->registered_only is set and a user is not registered. fsm->quota_fault names that user.
  * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->quotas). fsm->quota_fault holds the error with the retry
  *   time.
@@ -20,8 +21,8 @@ mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *co
  * because an application's backend may need a chat with every user of the application. */
 bool store_chat_quota_is_app(const store_fsm *fsm, const char *user);
 
-/* Serves room_ask: checks the chat limits and registration of users on this shard, on behalf of a chat on another
- * shard. */
+/* Serves the `room_ask` request, which asks whether users on this shard may be added to a chat on another shard. Checks
+ * each user's chat limits and, if required, that the user is registered. */
 store_fsm_reader store_chat_quota_read;
 
 #endif

@@ -1,4 +1,4 @@
-/* Runs the background jobs that clean this shard's copies of chat entries. They remove erased users' names, expired
+/* Runs the background jobs that remove data from this shard's copies of chat entries: erased users' names, expired
  * text, and the content of deleted chats. */
 #include "store/apply/user/erase_names.h"
 
@@ -41,15 +41,15 @@ static void put_job(store_fsm *fsm, char *chat, char *user, uint64_t upto)
     job.upto = mesh_max(job.upto, upto);
     store_rows_pack(fsm->rows, &key, &job, STORE_ROW_ENTRY);
     fsm->sweep.has_name_jobs = true;
-    /* Request a purge from disk. Even if a copy is already deleted, a LevelDB file may still contain it, including the
-     * name. */
+    /* Request a purge from disk even if the job finds nothing to change. LevelDB's files may still hold deleted copies
+     * of chat entries that contain the erased user's name. */
     fsm->needs_purge = true;
 }
 
 static void schedule(store_fsm *fsm, const Mesh__Entry *entry, char *user)
 {
-    /* Only a chat on another shard needs a job to remove the name. For a chat on this shard, inboxes read the chat's
-     * own rows, and the copies hold only reference counts. */
+    /* The job removes the user's name from this shard's copies of the chat's entries. A chat on this shard needs no
+     * job: inboxes read its entries directly, so its copy rows hold only a reference count and no names. */
     if (!store_fsm_owns_id(fsm, entry->chat) && mesh_qid_valid(user)) {
         put_job(fsm, entry->chat, user, entry->seq);
     }
@@ -92,13 +92,13 @@ void store_erase_names_hide_expired(store_fsm *fsm, mesh_arena *arena, Mesh__Ent
     }
 }
 
-/* Returns true if a deleted chat on this shard still has entry rows. The chat's job must not finish before those rows
- * are deleted, because inbox reads hide the entries only while the job exists. */
+/* Returns true if a deleted chat on this shard still has entry rows. Until those rows are gone, the chat's cleanup job
+ * must not finish. Inbox reads hide the deleted content only while that job exists. */
 static bool awaits_entries(store_fsm *fsm, const Store__EraseNameRow *job, mesh_slot slot)
 {
     store_key key;
     mesh_slice value;
-    /* Entries are deleted in ascending order, so it is enough to check the last one. */
+    /* Entries are deleted in ascending order, so if the entry at job->upto is gone, all earlier ones are too. */
     store_key_entry(&key, slot, job->chat, job->upto);
     mesh_err err = store_rows_get(fsm->rows, &key, false, &value);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
@@ -127,21 +127,22 @@ static bool run(store_fsm *fsm, Store__EraseNameRow *job, store_sweep_budget *le
     store_key key;
     mesh_slot slot = mesh_id_slot(fsm->hash_key, job->chat);
     if (fsm->level >= STORE_GROUP_LEVEL_CHANNELS && fsm->slots[slot].state == STORE_SLOT_LEAVING) {
-        /* The chat is moving to another shard, so wait until the move is done. The move creates copies from the chat's
-         * rows, and those copies may still contain the name that this job removes. */
+        /* Wait until the chat has finished moving to another shard. The move leaves copies of the chat's entries here
+         * for this shard's inboxes. They may contain the name that this job removes, so the job must run after they are
+         * written. */
         return false;
     }
     if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && job->user[0] == '\0' &&
         fsm->slots[slot].state == STORE_SLOT_ARRIVING) {
-        /* The deleted chat is moving to this shard and may bring entries with it. Keep the job, so that they stay
-         * hidden. */
+        /* The deleted chat is moving to this shard, and some of its entries may arrive with it. Do not finish this job
+         * yet, because inbox reads hide a deleted chat's entries only while its job exists. */
         return false;
     }
     if (job->user[0] == '\0' && store_fsm_owns(fsm, slot)) {
         bool waits = awaits_entries(fsm, job, slot);
-        /* The deleted chat is on this shard, so wait until its entry rows are deleted. From the feature level
-         * STORE_GROUP_LEVEL_OPERATIONS on, the job then continues with the copies. Copies can exist here because an
-         * inbox that moves to this shard after the rows were deleted brings its entries as copies. */
+        /* The deleted chat is on this shard, so wait until its entry rows are deleted. This shard may also hold copies
+         * of those entries, brought by an inbox that moved here after the rows were deleted. If the feature level is at
+         * least STORE_GROUP_LEVEL_OPERATIONS, the code below cleans those copies too. */
         if (waits || fsm->level < STORE_GROUP_LEVEL_OPERATIONS) {
             return !waits;
         }

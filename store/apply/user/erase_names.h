@@ -8,29 +8,30 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Schedules the background jobs that a delivered chat entry calls for. Each user that the entry reports as erased gets
- * a new or restarted job, which covers the chat's entries up to this one. An entry that announces an expiry or the
- * chat's deletion also starts a job. */
+/* Call for each delivered chat entry. If the entry reports that a user was erased, starts or restarts a job that
+ * removes the user's name from this shard's copies of the chat's entries, up to this one. If the entry announces that
+ * messages expired or that the chat was deleted, starts a job that removes their content. */
 void store_erase_names_schedule(store_fsm *fsm, const Mesh__Entry *entry);
 
-/* Continues the first pending job, within the budget `left`. Returns false if there is no job. Sets fsm->error if a row
- * is unreadable. */
+/* Continues the unfinished cleanup jobs in key order, until the budget `left` is used up. Returns false if there is no
+ * job. Sets fsm->error if a row is unreadable. */
 bool store_erase_names_step(store_fsm *fsm, store_sweep_budget *left);
 
-/* Removes the names of erased users from the entry, if a pending job would remove them from its copy. Call it for
- * each inbox row that moves to another shard, because the jobs do not move with the row. Errors: MESH_CORRUPT. */
+/* Removes erased users' names from `entry` now, as the unfinished background jobs would do later. Call it for each
+ * inbox row that moves to another shard, because the jobs do not move with the row. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_erase_names_apply(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 /* Schedules a background job for a deleted chat. The job removes the content from this shard's copies of the chat's
  * entries before last_seq. */
 void store_erase_names_schedule_chat(store_fsm *fsm, char *chat, uint64_t last_seq);
 
-/* Call for an entry that was read for an inbox. Removes its content if the chat was deleted and the background job that
- * cleans the chat's copies has not finished. */
+/* Call after loading the chat entry that an inbox row refers to. If the chat was deleted, the stored entry may keep its
+ * content until a background job removes it. While that job is unfinished, this function removes the content from
+ * `entry`. */
 void store_erase_names_hide_deleted(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
-/* Removes the text from `entry` if it is an expired message whose stored copy a background job has not cleaned yet.
- * store_erase_names_hide_deleted also does this. */
+/* Removes the text from `entry` if the message has expired. This hides the text until a background job has removed it
+ * from the stored copy. store_erase_names_hide_deleted also does this. */
 void store_erase_names_hide_expired(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 
 #endif

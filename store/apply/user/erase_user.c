@@ -1,5 +1,5 @@
-/* Handles erase and runs the erasure steps on the user's shard. Each batch ends by queuing notices that trigger the
- * next batch. */
+/* Handles the `erase` request, and erases a user's data on the user's shard. The work is done in batches. Each batch
+ * queues outbox messages, whose processing triggers the next batch. */
 #include <stdio.h>
 #include <string.h>
 
@@ -75,8 +75,8 @@ static void drop_draft_and_tags(store_fsm *fsm, store_user *user, const char *ch
     }
 }
 
-/* Asks a chat to erase the user, and counts the chat as unfinished. Asking the same chat again during one erasure does
- * not change the counts. */
+/* Asks the chat's shard to erase the user's data from the chat. Adds the chat to the erasure's counts of total and
+ * unfinished chats, but only once per erasure. */
 static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
 {
     Store__UserChatRow row;

@@ -1,4 +1,5 @@
-/* Lists in the state feed the messages that a former member deleted for themselves. */
+/* Handles "delete for me" by a former member of a chat. The user's devices learn of the deletion through the state
+ * feed. */
 #include "store/apply/user/hidden_messages.h"
 
 #include "mesh/num.h"

@@ -1,4 +1,5 @@
-/* Tracks the imported messages of a user's chats. A message is imported if its `count` is 0. */
+/* Tracks the imported messages of a user's chats. Entry.count is the chat's running total of messages, and imported
+ * messages do not increase it. A message whose `count` is 0 must therefore have been imported. */
 #include "store/apply/user/import_order.h"
 
 #include "mesh/version.h"
@@ -12,8 +13,9 @@ void store_import_order_on_entry(const store_fsm *fsm, store_user *user, const M
         position->import_ms = entry->ts_ms;
     }
     if (store_import_order_ms(position) != 0) {
-        /* This chat has only imported messages. Such a chat shifts the sort numbers of other chats in the list
-         * (store/apply/model/recent_chats.h). Drop the cached list, so that the next request rebuilds it. */
+        /* Drop the user's cached chat list, so that the next request rebuilds it. This chat has only imported messages,
+         * so it is listed last. Making room for it there changes the inbox_seq that the list reports for other chats
+         * (store/apply/model/recent_chats.h). */
         store_recent_drop(&user->recent);
     }
 }

@@ -1,5 +1,5 @@
-/* Records the imported messages of a chat in the user's row for it, so that the chat list can order imported chats by
- * time (store/apply/model/recent_chats.h). */
+/* Records the time of each chat's last imported message, so that a user's chat list can order imported chats by that
+ * time (store/apply/model/recent_chats.h). The time is stored in the user's row for the chat. */
 #ifndef STORE_IMPORT_ORDER_H
 #define STORE_IMPORT_ORDER_H
 
@@ -8,8 +8,8 @@
 /* Call for each entry that is appended to the user's inbox, before `position` and the inbox head are updated. */
 void store_import_order_on_entry(const store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
                                  Store__UserChatRow *position);
-/* Returns the time of the chat's last imported message, by which the chat list sorts it. Returns 0 if the chat is
- * sorted by its last inbox entry instead. */
+/* Returns the time by which this chat is sorted in the chat list, which is the time of its last imported message.
+ * Returns 0 if the chat is sorted by its last inbox entry instead. */
 uint64_t store_import_order_ms(const Store__UserChatRow *position);
 
 #endif

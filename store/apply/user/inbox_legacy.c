@@ -56,8 +56,9 @@ static bool keep_copy(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes)
     return true;
 }
 
-/* An inbox row normally contains the full entry. It only references the entry (body_elsewhere) if two conditions
- * hold: the entry is long or marked `shared`, and this shard stores it. */
+/* An inbox row normally contains the full entry. To save space, the row omits the body (body_elsewhere) if the entry is
+ * long or its chat has many members (Entry.shared). That requires the body to be readable on this shard, from the
+ * chat's own row or from a copy. */
 void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out)
 {
     Mesh__Entry row = *entry;
@@ -84,7 +85,8 @@ void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t in
     mesh_wire_pack(&row, out);
 }
 
-/* Returns true if an inbox row on this shard may reference this entry instead of containing its body. */
+/* Returns true if some inbox row on this shard might have been written without this entry's body, and so depends on the
+ * entry's row. */
 static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;
@@ -95,7 +97,8 @@ static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
         return false;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    /* A deleted or edited message is short now, but may have been long when its inbox rows were written. */
+    /* Inbox rows omit the body of a long message. A message that was deleted or edited may have been long when its
+     * inbox rows were written, even if it is short now. */
     bool was_long = entry->deleted || entry->edited_seq > 0;
     /* An ENTRY_EDITED is delivered with the message's full text, so it may be long too. */
     return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
@@ -129,8 +132,8 @@ static rewrite rewrite_begin(store_fsm *fsm, const Mesh__Entry *by, size_t inbox
     return (rewrite){ fsm, store_entry_resolve_changed(by), inboxes, ROWS_PER_CHANGE };
 }
 
-/* Rewrites this shard's copy of the chat's entry seq, if there is one. Inbox rows reference such a copy when the chat
- * is on another shard. */
+/* Rewrites this shard's copy of the chat entry with sequence number `seq`, if there is one. Inbox rows reference such a
+ * copy when the chat is on another shard. */
 static mesh_err rewrite_copy(rewrite *w, uint64_t seq)
 {
     static char none[] = "";
@@ -181,7 +184,9 @@ static mesh_err rewrite_row(rewrite *w, const store_key *key, Mesh__Entry *row)
 {
     store_fsm *fsm = w->fsm;
     if (row->body_elsewhere) {
-        if (w->now.erased) { /* even a row without a body contains the erased sender's name */
+        /* This row holds no body, so normally only the copy needs rewriting. The row does hold the sender's name, which
+         * must be removed if the sender is being erased. */
+        if (w->now.erased) {
             store_entry_resolve_update_copy(fsm->arena, row, &w->now);
             store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
         }
@@ -232,8 +237,8 @@ static mesh_err rewrite_inbox(rewrite *w, const char *id)
         Mesh__Entry *row;
         store_key_inbox(&key, user->slot, id, at);
         err = read_row(w, &key, &row);
-        /* Stop at rows older than the changed message, unless its sender is being erased. The name of an erased user
-         * may appear in any row. */
+        /* Rows older than the edited or deleted message cannot contain its text, so stop there. Continue if the author
+         * of that message is being erased, because any row may contain the author's name. */
         if (row == NULL || (row->seq < w->now.seq && !w->now.erased)) {
             break;
         }

@@ -1,9 +1,10 @@
-/* How log entries write inbox rows below the feature level STORE_GROUP_LEVEL_REFERENCES. Danger: old logs must always
- * produce the same rows, so this behavior must not change. store/apply/user/inbox_row.h describes the current rows.
+/* The old format of inbox rows. A shard writes it until it reaches the feature level STORE_GROUP_LEVEL_REFERENCES.
+ * Danger: replaying an old Raft log must always produce the same rows, so this behavior must not change.
+ * store/apply/user/inbox_row.h describes the current format.
  *
- * A legacy row contains the whole entry, unless the entry is long or marked `shared` (its chat has many members). In
- * that case the row has no body (body_elsewhere), and the entry is read from the chat's row or from a legacy copy
- * (table 'x').
+ * A legacy row normally contains the whole chat entry. If the entry is long, or its chat has many members
+ * (Entry.shared), the row may omit the body (body_elsewhere). The body is then read from the chat's own row, or from a
+ * copy in table 'x'.
  *
  * Each row's `before` field links to the same chat's previous row in the inbox. When a message is edited or deleted, a
  * bounded search follows these links in each inbox and rewrites the rows that it finds. */
@@ -15,19 +16,22 @@
 /* Serializes the legacy inbox row for a chat entry. `inboxes` is the number of inboxes that receive the entry. */
 void store_inbox_legacy_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
 
-/* Call before deleting a chat entry whose slot has moved away. If a legacy inbox row may still reference the entry,
- * saves a copy of it and returns true. */
+/* Call before deleting an entry of a chat that has moved to another shard. If a legacy inbox row on this shard might
+ * still need the entry's body, saves a copy of the entry and returns true. */
 bool store_inbox_legacy_keep_entry(store_fsm *fsm, mesh_slice key, mesh_slice value);
 
-/* Rewrites the legacy inbox rows of the message that `by` edits or deletes, for a chat on this shard. `shared` is
- * that message's Entry.shared flag. Returns the number of rows read. Sets fsm->error if a row is unreadable. */
+/* Call when a message in a chat on this shard is edited or deleted. Updates the legacy inbox rows that contain the
+ * message. The parameter `by` is the chat entry that makes the change. Set `shared` if inbox rows only point to the
+ * message and hold none of its text (Entry.shared). Returns the number of rows read. Sets fsm->error if a row is
+ * unreadable. */
 size_t store_inbox_legacy_changed(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *by, bool shared);
 
-/* Rewrites the recipients' rows if the appended entry is an edit or deletion. Errors: MESH_CORRUPT. */
+/* If the appended entry edits or deletes a message, replaces or removes that message's old text in the recipients'
+ * legacy inbox rows. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_legacy_appended(store_fsm *fsm, const Mesh__Append *append);
 
-/* Like store_inbox_legacy_appended, for a pending delivery that moved to this shard with its chat. Errors:
- * MESH_CORRUPT. */
+/* Call for each entry that was still undelivered when its chat moved to this shard. If the entry edits or deletes a
+ * message, updates that message in the members' legacy inbox rows on this shard. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_legacy_adopted(store_fsm *fsm, const Mesh__Entry *entry);
 
 #endif

@@ -1,4 +1,5 @@
-/* Decides whether an inbox accepts a channel notice, and applies the notice to the user's row for the channel. */
+/* Applies channel notices, which tell a subscriber that a channel has changed. Skips duplicate and outdated notices,
+ * and records the others in the user's row for the channel. */
 #include "store/apply/user/inbox_notice.h"
 
 #include "mesh/num.h"
@@ -15,8 +16,9 @@ static bool is_newest(const Mesh__ChannelNotice *notice, const Store__UserChatRo
            (notice->roster_version == position->roster_version && notice->last_seq > position->news_seq);
 }
 
-/* Returns true if the notice reports an unread mention that is not recorded yet. A mention notice is created
- * together with its post, so notice->count is that post's position among the chat's messages. */
+/* Returns true if the channel's notice reports an unread mention of the user that is not recorded yet. notice->count is
+ * the channel's message total when the mentioning post was written. The mention is unread if the user has read fewer
+ * messages than that. */
 static bool is_new_mention(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
                            const Store__UserChatRow *position)
 {
@@ -42,8 +44,8 @@ bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Mar
                                const Store__UserChatRow *position)
 {
     if (marks->channel_notice->last_seq < position->last_seq) {
-        /* The notice is outdated: the inbox already has a later entry of the chat, because the user has since become
-         * a member. */
+        /* The notice is outdated. It was sent while the user was a subscriber. The user has since joined the channel's
+         * staff, who receive the entries themselves, and the inbox already has a later entry. */
         return false;
     }
     return is_newest(marks->channel_notice, position) ||

@@ -1,28 +1,32 @@
-/* Channel notices on the subscriber's shard. store/apply/channel/notices.h sends them, and
- * store/apply/user/apply_inbox.c appends them to the inbox.
+/* Applies channel notices on the subscriber's shard. A subscriber's inbox does not receive the channel's posts. Instead
+ * it receives notices, which report new posts, a mention, or a change to the subscription.
+ * store/apply/channel/notices.h sends them, and store/apply/user/apply_inbox.c appends them to the inbox.
  *
- * Notices arrive at least once and in any order. Each carries a seq and the version of the channel's subscriber list
- * (roster_version). The user's row for the chat (`position`) records the highest values that were accepted. A notice
- * never changes position->last_seq, so it does not affect the order of chat entries. */
+ * Notices arrive at least once and in any order. Each carries the channel's latest seq and the version of its
+ * subscriber list (roster_version). To detect duplicate and late notices, the user's row for the channel records the
+ * highest values so far. The functions below take that row as `position`. A notice never changes position->last_seq, so
+ * it does not affect the order of chat entries. */
 #ifndef STORE_INBOX_NOTICE_H
 #define STORE_INBOX_NOTICE_H
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if marks->channel_notice is newer than all accepted notices, or reports a new unread mention. */
+/* Returns true if marks->channel_notice is newer than every notice that this user's inbox has received from the
+ * channel, or if it reports a new unread mention. */
 bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Marks *marks,
                                const Store__UserChatRow *position);
 
-/* Returns the notice's inbox row, which borrows from marks. */
+/* Returns the inbox row for the notice. The row points into `marks`, so `marks` must outlive it. */
 Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *marks, const Store__UserChatRow *position);
 
-/* Applies a channel notice for which store_inbox_notice_is_new is true. Updates the unread count, the mentions, and
- * whether the channel is unanswered, answered or left. Also schedules a push notification. The caller saves
- * `position`. */
+/* Applies a channel notice for which store_inbox_notice_is_new is true. Updates the unread count and the mentions, and
+ * records whether the user has joined, was added to or has left the channel. Also schedules a push notification. The
+ * caller saves `position`, the user's row for the channel. */
 void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position);
 
-/* Applies the user's read position from a notice about the user's subscription (NOTICE_ROSTER). Call it after saving
- * `position`, even for an outdated notice. */
+/* Records how far the user has read the channel, if the notice says so. Notices about a change to the subscription
+ * (NOTICE_ROSTER) carry that information. Call it even for an outdated notice, and only after saving the user's row for
+ * the channel. */
 void store_inbox_notice_apply_read(store_fsm *fsm, const Mesh__Marks *marks);
 
 #endif
