@@ -1,4 +1,5 @@
-/* Routes each notice to the module that applies it, and moves the notices for other shards to the outbox. */
+/* Dispatches notices, which are one-way updates between a chat and a user, such as read receipts. A notice for this
+ * shard goes to the module that applies it. A notice for another shard goes to the outbox. */
 #include "store/apply/notice_dispatch.h"
 
 #include <string.h>
@@ -39,9 +40,10 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 
 /* Applies the queued notices whose recipient is on this shard. The following kinds stay queued and go through the
  * outbox, even for a recipient on this shard:
- * - the next step of a scan, an erasure or a chat's deletion, which must wait for a later log entry
+ * - a notice that continues a long task, because the next step must wait for a later Raft log entry. The tasks are
+ *   scanning a user's chats, erasing a user and deleting a chat.
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
- * - a block or a channel notice, which must pass through the user's router */
+ * - a notice about a channel, or about being blocked or unblocked, because it must pass through the user's router */
 static void apply_local(store_fsm *fsm)
 {
     size_t kept = 0;

@@ -4,7 +4,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Applies a notice whose recipient is on this shard. Modules in subfolders call it through fsm->apply_notice. */
+/* Applies an update, such as a read receipt, to a user or chat on this shard. Modules in subfolders call this function
+ * through fsm->apply_notice. */
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Runs at the end of a log entry. Applies the queued notices for this shard and moves the rest to fsm->pending. */

@@ -1,4 +1,5 @@
-/* Deletes the rows and copies that a slot move leaves behind. */
+/* Cleans up after a slot move. The old shard deletes the slot's rows, and the new shard drops its redundant copies of
+ * the slot's chat entries. */
 #include "store/apply/slot_cleanup.h"
 
 #include "mesh/version.h"
@@ -10,8 +11,9 @@
 #include "store/apply/user/inbox_row.h"
 #include "store/kv/omap.h"
 
-/* Limit on the bytes of chat entries that one SlotGone copies for the inboxes that still reference them. Danger: this
- * value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* When the old shard deletes a moved slot's chat entries, it keeps copies of those that its inboxes still reference.
+ * This is the limit on bytes copied per cleanup step (SlotGone). Danger: this value affects how log entries are
+ * applied. To change it, follow rule 6 in proto/README.md. */
 #define GONE_BYTES (256u * 1024)
 
 typedef struct gone { /* The work that one SlotGone message has done so far. */
@@ -35,8 +37,8 @@ static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
         fsm->error = MESH_CORRUPT;
         return false;
     }
-    /* Fill in the user names that the copy needs. The chat's member rows (table 'p') still exist here, because its
-     * entries (table 'm') are deleted first. */
+    /* Store the user names in the copy of the entry. They can still be read here, because a chat's member rows (table
+     * 'p') are deleted after its entries (table 'm'). */
     store_names_fill_leaving(fsm, fsm->row_arena, chat, (Mesh__Entry *)entry);
     store_copy_add(fsm, chat, store_key_number(store_key_slice(key)), (const Mesh__Entry *)entry, 0);
     return true;
@@ -76,9 +78,9 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
         } else if (table == 'i') {
             store_inbox_row_release(fsm, &key);
         }
-        /* Deleting an inbox row releases its references to copies, which must happen only once. store_rows_remove hides
-         * the row from the rest of this log entry, so a second SlotGone in the same log entry cannot release them
-         * again. */
+        /* Deleting an inbox row decrements the reference count of this shard's copy of the chat entry, which must
+         * happen only once. One Raft log entry can contain two cleanup steps. store_rows_remove hides the row
+         * immediately, so the second step cannot decrement the count again. */
         bool counted = table == 'i' && fsm->has_copies;
         (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
         g->rows++;

@@ -7,14 +7,14 @@
 
 store_fsm_handler store_apply_slot_gone;
 
-/* Call when the history ID (era) of the source shard changes during a move. A new era means that the source has lost
- * log entries, for example in a salvage. The rows received so far may differ from the source's rows in ways that the
- * source's journal does not list, so they must be discarded. Each call deletes one batch of them. Once none is left,
+/* Discards the rows received so far for a slot that is moving to this shard. Call it when the source shard's history ID
+ * (era) changes. A new era means that the source has lost Raft log entries, for example during disaster recovery, so
+ * the received rows may differ from its rows in unrecorded ways. Each call deletes one batch. Once no rows are left,
  * the transfer starts again, with `era` as the source's era. */
 void store_slot_cleanup_discard(store_fsm *fsm, mesh_slot slot, uint64_t era);
 
-/* After a slot has arrived, this shard's copies of the slot's chat entries are redundant. Each call removes the entry
- * content from the next batch of those copies. */
+/* Call after a slot has moved to this shard. Inboxes here can now read the slot's original chat entries, so they no
+ * longer need copies. Each call removes the content from the next batch of copies. */
 void store_slot_cleanup_copies(store_fsm *fsm, mesh_slot slot);
 
 #endif

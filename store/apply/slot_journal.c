@@ -15,8 +15,8 @@
 #include "store/kv/omap.h"
 
 #define JOURNAL_KEY_SIZE (STORE_KEY_SLOT + 16)
-/* Maximum journal rows read for one SlotRows message. The message's size limit is not enough, because a row that
- * repeats an earlier key adds no bytes. */
+/* Maximum journal rows read for one SlotRows message. Each changed key is sent only once per message, so the size limit
+ * alone would not bound the reads if the same keys change repeatedly. */
 #define PART_RECORDS 8192
 
 static mesh_slice tagged(mesh_arena *arena, store_slot_change change, mesh_slice bytes)
@@ -88,8 +88,9 @@ void store_slot_journal_note_entry(store_fsm *fsm, const Mesh__Entry *entry)
         note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
     }
     if (entry->deleted) {
-        /* The delivered entry is itself marked as deleted, so the new shard must also update its copy of this entry.
-         * For example, a chat's last entry becomes a tombstone when it expires, and expired_seq does not include it. */
+        /* This entry arrived already deleted, so the shard that receives the slot must update its copy too. For
+         * example, when a chat's last entry expires, it is marked as deleted but stays above expired_seq. The expiry
+         * record below therefore does not cover it. */
         bare.seq = entry->seq;
         note_packed(fsm, STORE_SLOT_CHANGE_COPY, &bare);
     }

@@ -17,7 +17,7 @@
 
 typedef struct place {
     uint64_t inbox_seq;
-    uint32_t chat; /* offset of the chat ID in `ids`; EMPTY if the chat has moved to a later element */
+    uint32_t chat; /* offset of the chat ID in `ids`; EMPTY if the chat moved to a higher index in `places` */
 } place;
 
 typedef struct import {
@@ -161,9 +161,9 @@ static const char *id_of(const store_recent *recent, const place *p)
     return (const char *)recent->ids.data + p->chat;
 }
 
-/* Converts an inbox position to the number by which the chat list is sorted. The lowest numbers are reserved for
- * imported chats. To free them, this adds 1 for each chat whose import began at a later inbox position. See
- * recent_chats.h. */
+/* Converts an inbox position to the number by which the chat list is sorted. Imported chats move to the start of the
+ * numbering, so the result is `inbox_seq` plus one for each imported chat that moved past this position. Those are the
+ * chats whose first imported message comes after `inbox_seq`. recent_chats.h has an example. */
 static uint64_t renumber(const store_recent *recent, uint64_t inbox_seq)
 {
     size_t low = 0;
@@ -238,7 +238,7 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
         return;
     }
     if (!has && recent->chats >= 2 * STORE_RECENT_LIST_MAX) {
-        store_recent_drop(recent_p); /* a partial list has grown too long, so have it reloaded */
+        store_recent_drop(recent_p); /* new chats have made the list too long, so have it reloaded */
         return;
     }
     if (!has) {

@@ -7,8 +7,9 @@
  *
  * Chats that contain only imported messages come last, ordered by the time of their last message. Clients sort and
  * paginate by inbox_seq, so the list reports adjusted inbox_seqs. With N imported chats, the numbers 1 to N are
- * reserved for those chats. Each remaining chat's inbox_seq is increased by the number of imports that began later. For
- * example, if chats A, B and C have inbox_seq 1, 2 and 3, and B was imported, the list reports B = 1, A = 2 and C = 3.
+ * reserved for those chats. The other chats shift up to make room: a chat's inbox_seq grows by one for each import that
+ * began after that chat's last entry. For example, if chats A, B and C have inbox_seq 1, 2 and 3, and B was imported,
+ * the list reports B = 1, A = 2 and C = 3.
  *
  * When an imported chat gets a regular message, its reserved number stays unused. The numbering therefore changes
  * only during an import, and other traffic cannot make a paginating client skip or repeat a chat. */
@@ -31,8 +32,10 @@ typedef struct store_recents store_recents; /* all lists of a store */
 typedef struct store_recent store_recent;   /* the list of one user */
 
 typedef struct store_recent_chat {
-    const char *chat;   /* valid until the list changes */
-    uint64_t inbox_seq; /* inbox position of the chat's last entry, renumbered if there are imported chats */
+    const char *chat; /* valid until the list changes */
+    /* The sort key: the inbox position of the chat's last entry. If the user has chats with imported history, the value
+     * is adjusted so that those chats are listed last. See the top of this file. */
+    uint64_t inbox_seq;
 } store_recent_chat;
 
 store_recents *store_recents_new(void);
@@ -46,8 +49,8 @@ void store_recent_set_partial(store_recent *recent); /* marks the list as holdin
 size_t store_recent_chats(const store_recent *recent);
 /* Adds a chat while the list is being loaded from the rows, in any order. Call store_recent_begin once afterwards. */
 void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq);
-/* Records that the chat just added has imported messages. import_seq and import_ms are from its UserChatRow.
- * `only_imported` is false once the chat has a regular message. */
+/* Marks the chat from the last store_recent_add call as having imported history. import_seq and import_ms are from the
+ * chat's UserChatRow. `only_imported` is false once the chat has a regular message. */
 void store_recent_add_import(store_recent *recent, uint64_t import_seq, uint64_t import_ms, bool only_imported);
 void store_recent_begin(store_recent *recent);
 /* Moves a chat to the newest end of the list. `from` and `to` are the old and new inbox_seq of the chat's last entry;
@@ -56,7 +59,8 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
 /* Fills `page` with up to `max` chats whose inbox_seq is below `before` (0 for no bound), newest first. Returns their
  * number. */
 size_t store_recent_page(store_recent *recent, uint64_t before, store_recent_chat *page, size_t max);
-/* Call after using a page. Drops the list if it is short, and evicts lists while the total is over the limit. */
+/* Call after using a page. Drops this user's list if it is short, because a short list is cheap to rebuild. Then evicts
+ * the least recently read lists until all users' lists together hold at most STORE_RECENT_CHATS_MAX chats. */
 void store_recent_keep(store_recent **recent_p);
 
 #endif

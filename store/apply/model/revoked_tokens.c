@@ -119,7 +119,7 @@ void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, uint
     row.jti = revoke->jti;
     row.ms = now_ms;
     row.until_ms = revoke->until_ms;
-    (void)add_new(user, &row, now_ms); /* cannot fail: add_new rejects only the record of a one-time code */
+    (void)add_new(user, &row, now_ms); /* cannot fail: add_new always makes room for a revocation */
 }
 
 mesh_fault store_revoked_tokens_use(store_user *user, const Mesh__CodeUse *use, uint64_t now_ms)

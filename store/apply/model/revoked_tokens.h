@@ -1,11 +1,11 @@
 /* Token revocation.
  *
  * Edges only verify signatures and keep no state. Revocations are stored in the user's row, so they are replicated,
- * backed up and moved with the slot. Every attach goes through the log and identifies its token. No edge can therefore
- * miss a revocation, and attaches and revocations are totally ordered.
+ * backed up and moved with the slot. When a device attaches, the request goes through the Raft log and identifies the
+ * device's token. Attach requests and revocations are thus totally ordered, and a revocation applies on every edge.
  *
  * A revocation is a timestamp: tokens issued up to that time are invalid. One timestamp covers all of the user's
- * tokens. Further timestamps each cover the tokens of one device, or a single token identified by its jti. A token
+ * tokens. Each additional record covers the tokens of one device, or a single token identified by its jti. A token
  * without an issue time is treated as older than any revocation.
  *
  * The one-time code in a login link is a token that is revoked when it is first used. Records of tokens and codes that
@@ -18,11 +18,11 @@
 #include "store.pb-c.h"
 #include "store/apply/model/user.h"
 
-/* Maximum revocation records per user. A record covers a device, a single token or a used code. When the list is full,
- * the oldest record is replaced by revoking all of the user's tokens issued up to that record's time, on every device.
- * A revoked token therefore never becomes valid again, but other tokens may be revoked too. If tokens last 30 days,
- * that affects an unexpired token only if the user fills the list within 30 days. Danger: this value affects how log
- * entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* Maximum revocation records per user. A record covers a device, a single token or a redeemed login code. When the list
+ * is full, the oldest record is removed. To keep that record's tokens invalid, all of the user's tokens issued up to
+ * the record's time are revoked, on every device. With tokens that last 30 days, this revokes an unexpired token only
+ * if the user fills the list within 30 days. Danger: this value affects how log entries are applied. To change it,
+ * follow rule 6 in proto/README.md. */
 #define STORE_REVOKED_TOKENS_MAX 32
 
 /* Returns true if the token is revoked. `device` is NULL for an HTTP request. `token` is NULL if nothing is known about
@@ -34,7 +34,8 @@ uint64_t store_revoked_tokens_until(const store_user *user, const char *device);
 void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, uint64_t now_ms);
 
 /* Redeems a one-time login code. The caller saves the user. Errors: FAULT_CONFLICT if another request has used the
- * code; FAULT_UNAUTHORIZED if it was revoked; FAULT_RATE_LIMITED if the list is full of used codes. */
+ * code; FAULT_UNAUTHORIZED if the code was revoked; FAULT_RATE_LIMITED if the user already has STORE_REVOKED_TOKENS_MAX
+ * redeemed codes that have not expired. */
 mesh_fault store_revoked_tokens_use(store_user *user, const Mesh__CodeUse *use, uint64_t now_ms);
 
 void store_revoked_tokens_load(store_user *user, const Store__UserRow *row);

@@ -30,24 +30,25 @@ MESH_MUST mesh_err store_rows_get(store_rows *rows, const store_key *key, bool h
 /* How long a written row stays readable from memory. */
 typedef enum store_row_use {
     STORE_ROW_ONLY,  /* not cached; readable once the batch is committed */
-    STORE_ROW_ENTRY, /* cached for later messages of this log entry */
+    STORE_ROW_ENTRY, /* cached until the current Raft log entry is fully applied */
     STORE_ROW_HOT    /* cached for later log entries as well */
 } store_row_use;
 
 void store_rows_put(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);
 /* Like store_rows_put, for a key that does not exist yet. See store_kv_batch_add. */
 void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);
-/* Like store_rows_put with STORE_ROW_ENTRY, for a row that one log entry may change many times. Only its last value
- * enters the batch. Set is_new if the key does not exist yet. Delete such a row only with store_rows_remove. */
+/* Writes a row that one Raft log entry may change many times. The row stays in the cache, and store_rows_commit writes
+ * only its last value. Set is_new if the key does not exist yet. Delete such a row only with store_rows_remove, which
+ * also cancels the pending write. */
 void store_rows_defer(store_rows *rows, const store_key *key, mesh_slice value, bool is_new);
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use);
 void store_rows_delete(store_rows *rows, const store_key *key); /* only for rows written as STORE_ROW_ONLY */
 void store_rows_needs_purge(store_rows *rows);                  /* see store_kv_batch_needs_purge */
-/* Deletes a row so that later messages of this log entry no longer find it. */
+/* Deletes a row. Unlike store_rows_delete, this also updates the cache, so reads stop finding the row immediately. */
 void store_rows_remove(store_rows *rows, const store_key *key);
 /* Queues all writes as one batch, without syncing. Returns its ticket, or 0 if nothing was written. */
 uint64_t store_rows_commit(store_rows *rows);
-/* Evicts the hot rows of a slot. Call only between log entries. */
+/* Removes a slot's rows from the cache. Call only between Raft log entries. */
 void store_rows_evict_slot(store_rows *rows, mesh_slot slot);
 
 #endif

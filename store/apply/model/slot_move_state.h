@@ -6,26 +6,27 @@
  *   1. SlotMove, on the old shard. The shard keeps serving the slot, and records the keys that it changes in a
  *      journal (store/apply/slot_journal.h).
  *   2. SlotRows, on the new shard. The slot's rows are sent through a router in key order, one part at a time,
- *      followed by the changes that the journal lists. Each part carries the key after which it starts. If the
- *      previous part did not end there, nothing changes and the response gives the key to resume from.
+ *      followed by the changes that the journal lists. Each part names the last key of the previous part. If that is
+ *      not the last key that the new shard received, the shard ignores the part and responds with the right key.
  *
  *      When the new shard has caught up, a second SlotMove freezes the slot on the old shard: reads and writes fail
  *      with FAULT_UNAVAILABLE, and routers retry them. The old shard stops delivering the pending outbox items of the
- *      slot's chats, and stores them in 'w' rows, which move with the slot. Below feature level
+ *      slot's chats, and stores them in table 'w', whose rows move with the slot. Below feature level
  *      STORE_GROUP_LEVEL_OPERATIONS, the first SlotMove already freezes the slot.
  *
- *      The last part carries the remaining changes, the era of the slot's inboxes (so that cursors stay valid), the
- *      slot's fence, and the highest entry ID that its chats can contain. The new shard serves the slot once it has
- *      applied that part.
- *   3. MapSet, on shard 0. The slot map assigns the slot to the new shard, and the ring's epoch is incremented. The old
- *      shard retries MapSet until its own ring shows the change. After that, the new shard resends MapSet if the map
- *      ever assigns the slot elsewhere.
+ *      The new shard serves the slot once it has applied the last part. That part carries the remaining changes and:
+ *        - the era, which identifies the history of the slot's inboxes, so that cursors stay valid;
+ *        - the fence, which is the oldest ring version that the slot accepts from a router;
+ *        - the highest entry ID that the slot's chats can contain.
+ *   3. MapSet, on shard 0. The slot map assigns the slot to the new shard, and the ring's version is incremented. The
+ *      old shard retries MapSet until its own ring shows the change. After that, the new shard resends MapSet if the
+ *      map ever assigns the slot elsewhere.
  *   4. SlotGone, on the old shard, once its own log contains the new map. SlotGone is repeated until all of the slot's
  *      rows are deleted. Chat entries that the old shard's inboxes still reference are kept as copies
  *      (store/apply/common/copy.h).
  *   5. SlotOwed, on the new shard. The outbox takes over the pending deliveries in the 'w' rows. An inbox that already
- *      has one of these entries responds with DUP. Further SlotOwed entries remove the new shard's copies of the slot's
- *      chat entries, which are now redundant.
+ *      has one of these chat entries reports a duplicate. SlotOwed is then repeated to remove the new shard's copies of
+ *      the slot's chat entries, which are now redundant.
  *
  * Each slot numbers its moves. A message from an earlier move has a lower number and is ignored. */
 #ifndef STORE_SLOT_MOVE_STATE_H
@@ -38,8 +39,11 @@
 
 #define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_SLOT_OUTBOX_ITEMS 96 /* maximum pending deliveries in one 'w' row of a moving slot */
-#define STORE_SLOT_GONE_ROWS 2000  /* maximum rows deleted by one SlotGone, or copies checked by one SlotOwed */
+/* Maximum pending deliveries per row of table 'w', which carries a moving slot's outbox items to the new shard. */
+#define STORE_SLOT_OUTBOX_ITEMS 96
+/* Limits the cleanup that one Raft log entry does after a move: the rows that the old shard deletes (SlotGone), or the
+ * copies of chat entries that the new shard checks (SlotOwed). */
+#define STORE_SLOT_GONE_ROWS 2000
 
 /* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. Applying a SlotMove reads all outbox rows
  * at once, which takes 10 to 20 ms for such a backlog. */
@@ -47,13 +51,14 @@
 #define STORE_SLOT_RETRY_MS 50 /* retry delay for a request whose slot is on another shard */
 /* The tables whose rows move with their slot, one letter each, in ascending order. */
 #define STORE_SLOT_TABLES "BHIJKNPRSTUWabcdhijklmnpqrtuvwyz"
-#define STORE_SLOT_JOURNAL "~" /* the table of the slot move journal; it must sort after all of STORE_SLOT_TABLES */
+/* The table that records which keys change while a slot is moving. It must sort after all of STORE_SLOT_TABLES. */
+#define STORE_SLOT_JOURNAL "~"
 
 /* The state of a slot on this shard, according to the shard's own log:
  *   BY_MAP -> LEAVING -> GONE -> ARRIVING -> HELD -> LEAVING ...
- * A shard that never owned the slot starts at ARRIVING. */
+ * Every slot starts in BY_MAP. If this shard is not its first owner, the slot goes from there directly to ARRIVING. */
 typedef enum store_slot_state {
-    STORE_SLOT_BY_MAP = 0, /* never moved; the map determines its owner */
+    STORE_SLOT_BY_MAP = 0, /* never moved to or from this shard; the ring's slot map gives its owner */
     STORE_SLOT_LEAVING,    /* no longer served; its rows are frozen or being deleted */
     STORE_SLOT_GONE,       /* all rows are deleted */
     STORE_SLOT_ARRIVING,   /* some of its rows have arrived */
@@ -63,23 +68,26 @@ typedef enum store_slot_state {
 typedef struct store_slot {
     store_slot_state state;
     uint32_t shard;  /* the new shard while leaving, the old shard while arriving */
-    uint64_t move;   /* a slot's moves are numbered; this is the last number that this shard knows */
+    uint64_t move;   /* the number of the slot's latest move, as far as this shard knows */
     uint64_t mapped; /* shard 0 only: the highest `move` of this slot that has been applied to the slot map */
-    /* The key after which the current phase of the move continues. Three phases use it: receiving the slot's rows,
-     * deleting them after the slot has left, and removing redundant copies of chat entries after it has arrived. */
+    /* The last key processed in the current phase of the move. The phase resumes after this key. The phases are:
+     * receiving the slot's rows, deleting the rows on the old shard, and removing redundant copies of chat entries on
+     * the new shard. */
     mesh_buf after;
-    /* True while the slot is being copied to `shard` and this shard still serves it, recording changes in a journal.
-     * `state` and `move` keep their old values until the slot is frozen. */
+    /* True if this shard keeps serving the slot while it copies the rows to the new shard. A journal records the
+     * changes made meanwhile. `state` becomes LEAVING and `move` is incremented only when this shard stops serving the
+     * slot. */
     bool online;
-    /* True if the slot is arriving, or has arrived, from a shard that kept serving it during the move. The rows that
-     * arrive may be outdated, so this shard keeps using its own copies of the slot's chat entries. It removes those
-     * copies once the whole slot has arrived. */
+    /* True if the slot is arriving, or has arrived, from a shard that kept serving it during the move. This shard may
+     * already hold copies of the slot's chat entries for its own inboxes. The arriving rows may be outdated, so the
+     * shard keeps using those copies, and removes them once the whole slot has arrived. */
     bool stale_copies;
-    /* While a slot with `stale_copies` arrives: the old shard's era (history ID) for the rows received so far. If a
-     * part arrives with a different era, those rows are discarded, and this field is 0 until they are gone. */
+    /* Identifies the history (era) of the old shard that sent the rows received so far. Used only if `stale_copies` is
+     * set. If a SlotRows request has a different era, this shard discards the received rows. The field is 0 until they
+     * are all deleted. */
     uint64_t source_era;
-    /* The index of the log entry that decided to discard the rows received so far. Deletion starts only in a later
-     * entry, because iterators do not see the current entry's writes. After that, the value has no effect. */
+    /* Delays the deletion of discarded rows until the Raft log entry with this index has been applied. That log entry
+     * decided to discard them, but cannot delete them, because iterators do not see its own writes. */
     uint64_t discard_from;
 } store_slot;
 

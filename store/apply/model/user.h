@@ -1,6 +1,6 @@
 /* The in-memory form of a user: the name, the devices, the inbox's last position (head), and the position up to which
- * the inbox was trimmed. Every ID is a valid user, and a user without rows has an empty inbox. Users are cached like
- * chats (store/apply/model/chat.h), and the rows are authoritative. */
+ * the inbox was trimmed. Users do not have to be created: an ID with no database rows is a user with an empty inbox.
+ * Users are cached like chats (store/apply/model/chat.h), and the database is authoritative. */
 #ifndef STORE_USER_H
 #define STORE_USER_H
 
@@ -12,11 +12,12 @@
  * from the same log, and one with a lower STORE_DEVICES_MAX would treat valid rows as corrupt. To change one, follow
  * rule 6 in proto/README.md. */
 #define STORE_DEVICES_MAX 20 /* maximum per user; adding another deletes the least recently used */
-/* Maximum current chats that a user has created or answered. Creating another fails with FAULT_TOO_MANY_CHATS. Below
- * feature level STORE_GROUP_LEVEL_CONVERSATION, all of the user's chats count toward this limit. */
+/* Maximum chats that a user has created, written in or accepted, and has not left. Creating another fails with
+ * FAULT_TOO_MANY_CHATS. Below feature level STORE_GROUP_LEVEL_CONVERSATION, all of the user's chats count toward this
+ * limit. */
 #define STORE_USER_CHATS_MAX 10000
-/* Maximum unanswered chats per user: chats that others have added the user to, and that the user has neither answered
- * nor left. Adding the user to another fails with FAULT_TOO_MANY_CHATS. */
+/* Maximum unanswered chats per user. A chat is unanswered if another user added this user, who has not yet written in
+ * it, accepted it or left it. Adding the user to another chat fails with FAULT_TOO_MANY_CHATS. */
 #define STORE_USER_ASKED_MAX 5000
 /* A user with this many unanswered chats cannot be added to more groups. The limit is lower than STORE_USER_ASKED_MAX
  * so that group invitations cannot crowd out direct messages. */
@@ -33,16 +34,17 @@
  * STORE_INBOX_ABSENT_ROWS behind. Danger: these values affect how log entries are applied. */
 #define STORE_INBOX_ABSENT_MS (7LL * 24 * 3600 * 1000)
 #define STORE_INBOX_ABSENT_ROWS 500
-/* Maximum size in bytes of a message body in a legacy inbox row. A longer body is read from the chat's row. */
+/* Maximum size in bytes of a message body in an old-format inbox row (store/apply/user/inbox_legacy.h). A longer body
+ * is read from the chat's row. */
 #define STORE_INBOX_INLINE 512
-/* Applies to legacy inbox rows. If a long entry from another shard goes to at least this many inboxes, they share one
- * stored copy. */
+/* If a long chat entry from another shard goes to at least this many inboxes, the shard stores one shared copy instead
+ * of one per inbox. This applies only to the old inbox row format. */
 #define STORE_COPY_USERS 8
 
 /* A device's push notification registration; see store/apply/user/push.h. */
 typedef struct store_push {
     uint64_t number;        /* identifies the registration */
-    uint64_t first;         /* `number` of the first registration that used the current push target */
+    uint64_t first;         /* the `number` with which the device first registered its current push address */
     uint64_t notified_upto; /* inbox entries up to this position have been notified or need no notification */
     uint64_t notified_ms, held_until_ms;
     uint32_t unseen;   /* notifications sent since the user was last active */
@@ -64,15 +66,17 @@ typedef struct store_device {
 
 /* One revocation; see store/apply/model/revoked_tokens.h. */
 typedef struct store_revoked {
-    char *device, *jti; /* the revoked device or token ID; the other is empty */
+    char *device, *jti; /* exactly one is non-empty: the revoked device's ID, or the revoked token's ID */
     uint64_t ms;
-    char *by; /* the request that redeemed a one-time code; empty for other records */
+    /* If the token is a one-time login code that was redeemed, the ID of the request that redeemed it. Otherwise
+     * empty. */
+    char *by;
     uint64_t until_ms;
 } store_revoked;
 
 /* Danger: these values are stored on disk. */
 typedef enum store_standing {
-    /* The row was written before this field existed. The chat counts toward no limit. */
+    /* An older release wrote the row without this field. The chat counts toward none of the user's chat limits. */
     STORE_STANDING_OLD = 0,
     STORE_STANDING_ASKED = 1,
     STORE_STANDING_ANSWERED = 2,
@@ -105,15 +109,19 @@ typedef struct store_user {
     uint64_t head;    /* inbox_seq of the last row; 0 if there is none */
     uint64_t trimmed; /* inbox rows up to this inbox_seq were deleted or never written */
     uint64_t chats;   /* chats in the user's list ('u' rows) */
-    /* numbers of the user's answered and unanswered chats; see store/apply/user/blocks.h */
+    /* The counts that STORE_USER_CHATS_MAX and STORE_USER_ASKED_MAX limit. A chat is answered once the user has created
+     * it, written in it or accepted it. See store/apply/user/blocks.h. */
     uint32_t answered_chats, unanswered_chats;
-    bool assigned_requests; /* a chat to which an API key added the user has arrived as a message request */
+    /* True if the user has ever received a message request as a result of being added to a chat with an API key. */
+    bool assigned_requests;
     bool name_from_token;   /* the name comes from a token */
     uint32_t name_version;  /* number of name changes */
     uint32_t blocked_ever;  /* number of users ever blocked */
     uint32_t contacts;      /* current contacts */
     uint32_t contacts_ever; /* current plus removed contacts */
-    uint64_t seen_ms;       /* last-seen time from reads and offline reports; each device has its own seen_ms */
+    /* Last-seen time, updated when the user reads a chat or goes offline. Each device also has a seen_ms, and the
+     * latest of all these times is reported. */
+    uint64_t seen_ms;
     uint64_t hidden_from_ms, hidden_until_ms;
     uint64_t revoked_ms; /* all tokens issued up to this time are revoked */
     size_t n_revoked;
@@ -122,8 +130,10 @@ typedef struct store_user {
     uint32_t rule_days[STORE_USER_RULES];
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
-    store_erasing *erasing;        /* NULL if the user was never erased; see store/apply/user/erase.h */
-    uint64_t seen;                 /* highest store_device.seen of any deleted device */
+    store_erasing *erasing; /* NULL if the user was never erased; see store/apply/user/erase.h */
+    /* Inbox entries up to this position need no push notification, because the user was active on a device that has
+     * since been deleted. */
+    uint64_t seen;
     uint32_t n_push_devices;       /* number of devices registered for push notifications */
     bool push_scheduled;           /* the user is already listed in fsm->push_candidates */
     bool push_log_loaded;          /* `push_log_head` is loaded */
@@ -132,10 +142,10 @@ typedef struct store_user {
     uint64_t push_log_head;        /* number of the last line in the notification log */
     store_recent *recent;          /* chats, newest first; NULL if not loaded */
     uint64_t state_head;           /* state_seq of the last change in the state feed */
-    struct store_state *state;     /* feed items read by the current log entry, or NULL */
-    struct store_inbox_tail *tail; /* see store/apply/user/inbox_tail.h; NULL if there is none */
-    /* Index of the last log entry that wrote one of this user's per-chat rows, or that ran a step of building the
-     * user's unread totals. */
+    struct store_state *state;     /* The state feed items loaded while applying the current Raft log entry, or NULL. */
+    struct store_inbox_tail *tail; /* summary of the newest inbox rows (store/apply/user/inbox_tail.h), or NULL */
+    /* Index of the last Raft log entry that wrote one of this user's per-chat rows or scanned them to build the unread
+     * totals. The same log entry must not scan them afterwards, because an iterator would not see its writes. */
     uint64_t totals_entry;
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */
@@ -153,7 +163,8 @@ MESH_MUST mesh_err store_users_load_devices(store_users *users, store_user *user
 store_recents *store_users_recents(store_users *users);
 /* Shrinks the cache to its limit. Call only between log entries. */
 void store_users_evict(store_users *users);
-/* Converts the slot's cached placeholders to regular users (store/apply/model/placeholder_user.h). */
+/* Converts the slot's cached users who have never connected into regular users, whose inboxes get rows. See
+ * store/apply/model/placeholder_user.h. */
 void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows);
 /* Evicts everything in a slot. Call only between log entries. */
 void store_users_evict_slot(store_users *users, mesh_slot slot);

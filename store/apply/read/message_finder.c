@@ -40,8 +40,8 @@ uint64_t store_message_finder_upto(store_message_finder *finder, uint64_t seq)
     }
     const Mesh__Entry *row = (const Mesh__Entry *)message;
     uint64_t at = store_key_number(store_kv_iter_key(finder->it));
-    /* `plain` is the seq of the previous message. Capping it at `at - 1` guarantees progress even if the row is
-     * damaged. */
+    /* If the row at seq `at` is a message, it is the result. Otherwise the row's `plain` field gives the seq of the
+     * previous message. The cap ensures that a search moves backward even if that field is damaged. */
     return row->kind < MESH__ENTRY_KIND__ENTRY_EDITED ? at : mesh_min(row->plain, at - 1);
 }
 

@@ -1,5 +1,5 @@
-/* Serves the read requests `heads` (chat list summaries) and `inbox_read` on the leader. A page ends at
- * whichever limit it reaches first: rows, bytes or elements. */
+/* Serves the read requests `heads` (chat list summaries) and `inbox_read` on the leader. An `inbox_read` response is
+ * one page of the inbox, limited in rows, in bytes and in protobuf elements (mesh/wire.h). */
 #include "store/apply/read/read.h"
 
 #include <stdlib.h>
@@ -30,7 +30,8 @@ static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 
 size_t store_read_elements(const Mesh__Entry *entry)
 {
-    /* one element for the entry, and one for the item that wraps it in an inbox page */
+    /* Each protobuf submessage counts as one element. Add two: the entry itself, and the inbox item that contains
+     * it. */
     return 2 + mesh_wire_elements(entry);
 }
 
@@ -111,11 +112,11 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
     seen = mesh_max(seen, chat->expired_count); /* expired messages are not unread */
-    /* Nothing is unread if the user has left the chat or sent its last message. ask->own_count (the messages that the
-     * user's shard counts as seen) may not reflect this yet, because the user's inbox receives the entry later. */
+    /* Nothing is unread if the user has left the chat, or wrote the chat's last message. Check this here, because
+     * ask->own_count comes from the user's shard, which learns of either event later. */
     bool cleared = !store_member_present(member) || store_unread_is_cleared_by(summary->last, member->user);
-    /* Leave deleted messages out of the unread count. The chat's shard must do this, because a channel's deletions are
-     * not delivered to its subscribers' shards. */
+    /* Do not count deleted messages as unread. Only the chat's shard can subtract them, because the shards of a
+     * channel's subscribers do not receive deletions. */
     if (!cleared && summary->last->count > seen) {
         uint64_t position = mesh_max(mesh_max(member->read_count, ask->position), chat->expired_count);
         seen = mesh_max(seen, position + store_deleted_index_after(fsm, arena, chat, member->user, position));
@@ -148,17 +149,17 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     return MESH_OK;
 }
 
-/* Returns the user's member record for the chat, or NULL if the response must omit the chat. A chat list includes every
- * chat that the user is or was in. A client's `heads` request sets `readable_only`, which changes the rule for
- * channels: a channel is included only if the user may read it now, whether or not the user subscribes to it. */
+/* Returns the user's member record, or NULL if the response must omit the chat. Normally the response includes every
+ * chat that the user is or was in. If the client chose the chats (`readable_only`), channels follow another rule: a
+ * channel is included if the user may read it now, even without a subscription. */
 static const store_member *head_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                        const Mesh__Heads *heads)
 {
     if (chat->deleted) {
         return store_subscriber_lookup_last(chat, heads->user);
     }
-    /* An API key with admin access needs no membership. If the key's user is a member anyway, use the real record, so
-     * that the summary shows that user's role and unread count. */
+    /* An API key with admin access needs no membership, so it normally gets a temporary member record. If the key's
+     * user is a member, use that user's own record, so that the response shows the actual role and unread count. */
     if (store_admin_allows(fsm, chat->id, heads->user)) {
         const store_member *own = store_subscriber_lookup(fsm, arena, chat, heads->user);
         return own != NULL && store_member_present(own) ? own : store_admin_member(fsm, arena, chat, heads->user);

@@ -25,7 +25,8 @@ store_fsm_reader store_read_channel;
 MESH_MUST mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
                                             Mesh__Page *page);
 
-/* Returns how much of a page's STORE_PAGE_ELEMENTS this entry uses, including its list wrapper. */
+/* Returns the number of protobuf elements (submessages and repeated values) that the entry adds to a page. A page holds
+ * at most STORE_PAGE_ELEMENTS. */
 size_t store_read_elements(const Mesh__Entry *entry);
 
 #endif

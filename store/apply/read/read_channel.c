@@ -8,7 +8,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read.h"
 
-#define COUNTED_POSTS 20 /* number of newest posts whose reaction counts a response includes */
+#define COUNTED_POSTS 20 /* a response has reaction totals for this number of the newest posts */
 #define COUNTED_ROWS 100 /* maximum chat entries examined to find the newest COUNTED_POSTS posts */
 
 static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
@@ -20,9 +20,9 @@ static bool may_read(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, 
 static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, uint64_t after,
                               Mesh__ChannelPage *page)
 {
-    /* The edge knows the channel's removals up to number `after`. If the removal log cannot list the ones since then,
-     * make the edge check all of its viewers again. This happens if those rows have been deleted, or if the edge is
-     * ahead of the log because the shard was restored from a backup. */
+    /* A channel numbers its removals of users and remembers the last STORE_REMOVALS_MAX. The edge knows those up to
+     * number `after`. If the later ones cannot be listed, the edge must check every viewer's access again. This happens
+     * if the edge is too far behind, or is ahead because the shard was restored from a backup. */
     page->recheck = after > chat->removals || chat->removals - after > STORE_REMOVALS_MAX;
     if (page->recheck) {
         return MESH_OK;

@@ -14,8 +14,8 @@
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
 #define FILTER_SCAN 1000 /* maximum chats that one filtered page examines */
-/* Limits on the rows read to load one user's chat list. They are needed because the user of an API key can have any
- * number of chats. */
+/* Limits on the rows read to load one user's chat list. They are needed because an API key's user is exempt from the
+ * per-user chat limits. */
 #define NEWEST 2000u    /* newest inbox entries searched for recently active chats */
 #define ROWS_MAX 100000 /* chat rows, including chats that the user has left */
 
@@ -87,8 +87,9 @@ static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, u
     return err;
 }
 
-/* Loads the user's chats into a new list. An API key's user (Begin.apps) may have more chats than the list can hold.
- * In that case the most recently active chats are loaded first, and other chats fill the remaining space. */
+/* Loads the user's chats into a new list. An API key's user has no chat limit, so the chats may not all fit. In that
+ * case the list first gets the chats from the last NEWEST inbox entries, and then other chats in ID order until it is
+ * full. */
 static mesh_err load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
 {
     uint64_t upto = UINT64_MAX;

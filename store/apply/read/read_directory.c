@@ -12,7 +12,8 @@
 #include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
 
-#define VISITS_MAX 2000 /* maximum visits per step; each ID and each skipped range of slots counts as one */
+/* Limits the work for one request. Examining an ID counts as one visit, and so does skipping ahead to another slot. */
+#define VISITS_MAX 2000
 #define TABLES_MAX 4
 
 /* The tables to scan for each target, one letter each. An ID is a user if it has a profile, an account, a device or
@@ -98,7 +99,7 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
 
 /* ---- the position ---- */
 
-/* Compares two keys, ignoring their tables. */
+/* Compares two keys without their first byte, which names the table. */
 static int compare_keys(mesh_slice a, mesh_slice b)
 {
     int order = memcmp(a.data + 1, b.data + 1, mesh_min(a.size, b.size) - 1);
@@ -116,8 +117,8 @@ static void append_text(store_key *key, const char *text)
     key->size += strlen(text);
 }
 
-/* Moves all iterators past the scan's current slot and ID. Returns the one with the lowest key, or NULL if all have
- * ended. */
+/* Moves all iterators past the last user or chat that the scan processed. Returns the iterator with the lowest key, or
+ * NULL if all have ended. */
 static store_kv_iter *advance(scanner *s)
 {
     store_kv_iter *lowest = NULL;
@@ -159,7 +160,7 @@ static void skip_to(scanner *s, uint32_t slot)
     }
 }
 
-/* Processes the tenant's next user or chat ID in the current slot. If there is none, advances the scan to the next slot
+/* Processes the next user or chat of the tenant. If the current slot has no more, advances the scan to the next slot
  * that may have one. */
 static mesh_err visit(scanner *s)
 {
@@ -183,7 +184,8 @@ static mesh_err visit(scanner *s)
                                                            : add_chat(s, id, store_kv_iter_value(it));
 }
 
-/* Copies the request, with room for a full page. The copy borrows from the request, which outlives the response. */
+/* Creates the response as a copy of the request, with room for a full page of results. The response borrows from the
+ * request, which outlives it. */
 static Mesh__DirectoryScan *begin_response(mesh_arena *arena, const Mesh__DirectoryScan *ask)
 {
     Mesh__DirectoryScan *scan = mesh_arena_alloc(arena, sizeof *scan);

@@ -18,9 +18,9 @@ static mesh_err find_sent(store_fsm *fsm, mesh_arena *arena, const Mesh__FileAsk
     return err;
 }
 
-/* If the file is the group's avatar, finds the seq of the entry that set it. find_sent can miss that entry, because
- * retention keeps the avatar's entry but deletes its dedupe row. Errors: MESH_NOT_FOUND if the file is not the avatar;
- * MESH_CORRUPT. */
+/* If the file is the group's avatar, finds the seq of the entry that set it. find_sent can miss that entry: it needs
+ * the row that maps a client_msg_id to a seq, and retention deletes that row while keeping the avatar's entry. Errors:
+ * MESH_NOT_FOUND if the file is not the avatar; MESH_CORRUPT. */
 static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t *seq_p)
 {
     store_chat *chat;
@@ -32,9 +32,9 @@ static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t 
     return err;
 }
 
-/* Responds with whether the message references the file. A deleted or missing message references no files. That answer
- * is safe even for a missing message, because the edge waits for days before it deletes an unreferenced file
- * (edge/media/media_usage.h). */
+/* Responds with whether the message references the file. A deleted or missing message references no files. A message
+ * may be missing only because the cluster lost data. The edge therefore waits for days before it deletes the file,
+ * which leaves time to restore a backup (edge/media/media_retention.h). */
 void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__FileAsk *ask = msg->file_ask;

@@ -4,9 +4,9 @@
  * - `from_join`, and direct chats: members see the entries from their periods of membership (spans; see
  *   store/apply/model/chat.h).
  *
- * A limit of UINT32_MAX marks an export (edge/api/export.h). An export page has as many entries as fit. Some entries
- * record that another user changed or reacted to one of this user's messages. The export adds a quote without text to
- * each of them, to identify that message. */
+ * A limit of UINT32_MAX marks an export (edge/api/export.h). An export page has as many entries as fit. In an export,
+ * another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only the seq
+ * and author of the changed message. */
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
@@ -32,11 +32,11 @@ typedef struct view { /* the part of a chat that one user may see */
     mesh_arena *arena;
     const store_chat *chat;
     const char *user;
-    uint64_t left; /* the last entry that a former member received; 0 for a current member */
-    /* Set for exports. If an entry records that another user changed or reacted to this user's message, the export adds
-     * a quote that identifies the message. */
+    uint64_t left; /* seq of the last entry that a former member received; 0 for a current member */
+    /* Set for exports. Another user's change to one of this user's messages, such as a reaction, then gets a quote with
+     * that message's seq and author. */
     bool names;
-    uint64_t thread; /* only this message and its replies; 0 for all entries */
+    uint64_t thread; /* seq of the first message of the only thread to show; 0 to show all entries */
     /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
@@ -80,7 +80,7 @@ static uint64_t shown_from(const view *v, uint64_t seq)
     return 0;
 }
 
-/* Returns the last visible seq <= seq, or 0 if there is none. */
+/* Returns the seq of the last visible entry at or before `seq`, or 0 if there is none. */
 static uint64_t shown_upto(const view *v, uint64_t seq)
 {
     for (unsigned i = v->n_ranges; i-- > 0;) {
@@ -105,8 +105,8 @@ static uint64_t reply_at(const view *v, uint64_t seq, bool up)
     return found;
 }
 
-/* Returns the next seq to try, at or above `seq`, for the request's `thread` and `messages_only` filters. No entry
- * before it matches. Returns 0 if no match is left. v->thread is the seq of the thread's first message. */
+/* Skips entries that the request's `thread` and `messages_only` filters exclude, starting at `seq`. Returns the seq of
+ * the first entry that may match, or 0 if no match is left. */
 static uint64_t wanted_from(const view *v, uint64_t seq)
 {
     uint64_t next = v->thread == 0 ? seq : seq <= v->thread ? v->thread : reply_at(v, seq, true);
@@ -152,7 +152,7 @@ static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, boo
     store_key key;
     store_entry_log_missing(v->fsm, v->chat->id, seq);
     store_key_entry(&key, v->chat->slot, v->chat->id, seq);
-    store_kv_iter_seek(it, store_key_slice(&key)); /* lands on the first entry above seq */
+    store_kv_iter_seek(it, store_key_slice(&key)); /* the row for seq is missing, so this lands on the next entry */
     if (!up) {
         store_kv_iter_valid(it) ? store_kv_iter_prev(it) : store_kv_iter_last(it);
     }
@@ -163,8 +163,8 @@ static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, boo
     return up ? visible_from(v, number) : visible_upto(v, number);
 }
 
-/* For exports: if the entry is another user's change to a message by v->user, adds a quote without text that identifies
- * the message and its author. */
+/* For exports: if another user changed or reacted to a message by v->user, records which message that was. entry->quote
+ * gets the message's seq and author, but no text. */
 static mesh_err name_author(const view *v, Mesh__Entry *entry)
 {
     Mesh__Entry *message;
@@ -425,9 +425,9 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    /* If the chat is or was a channel from which users were removed, an export may read all of its entries. The user
-     * may be a former subscriber, and then has no member record that would give access to their own posts. The entries
-     * are filtered before the user gets the export. */
+    /* An export must include the posts of a former channel subscriber, who has no member record to grant access. So if
+     * the chat has ever removed a user while it was a channel, an export may read all of its entries. The entries are
+     * filtered before the user receives the export. */
     bool exports_all = err == MESH_OK && history->limit == UINT32_MAX && chat->removals > 0;
     if (member == NULL && !exports_all) {
         store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);

@@ -1,5 +1,5 @@
-/* Serves members: a page of a chat's members, sorted by user ID. For a channel, the page merges the staff with one page
- * of the subscriber table. */
+/* Serves the `members` request: a page of a chat's members, sorted by user ID. A channel stores its subscribers
+ * separately from its owner, admins and bots, so the page merges the two lists. */
 #include <string.h>
 
 #include "mesh/num.h"

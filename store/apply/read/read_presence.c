@@ -161,8 +161,8 @@ void store_read_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
 
 /* ---- queries by the backend ---- */
 
-/* `now` holds the connection state that the router has reported. Adds the user's stored status and last seen time,
- * as a watcher with full permission would see them. */
+/* Adds the user's stored status and last-seen time to *now, which already holds the connection state from the router.
+ * The result is what another user with full permission would see. */
 static mesh_err complete_presence(store_fsm *fsm, mesh_arena *arena, Mesh__PersonNow *now)
 {
     Mesh__Permits stored = MESH__PERMITS__INIT;

@@ -1,5 +1,5 @@
-/* Builds a push notification job from the current contents of a user's inbox. store/push/pusher.c calls it on the
- * leader, outside of log entries. */
+/* Builds a push notification job from the current contents of a user's inbox. store/push/pusher.c calls this code on
+ * the leader, never while a Raft log entry is being applied. */
 #include "store/apply/read/read_push.h"
 
 #include <stdio.h>
@@ -24,7 +24,7 @@ typedef struct unseen_chat { /* a chat with unseen messages */
     Mesh__PushChat *chat;
     uint64_t read_count; /* Entry.count of the last message that the user read or sent */
     uint64_t newest;     /* inbox_seq of the newest message that warrants a notification, or 0 */
-    bool silent;         /* the chat is a message request, or the user has left it */
+    bool silent;         /* no notifications: the user has left the chat, or has yet to accept it from a stranger */
     size_t n_mentions;
     uint64_t *mentions;
 } unseen_chat;
@@ -36,7 +36,7 @@ typedef struct builder {
     uint64_t now_ms;
     bool previews;
     size_t n_unseen, n_chats;
-    /* The number of long messages read so far to check whether they were deleted. At most STORE_PUSH_REFERENCED. */
+    /* The number of long messages that is_gone has read for this job. At most STORE_PUSH_REFERENCED. */
     size_t named;
     unseen_message *unseen;
     unseen_chat *chats; /* ordered by their newest message */
@@ -120,8 +120,9 @@ mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool
     return is_deleted(fsm, row, gone_p, &ignored);
 }
 
-/* Like store_read_push_is_deleted, but with a limit on the work per job. After it has read STORE_PUSH_REFERENCED
- * long messages, it assumes that all further messages still exist. */
+/* Like store_read_push_is_deleted, but limits the work for one push job. The check reads the whole message, so long
+ * messages cost the most. After STORE_PUSH_REFERENCED long messages, this function assumes that all further messages
+ * still exist. */
 static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     size_t size = 0;
@@ -131,8 +132,8 @@ static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
     return err;
 }
 
-/* Records a channel notice as one unseen message. There is no check for a deleted post: a notice has no text, so its
- * notification cannot show deleted content. */
+/* Counts an inbox row that announces a channel post as one unseen message. Unlike add_row, this does not check whether
+ * the post was deleted. The row has no text, so the notification cannot show deleted content. */
 static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
 {
     const Mesh__ChannelNotice *notice = row->channel_notice;
@@ -191,8 +192,8 @@ static uint64_t notified_all(const store_user *user)
     return upto;
 }
 
-/* Collects the unseen inbox entries, newest first. Entries that an earlier notification covered are read only if a
- * newer message needs a notification. */
+/* Collects the unseen inbox entries, newest first. The scan normally stops at the entries that earlier notifications
+ * covered. If it has found a newer unseen message, it includes those entries too. */
 static mesh_err read_inbox(builder *m)
 {
     uint64_t seen = store_push_seen_upto(m->user);

@@ -1,5 +1,5 @@
-/* Builds push notification jobs and answers queries about the notification log. Runs on the leader, outside of log
- * entries. store/apply/user/push.h describes when a device is notified. */
+/* Builds push notification jobs and answers queries about past notifications. Runs on the leader, never while a Raft
+ * log entry is being applied. store/apply/user/push.h describes when a device is notified. */
 #ifndef STORE_READ_PUSH_H
 #define STORE_READ_PUSH_H
 
@@ -12,9 +12,10 @@
 MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
                                        Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier);
 
-/* Call after store_read_push_job found nothing to send. Each such check may have to read the inbox back to a device's
- * notified_upto. If that position is far behind the inbox head, this function fills `log` with a message that advances
- * it. The caller must write the message to the Raft log. Returns false if no device is that far behind. */
+/* Call after store_read_push_job found nothing to send. That function rereads the inbox back to the last position that
+ * was handled for each device (notified_upto), which gets slower as the inbox grows. If a device is far behind, this
+ * function fills `log` with a message that moves notified_upto to the end of the inbox. The caller must write the
+ * message to the Raft log. Returns false if no device is far behind. */
 bool store_read_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, Mesh__PushFates *log);
 
 /* A quick check for pending notifications. It may give false positives, but never false negatives. Errors:

@@ -19,7 +19,8 @@ typedef struct query {
 
 /* ---- notification log ---- */
 
-/* Reads the lines of the notification log that cover the inbox position `upto` or a later one, newest first. */
+/* Reads the notification log, newest line first. Omits notifications that were only about inbox entries before position
+ * `upto`. */
 static mesh_err read_lines(query *q, uint64_t upto)
 {
     store_key prefix;

@@ -46,7 +46,8 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     return has;
 }
 
-/* Lists the current members who may see the message. Omits its author and, in a group, the users of API keys. */
+/* Lists the current members who may see the message. Omits its author. In a group, also omits bots (the users that API
+ * keys act as). */
 static void list_who(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *author,
                      const Mesh__Who *ask, Mesh__WhoList *list)
 {

@@ -49,7 +49,8 @@ static mesh_err add_row(scan *s, mesh_slice value)
                          &row) != MESH_OK) {
         return MESH_CORRUPT;
     }
-    /* skip the row that counts a chat's reports, which has no entry */
+    /* Each chat also has a row that only holds its number of reported messages. That row has no `entry`, and is
+     * skipped. */
     if (report && ((Mesh__ReportItem *)row)->entry != NULL) {
         s->page->reports[s->page->n_reports++] = (Mesh__ReportItem *)row;
         s->bytes += value.size;
@@ -86,7 +87,8 @@ static mesh_err scan_slot(scan *s)
     return err == MESH_OK ? store_kv_iter_status(s->it) : err;
 }
 
-/* Advances to the next slot that may have rows or that belongs to another shard. */
+/* Skips the slots that have no rows. Stops early at a slot of another shard, because only that shard knows whether the
+ * slot has rows. */
 static void next_slot(scan *s)
 {
     uint32_t with_rows = MESH_SLOTS;

@@ -6,8 +6,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/totals.h"
 
-/* Maximum chats that are read for a user without stored sums. Only a shard below STORE_GROUP_LEVEL_OPERATIONS comes
- * near this limit. */
+/* Maximum chats to read when a user has no stored unread totals. From STORE_GROUP_LEVEL_OPERATIONS on, users with many
+ * chats get stored totals, so only a shard below that level comes near this limit. */
 #define SCAN_MAX 20000
 
 typedef struct request {

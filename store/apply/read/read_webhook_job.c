@@ -34,8 +34,8 @@ static bool fits(const builder *m, size_t bytes, size_t elements)
                       m->elements + elements <= STORE_PAGE_ELEMENTS);
 }
 
-/* Adds the author and the first part of the text of message seq to the job, so that the backend does not have to fetch
- * them. Sets *of_p to that message, or to NULL if it no longer exists. */
+/* Adds a summary of message `seq` to the job, so that the backend does not have to fetch the message. The summary has
+ * the author and the start of the text. Sets *of_p to the message, or to NULL if it no longer exists. */
 static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
@@ -55,8 +55,8 @@ static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
     return MESH_OK;
 }
 
-/* Adds the message that a reaction, pin or deletion refers to. Edits already carry their text, and replies their
- * quote. */
+/* If the entry is a reaction, pin or deletion, adds a summary of its target message to the job. An edit needs none
+ * because it has the text, and a reply already has a quote. */
 static mesh_err add_about_entry(builder *m, mesh_slot slot, Mesh__Entry *entry)
 {
     Mesh__Entry *of;
@@ -103,7 +103,7 @@ static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice v
     return add_about_entry(m, slot, entry);
 }
 
-/* Adds the chat's entries from seq `from` onward. Sets *whole if none remain. */
+/* Adds the chat's entries to the job, starting at seq `from`. Sets *whole if the job reached the end of the chat. */
 static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t head, bool *whole)
 {
     store_key key;
@@ -124,8 +124,8 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
         store_kv_iter_next(it);
     }
     *whole = !store_kv_iter_valid(it);
-    /* If the job has reached the end of the chat's rows, mark everything up to the chat's last seq as done. If the rows
-     * of the last entries are missing, this skips those entries. */
+    /* If no rows are left, mark everything up to the chat's last seq as done. The webhook then catches up even if the
+     * last entries have no rows. */
     m->done->upto = *whole ? head : m->done->upto;
     if (err == MESH_OK) {
         err = store_kv_iter_status(it);
@@ -184,15 +184,17 @@ static void add_chat(builder *m)
     }
 }
 
-/* Returns true if the iterator is at an event row, or at the cursor row that marks the webhook's position in the chat's
- * entries. The bookkeeping rows of store/apply/chat/webhook_undelivered.c sort after both kinds and are excluded. */
+/* Returns true if the iterator is at a row with pending webhook events. Such a row holds either one event, or the seq
+ * of the first chat entry that the webhook has not received. The rows of store/apply/chat/webhook_undelivered.c sort
+ * last and do not count. */
 static bool is_event(const store_kv_iter *it, const store_key *prefix)
 {
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };
     return key.size > 0 && (key.size == prefix->size || key.data[prefix->size] < STORE_WEBHOOK_QUEUE_DUE);
 }
 
-/* Adds the events from the chat's queue rows. The cursor row for chat entries, if it exists, sorts first. */
+/* Adds the webhook's pending events for this chat to the job. Chat entries come first, followed by the events that have
+ * their own rows, such as read positions. */
 static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
 {
     store_chat *chat;

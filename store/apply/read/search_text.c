@@ -1,4 +1,4 @@
-/* Splits a query into words, and finds them in a folded text. */
+/* Splits a query into words and finds them in a text, ignoring case and accents (mesh/text_fold.h). */
 #include "store/apply/read/search_text.h"
 
 #include <string.h>
