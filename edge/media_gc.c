@@ -1,13 +1,13 @@
 /* Garbage collection of uploaded files in `media.dir` or in an S3 bucket.
  *
  * One cycle has three steps:
- * 1. Sweep: a worker thread scans files and collects the messages that reference them.
+ * 1. Sweep: a worker thread scans the files and lists the messages that reference them.
  * 2. Query: the edge asks the stores whether those messages exist, and waits until all respond or the timeout expires.
  * 3. Settle: a worker thread keeps or deletes each file.
  * Steps 2 and 3 repeat for files that have more references to check.
  *
- * A separate job records the references of new messages. A slow sweep therefore does not delay the
- * acks that their senders are waiting for. */
+ * A new message is not acked until the edge has recorded which files it references. A separate job does the recording,
+ * so that a slow sweep cannot delay the ack. */
 #include "edge/media_gc.h"
 
 #include <assert.h>
@@ -47,12 +47,14 @@ struct edge_media_gc {
     edge_media_pending_use named[EDGE_MEDIA_MARKS];
     mesh_err errs[EDGE_MEDIA_MARKS];
     size_t n_named;
-    /* While a sweep or settle job is running, only its thread may access the fields below. */
+    /* While a worker thread runs sweep() or settle(), only that thread may access the fields below. */
     uv_work_t sweeping;
-    /* Start time of the sweep. For a directory, it comes from the retention clock (edge/media/media_clock.h). */
+    /* Start time of the sweep. With `media.dir`, it comes from the retention clock, which ignores large jumps of the
+     * system clock (edge/media/media_clock.h). With S3, it is the system time. */
     mesh_ms wall;
-    mesh_ms clock;                          /* system clock at the start of the sweep */
-    mesh_ms own;                            /* this edge's estimate of the retention time; see edge_media_clock_tick */
+    mesh_ms clock; /* system clock at the start of the sweep */
+    /* what this edge expects the retention clock to read; see edge_media_clock_tick */
+    mesh_ms own;
     edge_media_use uses[EDGE_MEDIA_CHECKS]; /* message references being checked, grouped by file */
     uint64_t corrs[EDGE_MEDIA_CHECKS];      /* correlation ID of the store query for each of `uses`; 0 if not sent */
     use_status statuses[EDGE_MEDIA_CHECKS];
@@ -77,10 +79,9 @@ static void mark(uv_work_t *request)
     }
 }
 
-/* Queues the next batch of a file's references for checking, starting after the reference `last`. A reference names
- * a message that attached the file. Call this when none of the messages up to `last` exists any more. Returns true
- * if any references were queued. If the next batch is unreadable or does not fit in the queue, sets *is_known to
- * false, because the file may still be in use. */
+/* Queues the next batch of messages that reference a file, starting after `last`. Call this when every message checked
+ * so far has turned out to be missing. Returns true if anything was queued. If the batch is unreadable or does not fit
+ * in the queue, sets *is_known to false, because the file may still be in use. */
 static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_known)
 {
     edge_media_metadata file;
@@ -263,7 +264,8 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (gc == NULL) {
         return MESH_NEVER;
     }
-    /* Read the retention clock on the first call, because uploads are timestamped with it. */
+    /* Uploads get their timestamps from the retention clock (edge/media/media_clock.h). They can arrive before the
+     * first sweep reads that clock, so read it now. */
     if (gc->dir != NULL && gc->retention_clock.wall == 0) {
         gc->retention_clock = (mesh_time){ now.mono, edge_media_clock_now(gc->dir, 0, now.wall) };
         edge_handle_media_set_clock(gc->core, gc->retention_clock);

@@ -1,9 +1,9 @@
 /* Garbage collection of uploaded files: records which messages reference each file, and deletes unreferenced and
  * expired files.
  *
- * A sweep runs every EDGE_MEDIA_SWEEP_MS. In a directory (edge/media/media_dir.h), it scans one of the 256
- * subdirectories, so a full pass takes about four hours. In a bucket (edge/media/media_s3_gc.h), it continues the
- * object listing, and a full pass runs once a day.
+ * A sweep runs every EDGE_MEDIA_SWEEP_MS. What it scans depends on the storage backend:
+ * - A directory (edge/media/media_dir.h): one of the 256 subdirectories. A full pass takes about four hours.
+ * - An S3 bucket (edge/media/media_s3_gc.h): the next part of the object listing. A full pass runs once a day.
  *
  * After a sweep, the edge asks the stores whether the messages that reference the scanned files still exist. It uses
  * the responses that arrive within EDGE_MEDIA_QUERY_MS. Each file's references are checked in batches of
@@ -21,8 +21,10 @@
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
-#define EDGE_MEDIA_MARKS 64   /* Maximum number of message-to-file references that are recorded per batch. */
-#define EDGE_MEDIA_CHECKS 256 /* references checked with the stores per batch; enough for 360,000 files a day */
+#define EDGE_MEDIA_MARKS 64 /* Maximum number of message-to-file references that are recorded per batch. */
+/* Maximum number of messages whose existence the edge checks with the stores in one batch. At one sweep per minute and
+ * one message per file, that covers about 360,000 files a day. */
+#define EDGE_MEDIA_CHECKS 256
 
 typedef struct edge_media_gc edge_media_gc;
 

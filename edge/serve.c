@@ -190,8 +190,8 @@ static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice requ
 static size_t body_max(void *arg, const edge_http_head *head)
 {
     const serve *s = arg;
-    /* A small body is within either limit, so its token needs no check. `length` is 0 if the client did not declare
-     * one. */
+    /* A valid token only raises the limit, so skip the token check if the body fits the lower limit. `length` is 0 if
+     * the client did not declare a length. */
     bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX;
     return !small && edge_api_request_has_valid_token(s->core, head->token, head->address, mesh_clock_now())
                ? EDGE_FRAME_MAX

@@ -3,7 +3,8 @@
 #ifndef MESH_COMMIT_H
 #define MESH_COMMIT_H
 
-void mesh_commit_set(const char *commit); /* `commit` is static; call before starting any thread */
-const char *mesh_commit(void);            /* the abbreviated hash; empty if unknown */
+/* Call this before starting any thread. The string is not copied, so it must stay valid until the process exits. */
+void mesh_commit_set(const char *commit);
+const char *mesh_commit(void); /* the abbreviated hash; empty if unknown */
 
 #endif

@@ -48,8 +48,8 @@ typedef enum mesh_fault {
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* sent to the wrong node, because the sender's hash ring is outdated */
     FAULT_NOT_LEADER = 501,
-    /* The store did not apply the request, because the request adds users who are stored on other shards to a chat. The
-     * router must first check that those users are below their per-user chat limit. */
+    /* The request adds users to a chat, and some of them are stored on other shards. The store did not apply it,
+     * because the router must first check that those users are below their per-user chat limit. */
     FAULT_ASK_ROOM = 502
 } mesh_fault;
 
@@ -73,8 +73,8 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_HISTORY "history"
 #define FAULT_DETAIL_STAFF "staff" /* too_many_members: the channel has too many admins and bots */
 #define FAULT_DETAIL_OWNER "owner" /* denied: the owner would leave a channel that has no other staff */
-/* invalid: the chat cannot have the requested rules. `read` can be "anyone" only in a channel, and `grow` requires the
- * history rule "all". */
+/* With FAULT_INVALID: the requested chat rules are not allowed. The rule `read` can be "anyone" only in a channel. The
+ * rule `grow`, which turns a full group into a channel, requires the history rule "all". */
 #define FAULT_DETAIL_RULES "rules"
 /* too_many_chats: the next three values say which limit the user in Fault.users has reached. In order, the limits are
  * STORE_USER_CHATS_MAX, STORE_USER_ASKED_MAX and STORE_USER_INVITED_MAX (store/apply/model/user.h). */

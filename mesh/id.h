@@ -14,8 +14,8 @@
 
 #include "mesh/err.h"
 
-#define MESH_ID_MAX 64       /* bytes of a bare ID other than a user ID */
-#define MESH_USER_ID_MAX 255 /* bytes of a bare user ID */
+#define MESH_ID_MAX 64       /* maximum bytes of a non-user ID, without the tenant prefix */
+#define MESH_USER_ID_MAX 255 /* maximum bytes of a user ID, without the tenant prefix */
 #define MESH_TENANT_MAX 32   /* bytes of a tenant name */
 #define MESH_QID_MAX (MESH_TENANT_MAX + 1 + MESH_USER_ID_MAX)
 #define MESH_ID_RULE "1 to 64 characters of A-Z a-z 0-9 _ . : -" /* for error messages */
@@ -33,7 +33,7 @@ typedef struct mesh_hash_key { /* the cluster's hash key; part of its config and
 } mesh_hash_key;
 typedef uint16_t mesh_slot; /* 0..MESH_SLOTS-1 */
 
-bool mesh_id_valid(const char *id);             /* validates a bare ID other than a user ID */
+bool mesh_id_valid(const char *id);             /* validates a non-user ID that has no tenant prefix */
 bool mesh_id_valid_n(const char *id, size_t n); /* like mesh_id_valid, for n bytes that may contain NUL */
 bool mesh_id_user_valid(const char *id);        /* validates a bare user ID */
 /* Returns true for MESH_PROBE_USER and for the users of `parley probe`, whose bare IDs have the form

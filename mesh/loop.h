@@ -52,7 +52,8 @@ void mesh_loop_watch_wake(mesh_loop *loop, mesh_loop_woken *woken, void *arg);
 void mesh_loop_signals(void);
 bool mesh_loop_stopping(void);
 void mesh_loop_stop_all(void); /* same effect as SIGTERM */
-/* For custom SIGHUP handlers: if the terminal has closed, stops all loops and returns true. */
+/* For custom SIGHUP handlers. SIGHUP means either "reload" or "the terminal has closed". If the terminal has closed,
+ * this stops all loops and returns true. */
 bool mesh_loop_hangup(void);
 void mesh_loop_request_reload(void); /* Requests a reload, as SIGHUP does unless the process's terminal has closed. */
 bool mesh_loop_take_reload(void);    /* returns true once after a reload was requested */

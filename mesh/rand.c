@@ -1,4 +1,5 @@
-/* Seeded pseudorandom numbers (splitmix64) for deterministic cores, and random seeds from the system. */
+/* A seeded pseudorandom generator (splitmix64) for code that must be deterministic. Also gets random seeds from the
+ * system. */
 #include "mesh/rand.h"
 
 #include <assert.h>

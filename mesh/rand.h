@@ -1,4 +1,5 @@
-/* Seeded pseudorandom numbers (splitmix64), which make a core's run reproducible, and random seeds from the system. */
+/* A seeded pseudorandom generator (splitmix64), so that a run of a node's logic can be reproduced. Also gets random
+ * seeds from the system. */
 #ifndef MESH_RAND_H
 #define MESH_RAND_H
 

@@ -9,8 +9,8 @@
 #define REORDER_MAX 30
 
 /* Code point ranges of the scripts that are written without spaces between words: Han, Hiragana, Katakana, Hangul,
- * Thai, Lao, Khmer, Myanmar and Tibetan. Searches look up only the first code point of a folded word, so the ranges are
- * exact only for code points that can occur there. */
+ * Thai, Lao, Khmer, Myanmar and Tibetan. Searches look up only the first code point of a word, after mesh_text_fold has
+ * normalized it. The ranges may be wrong for code points that cannot start such a word. */
 static const int32_t NO_SPACES[][2] = {
     { 0xe01, 0xe3a },     { 0xe40, 0xfcf },    { 0x1000, 0x109f },   { 0x1100, 0x11ff },   { 0x1780, 0x17f9 },
     { 0x19e0, 0x19ff },   { 0x2e80, 0x2ef2 },  { 0x3005, 0x3005 },   { 0x3007, 0x3007 },   { 0x3021, 0x3029 },

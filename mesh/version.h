@@ -24,14 +24,16 @@
  * of a long entry. */
 #define STORE_GROUP_LEVEL_SPARSE 3
 #define STORE_GROUP_LEVEL_CONVERSATION 4 /* adds state feeds, receipts and message changes */
-/* Exempts the users of API keys from the chat limit, and adds the state of message requests to receipts. */
+/* Exempts the users of API keys from the chat limit. Receipts also show whether the user has accepted a chat that a
+ * stranger started. */
 #define STORE_GROUP_LEVEL_APPS 5
 /* Inbox rows refer to a message instead of containing it. Also allows longer IDs and raises some content limits. */
 #define STORE_GROUP_LEVEL_REFERENCES 6
-#define STORE_GROUP_LEVEL_CHANNELS 7   /* adds channels; makes more derived state exact */
+/* Adds channels. Also corrects details in existing features, such as unread counts and mentions of erased users. */
+#define STORE_GROUP_LEVEL_CHANNELS 7
 #define STORE_GROUP_LEVEL_OPERATIONS 8 /* adds online slot moves, stored unread totals and inbox caps */
 #define STORE_CONF_FORMAT 1            /* encoding of the Raft configuration in the log */
-#define STORE_FETCH_VERSION 1          /* progress record of a replica that is receiving a snapshot */
+#define STORE_FETCH_VERSION 1          /* format of the record that tracks the progress of a snapshot download */
 #define STORE_BACKUP_FORMAT 1          /* backup manifest */
 
 #endif

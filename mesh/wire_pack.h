@@ -7,7 +7,8 @@
 
 #include <protobuf-c/protobuf-c.h>
 
-/* The generated functions of one message type. They cover its known fields. */
+/* The generated functions that measure and encode one message type. They handle only the fields in the schema, not
+ * unknown fields. */
 typedef struct mesh_wire_packer {
     const ProtobufCMessageDescriptor *desc;
     size_t (*size)(const void *message);

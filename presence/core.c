@@ -28,8 +28,9 @@ struct presence_core {
     presence_index *users;
     struct user_list changes;
     struct left_list left;
-    /* For each slot, the time until which a user without sessions is not marked as offline. This grace period starts
-     * when this router takes over the slot or stalls. MESH_NEVER if this router does not own the slot. */
+    /* For each slot, the earliest time at which a user can be marked as offline. After this router takes over a slot,
+     * or after its event loop pauses, it needs a grace period to learn which users are connected. MESH_NEVER if this
+     * router does not own the slot. */
     mesh_ms known_at[MESH_SLOTS];
     mesh_ms called_at;
     mesh_ms tick; /* current position of the timer wheel; all earlier buckets are empty */
@@ -101,7 +102,8 @@ static void start_timer(presence_core *core, presence_user *user, mesh_ms at)
     /* Limit the bucket to the wheel's span. A timer with a later deadline fires early, and update_state then
      * schedules it again. */
     tick = mesh_earlier(tick, core->tick + BUCKETS - 1);
-    /* A user who needs a timer is no longer offline, and so must leave the queue of users who went offline. */
+    /* Timers are started only for users who are not offline. Remove the user from the queue of users who went offline,
+     * in case they have just reconnected. */
     forget_leaving(core, user);
     LIST_INSERT_HEAD(&core->wheel[tick % BUCKETS], user, timer);
     user->timed = true;
@@ -150,7 +152,8 @@ static void update_state(presence_core *core, presence_user *user, mesh_ms now)
     } else if (user->fact == PRESENCE_OPEN) {
         set_state(core, user, PRESENCE_AWAY, now);
     } else if (user->state == PRESENCE_OFFLINE) {
-        return; /* an offline user stays offline, even if the slot's grace period restarts */
+        /* Keep an offline user offline. offline_at can move into the future again after a stall of this router. */
+        return;
     } else if (offline_at(core, user) > now) {
         due = offline_at(core, user);
     } else {
@@ -255,9 +258,9 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
 
 /* ---- timers and state changes ---- */
 
-/* Restarts the grace period of all owned slots if the router stalled, that is, if more than PRESENCE_PAUSE_MS has
- * passed since the previous call. Users may have reconnected during the stall. The router has not processed those
- * sessions yet, and must not report the users as offline. */
+/* Detects a stall of this router: more than PRESENCE_PAUSE_MS has passed since the previous call. Users may have
+ * reconnected during the stall, and the router has not processed those sessions yet. After a stall, no user is
+ * therefore marked as offline for PRESENCE_GRACE_MS. */
 static void handle_stall(presence_core *core, mesh_ms now)
 {
     for (size_t i = 0; i < MESH_SLOTS && now - core->called_at > PRESENCE_PAUSE_MS; i++) {

@@ -67,9 +67,9 @@ void presence_core_destroy(presence_core **core_p); /* requires that no user has
  * changes nothing. For OPEN, `at` is the time at which a session was last active, or PRESENCE_LONG_AGO. For GONE, `at`
  * is the last time that any session was known to be alive. */
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now);
-/* Applies a ring change: the caller now owns the slots for which `own` is true. The state of users in other slots
- * becomes unknown. The caller should soon run presence_core_sweep over all users, and release the users in those other
- * slots. */
+/* Applies a ring change: the caller now owns the slots for which `own` is true. The state of a user in any other slot
+ * becomes unknown. The caller should soon run presence_core_sweep over all users, and release each user that it no
+ * longer owns. */
 void presence_core_ring(presence_core *core, const bool own[MESH_SLOTS], mesh_ms now);
 bool presence_core_owns(const presence_core *core, const presence_user *user);
 

@@ -1,5 +1,5 @@
-/* Intrusive chained hash table with at most two records per chain on average. presence/core.c indexes users with it,
- * and edge/presence/watch.c the users that clients watch. */
+/* Intrusive chained hash table with at most two records per chain on average. presence/core.c uses it to index a
+ * router's users. edge/presence/watch.c uses it to index the users that clients watch. */
 #include "presence/index.h"
 
 #include <assert.h>

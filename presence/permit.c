@@ -19,7 +19,9 @@ struct presence_permits {
 };
 
 typedef struct cache_set {
-    uint64_t tag; /* hash that identifies the entry (see set_of); its permission bits are zero */
+    /* The hash to look for (see set_of). An entry stores this hash with the permissions in its low bits, so those bits
+     * are zero here. */
+    uint64_t tag;
     uint64_t *entries;
 } cache_set;
 
@@ -38,9 +40,10 @@ void presence_permit_destroy(presence_permits **permits_p)
     *permits_p = NULL;
 }
 
-/* Returns the cache set and the tag for a (version, watcher) pair. `period` is hashed too, so that denials expire. For
- * a denial, `period` is the number of the current minute, so lookups stop finding the entry when that minute ends. For
- * a grant, `period` is 0. */
+/* Locates the cache entry that says what `watcher` may see of the user whose current version is `version`
+ * (presence/permit.h). Returns the set to search and the hash to look for. `period` is 0 for an entry that grants
+ * access. For an entry that denies access, `period` is the number of the current minute, so lookups stop finding the
+ * entry when that minute ends. */
 static cache_set set_of(presence_permits *permits, uint64_t version, const char *watcher, uint64_t period)
 {
     uint8_t pair[2 * sizeof(uint64_t) + MESH_QID_MAX];

@@ -1,9 +1,10 @@
 /* Cache of presence visibility: which parts of a user's presence a watcher may see. It avoids querying the stores again
  * when a client scrolls or reconnects.
  *
- * Entries are never removed explicitly. The caller gives each watched user a version and changes it when their
- * visibility changes, so older entries no longer match. A grant lasts as long as its version. A denial expires within
- * PRESENCE_DENIAL_TTL_MS, because the watched user may grant access in the meantime by writing to the watcher.
+ * Entries are never removed explicitly. The caller gives each watched user a version, and changes it when that user's
+ * visibility rules change. Older entries then no longer match. A grant lasts as long as its version. A denial also
+ * expires within PRESENCE_DENIAL_TTL_MS, because the watched user can grant access just by writing to the watcher,
+ * which does not change the version.
  *
  * Only a 62-bit keyed hash of each (version, watcher) pair is stored, so a collision would return another pair's
  * result. With a full cache and a million lookups per second, that happens once in 30,000 years. The cache is

@@ -1,4 +1,5 @@
-/* Writes this edge's marker into `media.dir` and reads the markers of all edges. */
+/* Tests whether all edges share `media.dir`. Each edge writes a random value, its marker, to a file there and reads the
+ * markers of all edges. */
 #include "edge/media/media_sharing.h"
 
 #include <assert.h>
@@ -17,7 +18,8 @@
 
 #define SUBDIR "edges"
 #define MARKER_SIZE 16
-/* A test result older than this is not reported, because the directory may have started to hang since that test. */
+/* How long the result of a shared-directory test may be reported. An older result proves nothing, because the file
+ * system may have stopped responding since then. */
 #define RESULT_VALID_MS 5000
 #define ENTRIES_MAX (2 * MESH_NODES_MAX) /* leaves room for the markers of removed edges */
 

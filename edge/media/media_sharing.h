@@ -14,8 +14,8 @@ typedef struct edge_media_sharing edge_media_sharing;
 /* All arguments are borrowed. */
 edge_media_sharing *edge_media_sharing_new(uv_loop_t *uv, const edge_media_dir *dir, const char *node);
 void edge_media_sharing_destroy(edge_media_sharing **sharing_p); /* waits for a running test */
-/* Appends the result of a recent test to the report for `parley doctor` (edge/facts.h), and starts a new test unless
- * one is running. Does nothing if `sharing` is NULL. */
+/* Reports to `parley doctor` (edge/facts.h) whether the edges share `media.dir`, by appending the latest test result to
+ * `out` if it is recent. Also starts a new test unless one is running. Does nothing if `sharing` is NULL. */
 void edge_media_sharing_report(edge_media_sharing *sharing, mesh_buf *out);
 
 #endif

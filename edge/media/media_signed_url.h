@@ -27,8 +27,8 @@ typedef struct edge_media_signed_url {
     char name[4 * MESH_ATTACHMENT_NAME + 1];
 } edge_media_signed_url;
 
-/* Rounds `wall` down to a multiple of EDGE_MEDIA_SIGNED_URL_MS. A URL created at `wall` expires two such intervals
- * after the result. */
+/* Returns the start time of a URL created at `wall`, which is `wall` rounded down to a multiple of
+ * EDGE_MEDIA_SIGNED_URL_MS. The URL expires at the start time + 2 * EDGE_MEDIA_SIGNED_URL_MS. */
 mesh_ms edge_media_signed_url_begin(mesh_ms wall);
 void edge_media_signed_url_put(mesh_slice key, const edge_media_signed_url *link, mesh_buf *out);
 /* Verifies and parses the path and query of a request. Returns an error message for the client, or NULL if the URL is

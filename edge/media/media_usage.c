@@ -35,7 +35,8 @@ static ssize_t read_text(const edge_media_dir *dir, const char *id, uint64_t fro
     return n;
 }
 
-/* Parses one reference line. Returns false if its format is unknown. */
+/* Parses one line of <id>.named, which identifies a message that uses the file. Returns false if the format is
+ * unknown. */
 static bool read_use(char *line, edge_media_use *use)
 {
     char *rest = NULL, *end = NULL;
@@ -223,7 +224,8 @@ size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_m
     }
     size_t n = 0;
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
-        /* `end` is the suffix after the file ID. It is read only if the name starts with a valid ID. */
+        /* `end` points to the suffix after the file ID. Dereferencing it is safe once should_delete has validated the
+         * ID. */
         const char *end = entry->d_name + EDGE_MEDIA_ID;
         if (should_delete(dir, dirfd(list), entry->d_name, wall) && unlinkat(dirfd(list), entry->d_name, 0) == 0) {
             n += strcmp(end, EDGE_MEDIA_NAMED) != 0 && strcmp(end, EDGE_MEDIA_GONE) != 0;

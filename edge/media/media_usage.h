@@ -6,14 +6,14 @@
  *
  * A message's line is synced to disk before the message leaves the edge (edge/handler/handle_media.h), even if the
  * message forwards an existing file. Every stored message therefore has its line, even after a crash. A line may also
- * refer to a message that was never stored. Only the chat's store knows whether it was.
+ * refer to a message that was never stored. Only the chat's store knows whether a message exists.
  *
  * Once a day, edge/media_gc.h asks the stores whether each file's messages still exist. The least recently checked
  * files go first. The retention rules are in edge/media/media_retention.h.
  *
  * Earlier releases used another format. They wrote "?" when a message was sent. They then added the message's chat and
  * seq if it was stored, or "-" if it was rejected. A file with only a "?" is kept until its retention period ends.
- * If those releases cannot parse a line, they keep the file.
+ * A downgrade loses no files, because those releases keep a file if they cannot parse one of its lines.
  *
  * All functions block on disk I/O. */
 #ifndef EDGE_MEDIA_USAGE_H
@@ -28,16 +28,16 @@ typedef struct edge_media_pending_use { /* a message's reference to a file, wait
     edge_media_use use;
 } edge_media_pending_use;
 
-/* Records a reference and syncs it to disk. Errors: MESH_NO_SPACE, MESH_IO. */
+/* Records that a message uses a file, and syncs the record to disk. Errors: MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use);
 /* Deletes expired and unreferenced files from one subdirectory. Returns the number of deleted files. */
 size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_ms wall);
 /* Reads a file's metadata and one batch of the messages that reference it. Pass `from` = 0 for the first batch. For the
  * next batch, pass the `next` field of the last reference. */
 void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_metadata *file);
-/* Finds the files in subdirectory `subdir` that are due for a check, most overdue first. Fills `uses` with up to `max`
- * references to those files, and returns their number. The references read for one file are added together or not at
- * all. */
+/* Finds the files in subdirectory `subdir` that are due for a check, most overdue first. Fills `uses` with the first
+ * batch of references to each file, and skips a file whose batch does not fit. Returns the number of references, at
+ * most `max`. */
 size_t edge_media_usage_due(const edge_media_dir *dir, unsigned subdir, mesh_ms wall, edge_media_use *uses, size_t max);
 /* Records whether any message still uses a file. If the file has been unused for EDGE_MEDIA_GONE_MS, deletes it and
  * returns true. */

@@ -1,5 +1,6 @@
-/* Looks up, through netlink, which OS user owns the other end of a local TCP connection. The edge uses this to deny
- * /metrics to a local reverse proxy that runs as another user. */
+/* Looks up, through netlink, which OS user owns the other end of a local TCP connection. The edge serves /metrics only
+ * to its own OS user. A local address would not be enough, because a reverse proxy on this host forwards remote
+ * requests. */
 #include "edge/net/peer_uid.h"
 
 #include <linux/inet_diag.h>

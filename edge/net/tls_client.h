@@ -28,8 +28,10 @@ enum {                           /* flags for how a connection may start */
 };
 
 typedef struct edge_tls_client {
-    SSL *ssl;                    /* NULL for a plaintext client */
-    int outside, inside;         /* the client's socket, and the relay's end of the socket pair */
+    SSL *ssl; /* NULL for a plaintext client */
+    /* `outside` is connected to the client. `inside` is one end of a socket pair whose other end belongs to the edge's
+     * event loop. */
+    int outside, inside;
     edge_tls_direction up, down; /* client to edge, and edge to client */
     uint64_t bytes_written;      /* bytes written to the client so far */
     unsigned flags;              /* the EDGE_TLS_ALLOW_PLAIN and EDGE_TLS_PROXY flags that still apply */
@@ -44,8 +46,8 @@ typedef enum edge_tls_next {
     EDGE_TLS_OVER  /* close the connection */
 } edge_tls_next;
 
-/* Relays the available data. After an event on a socket, the caller must first set `ready` on the direction (`up` or
- * `down`) that reads from that socket. If the edge has closed its end, the caller must also set `edge_closed`. */
+/* Relays the available data. Before the call, set `up.ready` if `outside` has become readable, and `down.ready` if
+ * `inside` has. Also set `edge_closed` if the edge has closed its end of the socket pair. */
 edge_tls_next edge_tls_client_relay(edge_tls_client *client);
 void edge_tls_client_close(edge_tls_client *client); /* closes both sockets and frees the buffers */
 

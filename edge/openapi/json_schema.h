@@ -22,7 +22,8 @@ void edge_json_schema_put_description(const ProtobufCMessageDescriptor *of, cons
 /* Appends the space-separated `names` as JSON strings: `a b` becomes "a","b". Skips an entry that lists alternatives,
  * such as `chat|to`. */
 void edge_json_schema_put_names(const char *names, mesh_buf *out);
-/* Appends "Name":{...} for each referenced message, including those that these schemas reference. */
+/* Appends "Name":{...}, the schema, for each message recorded in `to`. If a schema refers to another message, appends
+ * that message's schema too. */
 void edge_json_schema_put_all(edge_json_schemas *to, mesh_buf *out);
 /* Appends the wire name of a member of Request.body or Event.body: chat_create becomes "chat.create". */
 void edge_json_schema_put_type(const char *member, mesh_buf *out);

@@ -56,9 +56,9 @@ const char *edge_json_schema_required(const ProtobufCMessageDescriptor *of)
 }
 
 /* The limits that the schemas state: a string's maximum length in code points, a list's maximum size, or a number's
- * maximum value. The server limits a name by its grapheme clusters, which JSON Schema cannot express. For a name, this
- * table therefore uses the name's limit in bytes. That rejects no valid name, because a name never has more code points
- * than bytes. */
+ * maximum value. The server limits a name both in grapheme clusters and in bytes, and JSON Schema can express neither.
+ * This table uses the byte limit as the limit in code points. Every valid name passes, because a code point takes at
+ * least one byte. */
 static const struct {
     const ProtobufCMessageDescriptor *of;
     const char *field;

@@ -14,9 +14,9 @@ Mesh__ActivityState edge_activity_of(Client__Activity state);
 void edge_activity_set(const mesh_turn *turn, edge_core *core, edge_session *s, Client__Activity state);
 /* Copies the session's activity state into an inbox subscription request (attach). */
 void edge_activity_attach(const mesh_turn *turn, edge_session *s, Mesh__Attach *attach);
-/* Called when s is closed. If s timed out, reports to the router how long the client has been silent. The report cannot
- * wait until the edge unsubscribes the session. That happens only when the socket has closed, which can be much
- * later. */
+/* Called when the edge ends session s. If the session timed out, reports to the router how long the client has been
+ * silent. The report cannot wait until the edge unsubscribes the session, because that requires the socket to finish
+ * closing, which can take much longer. */
 void edge_activity_end(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_activity_forget(edge_core *core, edge_session *s);
 /* sends the delayed reports; returns the next deadline */

@@ -1,6 +1,6 @@
-/* Custom events, and typing indicators that are sent over HTTP. The edge sends the request to the chat's store,
- * which authorizes it. The chat's router then publishes it as a best-effort update (a hint; see
- * router/presence/chat_event.h).
+/* Handles custom events. A typing indicator that is sent over HTTP takes the same path. The edge forwards each event to
+ * the chat's store for authorization. The chat's router then publishes the event as a hint, an update that may be lost
+ * (router/presence/chat_event.h).
  *
  * Events have a lower priority than messages. The edge rejects new events as soon as the chat's shard responds slowly.
  * It also drops an event if the receiving client reads too slowly, or if the edge is already sending

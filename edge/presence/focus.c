@@ -55,9 +55,9 @@ static void enqueue(edge_core *core, edge_focus *f, unsigned what)
     f->to_send |= what;
 }
 
-/* Called when an open chat turns out to be a channel, or stops being one. Routers do not track the viewers of channels,
- * so this queues an update for the router. If the chat is now a channel, the update ends the subscription. If it is now
- * a group, the update renews the subscription. */
+/* Called when an open chat turns out to be a channel, or stops being one. Routers track which sessions have a group
+ * open, but not which have a channel open. So this queues an update that unregisters the session at the router if the
+ * chat is now a channel, and registers it again otherwise. */
 static void on_channel_change(edge_core *core, edge_viewer *viewer)
 {
     edge_focus *f = (edge_focus *)(void *)((char *)viewer - offsetof(edge_focus, viewer));

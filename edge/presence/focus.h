@@ -17,8 +17,10 @@
 #include "edge/common/token_bucket.h"
 #include "edge/session/ctx.h"
 
-#define EDGE_FOCUS_MAX 8        /* maximum focused chats per session; focusing another evicts the oldest */
-#define EDGE_FOCUS_PER_TICK 256 /* maximum subscriptions whose updates are sent to routers per EDGE_FOCUS_TICK_MS */
+#define EDGE_FOCUS_MAX 8 /* maximum focused chats per session; focusing another evicts the oldest */
+/* Limits the traffic to routers. Per EDGE_FOCUS_TICK_MS, the edge sends the queued requests (subscribe, unsubscribe,
+ * typing) of at most this many subscriptions. */
+#define EDGE_FOCUS_PER_TICK 256
 #define EDGE_FOCUS_TICK_MS 20
 
 typedef enum edge_hint_kind { EDGE_HINT_TYPING, EDGE_HINT_READ_BY, EDGE_HINT_KINDS } edge_hint_kind;
@@ -67,9 +69,9 @@ void edge_focus_sent(const edge_session *s, const char *chat); /* sending a mess
 /* discards the undelivered typing indicator and read count */
 void edge_focus_drop_hints(edge_core *core, edge_focus *f);
 edge_focus *edge_focus_find(const edge_session *s, const char *chat); /* NULL if the chat is not focused */
-/* Called for each inbox entry delivered to s. If the entry removes the user from an open chat, the edge stops sending
- * that chat's typing indicators and read counts to s. If the entry adds the user to an open chat, the edge subscribes
- * to the chat again. */
+/* Called for each inbox entry delivered to s, because the user's membership can change while the client displays the
+ * chat. If the entry removes the user from a focused chat, the edge stops sending that chat's typing indicators and
+ * read counts to s. If the entry adds the user, the edge subscribes to the chat again. */
 void edge_focus_entry(edge_core *core, edge_session *s, const Mesh__Entry *entry);
 
 /* Called when the session's user blocks `person`. Ends the subscription to their direct chat. */

@@ -131,8 +131,8 @@ static void forward(const mesh_turn *turn, edge_core *core, const Mesh__Hints *h
     }
 }
 
-/* Clears the typing indicators in all chats that this router owns, because the edge no longer knows who is typing
- * there. */
+/* Clears the typing indicators in all chats that `router` owns. Called when that router is down or silent, and so
+ * cannot report that a user has stopped typing. */
 static void end_typing(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
     const Mesh__TypingNow nobody = MESH__TYPING_NOW__INIT;

@@ -1,9 +1,9 @@
 /* Delivers hints (typing indicators and read counts) to the sessions that have a chat open (edge/presence/focus.h).
  *
  * Each router numbers the hint frames that it sends to this edge. Duplicate and out-of-order frames are dropped. After
- * a gap in the numbers, or when the router's ring epoch changes, the edge resubscribes and gets the current state. The
- * same frames carry presence updates. After an epoch change, the edge renews presence subscriptions only for the slots
- * that the router has gained.
+ * a gap in the numbers, or when the router switches to a new version of the ring, the edge resubscribes and gets the
+ * current state. The same frames carry presence updates. After a ring change, the edge renews presence subscriptions
+ * only for the users whose slots have moved to that router.
  *
  * While this edge subscribes to any of a router's chats, the router sends a frame at least once per second. After
  * EDGE_HINTS_SILENT_MS without a frame, the edge clears the typing indicators of those chats and resubscribes. */

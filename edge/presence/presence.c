@@ -29,7 +29,7 @@ static bool is_reportable(const edge_core *core, const edge_subscription *sub)
     return has_presence && edge_watch_has_permissions(core, sub);
 }
 
-/* Queues a session's list of presence subscriptions, so that its changes are sent to the client in a later batch. */
+/* Marks a session as having presence updates for its client. The updates are sent in a later batch. */
 static void queue_notify(edge_core *core, edge_watch *watch)
 {
     watch->notify_queued = true;
@@ -130,8 +130,8 @@ mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
     for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->notify_queue)) != NULL; n--) {
         edge_watch_cancel_notify(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
-        /* Send nothing to a client whose send queue is too long. edge_presence_resume queues this subscription list
-         * again when the send queue has drained. */
+        /* Skip a client that reads too slowly. When its send queue has drained, edge_presence_resume schedules the
+         * presence updates again. */
         if (!watch->slow) {
             put_presence(turn, core, watch, 0, false);
         }
@@ -165,9 +165,9 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
         sub->permissions = answer->may.data[i] & PRESENCE_MAY_ALL;
         sub->user->permissions = (sub->user->permissions | sub->permissions) & PRESENCE_MAY_ALL;
         if (!same) {
-            /* Queue an update, because the permissions have changed or the client has not received this user's presence
-             * yet. `delivered` stays false until the update is sent. If the router repeats the same permissions in the
-             * meantime, the update therefore remains pending. */
+            /* The client needs an update: either the permissions have changed, or the client has not received this
+             * user's presence yet. Clear `delivered`, so that `same` stays false until the update is sent, even if the
+             * router repeats this response. */
             sub->delivered = false;
             mark_changed(core, sub);
         }

@@ -58,8 +58,8 @@ typedef struct edge_status_message {
 typedef struct edge_subscription { /* one session's subscription to one user */
     edge_watched_user *user;
     edge_subscription_number older, newer; /* other subscriptions to the same user */
-    /* The slot's generation counter (edge_watch_slot.round) at the time when the router last reported `permissions`, or
-     * 0 if it never has. The permissions are valid while the slot's counter still has this value. */
+    /* Shows whether `permissions` is still valid: it is while this value equals edge_watch_slot.round of the watched
+     * user's slot. Set when the router reports the permissions; 0 until then. */
     uint16_t known_round;
     uint16_t requested_round; /* the value of edge_watch_slot.round when `permissions` was last requested */
     uint8_t position;         /* position in the watch list */
@@ -97,7 +97,7 @@ TAILQ_HEAD(edge_watch_list, edge_watch);
  * scanning the subscriptions. */
 typedef struct edge_watch_slot {
     mesh_peer router; /* MESH_NO_PEER if none is up */
-    uint16_t round;   /* the generation counter; starts at 1 */
+    uint16_t round;   /* incremented to invalidate the cached permissions; starts at 1 */
     uint32_t n_users; /* watched users in this slot */
 } edge_watch_slot;
 
@@ -161,9 +161,10 @@ void edge_watch_set_status(edge_core *core, edge_watched_user *person, const cha
 
 /* ---- messages to routers ---- */
 void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to be sent to routers */
-/* Moves subscriptions to the routers that now own their users. Call this after a ring or link change. */
+/* Moves each subscription to the router that now owns the watched user. Call this after a ring or link change. */
 void edge_watch_update_routers(edge_core *core);
-/* Invalidates the permissions that this router has reported. Called when one of its frames was lost. */
+/* Called when this edge has missed a frame from `router`. That frame may have changed what subscribers are allowed to
+ * see, so this invalidates all presence permissions that the router has reported. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
 /* Call this when a router has taken over slots of the hash ring. Invalidates the cached presence permissions of the
  * users in those slots. `gained` is the bitmap Hints.gained_slots. If the bitmap has the wrong size, all of the
@@ -179,7 +180,7 @@ void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, 
 /* sends queued subscription changes; returns the next deadline */
 mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core);
 
-/* cancels the list's pending delivery to its client */
+/* removes `watch` from the queue of sessions that have presence updates for their client */
 void edge_watch_cancel_notify(edge_core *core, edge_watch *watch);
 
 #endif

@@ -8,7 +8,7 @@
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
-/* Each watch list gets this many consecutive edge_subscription_number values, one per position. */
+/* A subscription is identified by a number: the index of its watch list * PLACES + its position in that list. */
 #define PLACES 256u
 static_assert(EDGE_WATCH_MAX < PLACES, "every position must fit in a subscription number");
 

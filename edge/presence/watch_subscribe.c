@@ -1,4 +1,5 @@
-/* Sends requests to routers that start, reduce or end presence subscriptions. They are sent in paced batches. */
+/* Sends presence requests to routers, in paced batches. A request subscribes to a user, unsubscribes, or asks for fewer
+ * parts of the user's presence. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,8 +21,8 @@ static mesh_peer router_of(const edge_core *core, const edge_watched_user *perso
 typedef struct watch_batch {
     Mesh__Watch watch;
     char *users[EDGE_WATCH_MAX];
-    /* One byte per user. When subscribing, it is the user's position in the watch list. When reducing a
-     * subscription, it is the PRESENCE_MAY_* bits that are still needed. */
+    /* One byte per user. In a request to subscribe, it is the user's position in the watch list. In a request for fewer
+     * presence details, it holds the PRESENCE_MAY_* bits of the details that are still needed. */
     uint8_t bytes[EDGE_WATCH_MAX];
     size_t n;
 } watch_batch;
@@ -103,8 +104,8 @@ static void add_downgrade(const mesh_turn *turn, edge_core *core, watch_batch **
     bool nobody = person->newest == 0;
     unsigned may = permissions_of(core, person);
     if (router == MESH_NO_PEER || (!nobody && (may & person->permissions) == person->permissions)) {
-        /* Leave the subscription at the router as it is. Either the router is down, or a new subscriber needs
-         * everything that the router is sending. */
+        /* Send no downgrade. Either the router is down, or the current subscribers need everything that the router is
+         * sending. A session may have subscribed since the downgrade was queued. */
         return;
     }
     person->permissions &= (uint8_t)may & PRESENCE_MAY_ALL;
@@ -159,8 +160,9 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
     }
 }
 
-/* Returns the router to which this subscription must be sent. Returns MESH_NO_PEER if that router is down, or if the
- * subscription's current permissions are already known or requested. */
+/* Returns the router to ask for this subscription. The router responds with the permissions: what the subscriber may
+ * see. Returns MESH_NO_PEER if the router is down, if the edge already has valid permissions, or if it is waiting for
+ * them. */
 static mesh_peer router_to_query(const edge_core *core, const edge_subscription *sub)
 {
     const edge_watch_slot *slot = &core->watches->slots[sub->user->slot];

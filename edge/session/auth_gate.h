@@ -15,8 +15,8 @@
 
 #include "edge/session/session.h"
 
-/* Limits on the held requests of one session; further requests get FAULT_BUSY. Their bytes also count towards
- * EDGE_REVOCATION_CHECK_HELD_MAX. */
+/* Limits on the requests of one session that wait for its token check. Further requests get FAULT_BUSY. The waiting
+ * requests also count towards the edge-wide limit EDGE_REVOCATION_CHECK_HELD_MAX. */
 #define EDGE_AUTH_GATE_REQUESTS_MAX 512
 #define EDGE_AUTH_GATE_BYTES_MAX (4u * 1024 * 1024)
 

@@ -181,10 +181,10 @@ static Client__ChannelNotice *notice(mesh_arena *arena, const Mesh__ChannelNotic
     return to;
 }
 
-/* Returns true if the entry moves the session's user into or out of a channel's staff: from subscriber to admin, or
- * back. The staff are the owner, the admins and the users of API keys. Becoming the owner returns false, because the
- * user may already have been an admin. The user of an API key is on the staff in any role, so its role changes also
- * return false. */
+/* Returns true if the entry changes the session's user from subscriber to admin of a channel, or back. The user then
+ * joins or leaves the staff: the owner, the admins and the users of API keys. Returns false for a new owner, who may
+ * already have been on the staff as an admin. Also returns false for the user of an API key, who is on the staff in any
+ * role. */
 static bool is_own_staff_change(const edge_session *s, const Mesh__Entry *entry)
 {
     if (s->key_user != NULL && strcmp(s->key_user, s->user) == 0) {

@@ -9,20 +9,20 @@
 #include "mesh/wire.h"
 
 /* A chat entry is sent to clients in one of two forms. Sessions with the feature "edits" get the full form. Other
- * sessions get the plain form. In the plain form, a message has its current content but none of the fields that the
- * feature added. An entry that records a change, such as an edit, becomes an empty placeholder.
+ * sessions get the plain form. In the plain form, a message has its current content but no quote, reactions, mentions
+ * or similar fields. An entry that records a change, such as an edit or a deletion, becomes an empty placeholder.
  *
- * There is one exception. When a member deletes a message only for themselves, all other members get that deletion
- * in the plain form, so that it stays private. */
+ * When a member deletes a message only for themselves, the deletion must stay private. All other members therefore get
+ * the empty placeholder, even if they have the feature. */
 bool edge_client_event_has_forms(const Mesh__Entry *entry); /* false if the full and plain forms are identical */
 edge_form edge_client_event_form(const edge_session *s, const Mesh__Entry *entry);
 void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *entry, edge_form form, Client__Message *out);
 Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_session *s, Mesh__Summary *const *chats,
                                               size_t n);
-/* Returns true if the entry must be shown to s as if its own user had been removed from the chat or added to it. A
- * client without the feature "channels" cannot represent a channel subscriber, so it sees a subscriber as a non-member.
- * A user starts or stops being a subscriber through a role change, or through a conversion between group and
- * channel. */
+/* Returns true if the entry must be shown to s as "you were removed" or "you were added". This applies to clients
+ * without the feature "channels", which have no concept of a channel subscriber. For them, becoming a subscriber is
+ * shown as a removal, and becoming a full member as an addition. Either can result from a role change, or from a
+ * conversion between group and channel. */
 bool edge_client_event_is_membership_change(const edge_session *s, const Mesh__Entry *entry);
 /* Converts the entry to the form that this session receives. */
 void edge_client_event_message_for(mesh_arena *arena, const edge_session *s, const Mesh__Entry *entry,

@@ -65,8 +65,8 @@ typedef struct edge_http_session {
     bool patient;           /* poll: do not respond with only the `welcome` event; wait for another event */
     /* Long polling: the store has not accepted the waiting poll's token yet, so the poll must not receive events. */
     bool unverified;
-    /* Long polling: size of the queued `welcome` event while `patient` holds it back. The poll gets a response only
-     * when more bytes than this are queued. */
+    /* Long polling: the poll gets a response only when more bytes than this are queued. Set to the size of the queued
+     * `welcome` event if the poll must wait for another event. */
     size_t deferred_bytes;
     mesh_ms token_ends_ms;               /* single request: expiry of the token, wall time */
     struct edge_held_request *held;      /* request that waits for its token check: edge/api/revocation_check.h */
@@ -75,7 +75,7 @@ typedef struct edge_http_session {
     bool as_other;                       /* an API key acts for a user other than its own */
     char *erase;                         /* user to erase at erase_at, or NULL: edge/api/api_users.h */
     mesh_ms erase_at;
-    /* Single request: JSON text that lists the request's unknown fields. The text is added to the response. */
+    /* JSON text that lists the request's unknown fields and is added to the response. Not used for long polling. */
     mesh_buf ignored;
 } edge_http_session;
 

@@ -5,7 +5,9 @@
 #include "edge/common/types.h"
 #include "mesh/buf.h"
 
-#define EDGE_CHUNK (64u * 1024) /* maximum size of a WebSocket message, unless a single frame is larger */
+/* Maximum size of a WebSocket message. One message carries one or more frames of parley's protocol. A frame is never
+ * split, so a single large frame can exceed this size. */
+#define EDGE_CHUNK (64u * 1024)
 
 typedef struct edge_sendq { /* a zeroed queue is empty */
     mesh_buf frames;        /* the first frame may be partly written */
@@ -14,8 +16,9 @@ typedef struct edge_sendq { /* a zeroed queue is empty */
 } edge_sendq;
 
 size_t edge_sendq_size(const edge_sendq *queue);
-/* Returns the bytes to write next. A chunk is the payload of one WebSocket message. The result is the rest of the
- * current chunk, or else a new chunk of whole frames of up to EDGE_CHUNK bytes. */
+/* Returns the bytes to write next: the unwritten part of the current chunk, which is the payload of one WebSocket
+ * message. If that chunk is finished, starts a new one with as many whole frames as fit in EDGE_CHUNK bytes, but at
+ * least one. */
 mesh_slice edge_sendq_chunk(edge_sendq *queue, edge_codec_kind codec);
 /* Removes bytes of the current chunk that were written. An empty queue frees its memory. */
 void edge_sendq_take(edge_sendq *queue, size_t bytes);

@@ -185,7 +185,9 @@ struct edge_session {
     edge_state_read state_read;
     /* The user hides their last seen time, and therefore cannot see other users' last seen times. */
     bool hides_last_seen;
-    uint64_t audience_seq; /* state_seq of the change that last updated hides_last_seen */
+    /* The position in the state feed at which `hides_last_seen` was last set. Changes up to this position are
+     * ignored. */
+    uint64_t audience_seq;
     uint64_t generation;
     uint64_t attach_corr;   /* correlation ID of the attach in flight */
     mesh_peer router;       /* the router to which the last attach was sent */
@@ -207,9 +209,10 @@ struct edge_session {
      * stopped reading. */
     mesh_ms progress_at;
 
-    edge_token_bucket limit;         /* rate limit for frames of any type */
-    struct edge_rate_tenant *tenant; /* tenant that counts this session, or NULL: edge/limit/rate_tenant.h */
-    edge_rate_user *user_rate;       /* the user's rate limit state; NULL before the first mesh request */
+    edge_token_bucket limit; /* rate limit for frames of any type */
+    /* The tenant whose session limit this session counts toward, or NULL (edge/limit/rate_tenant.h). */
+    struct edge_rate_tenant *tenant;
+    edge_rate_user *user_rate; /* the user's rate limit state; NULL before the first mesh request */
     /* This session's guaranteed share of the user's rate limit, which the user's other sessions cannot use up. */
     edge_token_bucket rate_share;
     /* How many more frames may be rejected by the rate limit before the session is closed; see EDGE_LIMITED_MAX. */
@@ -219,8 +222,8 @@ struct edge_session {
 
 edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now);
 void edge_session_drop_token(edge_core *core, edge_session *s); /* frees s->token */
-/* Returns how long a client may be silent before its session is closed. After one heartbeat interval of silence, the
- * edge starts to check that the client is alive, EDGE_PINGS_PER_HEARTBEAT times per interval. */
+/* Returns how long a client may be silent before its session is closed: 2.5 heartbeat intervals. After the first of
+ * these intervals, the edge checks EDGE_PINGS_PER_HEARTBEAT times per interval whether the client is alive. */
 mesh_ms edge_session_silence(const edge_core *core);
 size_t edge_session_count(const edge_core *core);
 edge_session *edge_session_find(const edge_core *core, edge_session_id id); /* NULL if there is none */

@@ -27,7 +27,8 @@
 /* Call this at the start of every event loop iteration. Returns the deadline for the next call. Stalls are detected
  * only after the first call. */
 mesh_ms edge_stall_tick(edge_core *core, mesh_ms now);
-/* Returns true if a write that is handled now may have waited during a stall. */
+/* Returns true if the event loop has just resumed after a long pause. A request that is handled now may then be so old
+ * that its client has given up on it. */
 bool edge_stall_is_recent(const edge_core *core, mesh_ms now);
 /* If the request is a write that may have waited during a stall, responds with an error and returns true. */
 bool edge_stall_reject(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);

@@ -17,7 +17,8 @@ const char *edge_field_check_bytes(const edge_ctx *ctx, const char *field, const
 /* Validates a text of at most max characters (code points). */
 const char *edge_field_check_text(const edge_ctx *ctx, const char *field, const char *text, size_t max);
 /* Validates a name, status text or reaction: 1 to max grapheme clusters, at most MESH_NAME_BYTES(max) bytes, and no
- * control characters. Until every node supports feature level 7, the value may also have at most max code points. */
+ * control characters. Nodes below feature level 7 count code points instead. While the cluster has such a node, a value
+ * with more than max code points is rejected too. */
 const char *edge_field_check_name(const edge_ctx *ctx, const char *field, const char *name, size_t max);
 /* Returns true if edge_field_check_name accepts the name. */
 bool edge_field_check_is_name(const edge_core *core, const char *name, size_t max);

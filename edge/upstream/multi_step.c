@@ -1,4 +1,4 @@
-/* Client requests that need several consecutive requests to the mesh. */
+/* Client requests that need several consecutive requests to routers. */
 #include "edge/upstream/multi_step.h"
 
 #include <assert.h>

@@ -148,8 +148,8 @@ static void set_postponed(edge_core *core, edge_request *r)
     mesh_stats_add(core->stats, EDGE_METRIC_POSTPONED, 1);
 }
 
-/* Reads from the store the original message that the request r forwards. r itself is sent later, once the original's
- * attachments are marked as in use. */
+/* The request r forwards a message. This fetches the original from the store to find its attachments. r itself is sent
+ * later, once those files are marked as in use. */
 static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
                                 const Mesh__Forwarded *copied)
 {

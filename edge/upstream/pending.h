@@ -42,19 +42,19 @@ struct edge_request {
 };
 
 /* Sends msg to the router that owns key, and records the request. client_id is the ID of the client's request. It is 0
- * for the edge's own requests: an attach or a read of the user's state.
+ * for the edge's own requests, which subscribe the session to its inbox or read the user's state.
  *
  * Returns NULL if the request is rejected, and sets *refused_p to the reason:
  * - FAULT_UNAVAILABLE: the router is down, or msg is a write and the edge has just stalled (edge/session/stall.h).
- * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). Attaches are exempt from this check.
+ * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). Inbox subscriptions are exempt from this check.
  *
  * Sending can be deferred. A read may be postponed (edge/upstream/backpressure.h). A message with attachments waits
  * until they are marked as in use (edge/handler/handle_media.h), and the session's later writes wait behind it. */
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
                                 Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p);
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r); /* decodes r->packed */
-/* Sends the requests of s that were waiting for attachments to be marked as in use. Sends them in order, and stops
- * at the first one that must still wait. */
+/* Sends the session's deferred requests in order. Stops at the first message whose attachments are not yet marked as in
+ * use. */
 void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* Postpones the read r, which was already sent, because the client's send queue is full. The response is dropped, and
  * the read is sent again later. */

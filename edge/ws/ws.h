@@ -34,8 +34,9 @@ typedef struct edge_ws edge_ws;
 typedef struct edge_ws_conf {
     uv_loop_t *uv; /* this and all pointers below must outlive the edge_ws */
     edge_core *core;
-    mesh_out *out;                                        /* outgoing mesh messages of the core */
-    void (*release)(void *arg, edge_conn_limit *address); /* called after an adopted socket is closed */
+    mesh_out *out; /* outgoing mesh messages of the core */
+    /* called after closing a socket that was passed to edge_ws_adopt */
+    void (*release)(void *arg, edge_conn_limit *address);
     void *release_arg;
 } edge_ws_conf;
 

@@ -1,5 +1,5 @@
-/* Admin HTTP server for metrics and health checks. The code in command/node/ starts the server. Each node of the
- * process registers from its serve.c, and is represented here by a `member` struct.
+/* Admin HTTP server for metrics and health checks. The code in command/node/ starts the server. One process can
+ * run several nodes, which share this server. Each node calls mesh_admin_join and gets a `member` struct here.
  *
  * For each request, libmicrohttpd's thread sets the `asked` flag of every member and wakes that node's event loop.
  * Each loop then writes its node's metrics and readiness into its member struct. The HTTP thread builds the response

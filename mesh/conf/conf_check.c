@@ -208,8 +208,8 @@ static void check_hints(check *c, const mesh_node_conf *router)
     }
 }
 
-/* Returns true if the cluster will have a push node. A config without TCP endpoints always does, because `parley serve`
- * adds a push node if none is configured. */
+/* Returns true if the cluster will have a push node. Without TCP endpoints, all nodes must run in one process, under
+ * `parley serve`. That command adds a push node if none is configured. */
 static bool has_push(const check *c)
 {
     bool serve = true;

@@ -12,9 +12,9 @@ typedef struct check {
     size_t found;
 } check;
 
-/* The setting `name` has an effect only if the setting `needs` or `or_needs` is set. The table omits the connection
- * settings for push services and for the JWKS URL. An operator disables such a feature by clearing a single setting, so
- * it is normal for its other settings to remain. */
+/* The setting `name` has an effect only if the setting `needs` or `or_needs` is set, and is reported otherwise. The
+ * connection settings for push services and for the JWKS URL are deliberately not listed. Operators disable those
+ * features by clearing one setting, and the leftover settings should cause no warning. */
 static const struct {
     const char *name, *needs, *or_needs;
 } dependents[] = {

@@ -17,8 +17,8 @@
 
 #define MESH_FACTS_FINGERPRINT 9 /* 8 hex digits and a NUL */
 
-/* Appends the facts of a node with this role to `out`. `reloaded` is the config that the node last read on SIGHUP; pass
- * `conf` if there is none. This function reads the node's key files. */
+/* Appends to `out` the NAME=VALUE lines that a node with this role reports to `parley doctor`. `reloaded` is the config
+ * that the node last read on SIGHUP; pass `conf` if there is none. This function reads the node's key files. */
 void mesh_facts_print(const mesh_conf *conf, const mesh_conf *reloaded, mesh_role role, mesh_buf *out);
 /* Writes a short hash of `bytes` to `out`, and returns `out`. Trailing white space in `bytes` is ignored. */
 const char *mesh_facts_fingerprint(mesh_slice bytes, char out[MESH_FACTS_FINGERPRINT]);

@@ -33,10 +33,10 @@ typedef struct mesh_hint_socket mesh_hint_socket;
 typedef void mesh_hint_socket_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed,
                                       mesh_time now);
 
-/* Creates the hint sockets of node `self`, a router or an edge. If a router's port is in use, the router runs
- * without hints and keeps retrying. `message` is the edge's callback, or NULL for a router. If `loop` is NULL, the
- * caller must run the receive and tick functions itself. Call this before mesh_link_new, so that the router's socket
- * exists when an edge's link comes up. */
+/* Creates the sockets that carry hints (updates that may be lost, such as typing indicators) for node `self`, a router
+ * or an edge. If a router's port is in use, the router runs without hints and keeps retrying. `message` is the edge's
+ * callback, or NULL for a router. If `loop` is NULL, the caller must run the receive and tick functions itself. Call
+ * this before mesh_link_new, so that the router's socket exists when an edge's link comes up. */
 mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self,
                                        mesh_hint_socket_message *message, void *arg);
 void mesh_hint_socket_destroy(mesh_hint_socket **hints_p);

@@ -25,8 +25,8 @@
 #define RAW_KEY 32
 #define ZAP_ENDPOINT "inproc://zeromq.zap.01"
 #define ZAP_PARTS 7 /* version, request, domain, address, identity, mechanism, key */
-/* Limit on ZeroMQ sockets. Each peer that this node dials needs 3 sockets for the link and 3 for hints. The remaining
- * allowance is for sockets that are still closing. */
+/* Limit on ZeroMQ sockets: 16 per node. Each peer that this node dials needs 6 of them, 3 for the link and 3 for
+ * best-effort updates (mesh/link/hint_socket.h). The other 10 leave room for sockets that are still closing. */
 #define MAX_SOCKETS (16 * MESH_NODES_MAX)
 /* Desired limit on open files. A ZeroMQ socket uses one file descriptor, and its connection uses another. */
 #define FILES_WANTED (16 * MESH_NODES_MAX)

@@ -66,8 +66,8 @@ typedef struct mesh_link_peer {
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
     mesh_link_list in;  /* received frames waiting to be handled */
-    /* Number of frames in `in` that mix control messages with other messages. While `in` holds such a frame, new
-     * control frames are queued too, so that control messages stay in order. */
+    /* Number of frames in `in` that mix control messages with other messages. Control frames normally bypass `in`.
+     * While this count is above 0, they are queued instead, so that they cannot overtake an earlier control message. */
     unsigned mixed;
     mesh_link_audit_entry audit;
 } mesh_link_peer;
@@ -115,8 +115,8 @@ struct mesh_link {
      * (mesh_conf_peers). */
     mesh_link_peer *peers;
     size_t n_nodes, n_peers;
-    /* Index in `peers` of the first extra entry for operators. The entries between n_nodes and this index are reserved
-     * for nodes that are added later. */
+    /* The entries of `peers` from this index on serve additional `parley` commands that are connected at once with the
+     * same operator key. The entries between n_nodes and this index are reserved for nodes that are added later. */
     size_t first_extra;
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
     bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */

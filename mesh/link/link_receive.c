@@ -118,7 +118,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     }
 }
 
-/* Returns true for the requests that `parley` subcommands send to a store, apart from operator commands:
+/* Returns true if this node is a store and msg is a request that one of these `parley` subcommands needs:
  * - `backup` copies the store's rows.
  * - `reports` reads abuse reports.
  * - `push why` and `push test` query and send notifications.

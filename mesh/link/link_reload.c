@@ -4,8 +4,9 @@
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
-/* The config to which a reload adds nodes; NULL under `parley serve`. The variable is process-wide, as are SIGHUP and
- * the set of accepted node keys. */
+/* The config that a reload may add nodes to, set by mesh_link_allow_reload. It is NULL under `parley serve`, because
+ * only a process that runs a single node may add nodes. The variable is global because a reload affects the whole
+ * process. */
 static mesh_conf *reloadable;
 
 void mesh_link_allow_reload(mesh_conf *conf)

@@ -25,7 +25,7 @@ typedef struct watched {
 struct mesh_link_sock {
     mesh_loop *loop;
     watched data;
-    watched monitor; /* receives the connection events of `data`; zmq is NULL for a listener */
+    watched monitor; /* receives the connection events of `data`; a listener has none, so its monitor.zmq is NULL */
 };
 
 static void watch(mesh_loop *loop, watched *w, void *socket)

@@ -28,8 +28,9 @@ typedef enum mesh_link_sent {
     MESH_LINK_GONE  /* no connection has that identity; the caller still owns the frame */
 } mesh_link_sent;
 
-/* A new socket wakes `loop` when it has input. If loop is NULL, the caller polls, and every call asks ZeroMQ. The
- * constructors return NULL on error, with the reason in zmq_errno. */
+/* A new socket wakes `loop` when it has input, so an idle socket need not be checked. If loop is NULL, the caller must
+ * poll, and each poll checks the ZeroMQ socket for input. The constructors return NULL on error, with the reason in
+ * zmq_errno. */
 
 /* Creates a ROUTER socket bound to endpoint. If the host is a name, the DNS lookup blocks. keys is NULL for inproc. */
 mesh_link_sock *mesh_link_sock_listen(mesh_loop *loop, const char *endpoint, const mesh_link_keys *keys);
@@ -46,7 +47,8 @@ mesh_link_sock *mesh_link_sock_subscribe(mesh_loop *loop, const char *endpoint, 
                                          const char *topic, uint64_t tries, const mesh_link_keys *keys);
 void mesh_link_sock_close(mesh_link_sock **sock_p, int linger_ms);
 /* Returns the ZeroMQ socket for immediate use, and marks it to be checked for input. Call this for every use instead of
- * keeping the pointer: any operation on the socket can reset its file descriptor although input is waiting. */
+ * keeping the pointer. After any operation on the socket, its file descriptor may stop reporting "readable" although
+ * input is waiting. */
 void *mesh_link_sock_use(mesh_link_sock *sock);
 /* Returns true if a frame can be read. Also processes the socket's mailbox, through which ZeroMQ's I/O threads notify
  * it. */

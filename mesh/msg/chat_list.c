@@ -10,7 +10,8 @@
 
 #define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
-/* bytes kept of each chat's last message once the list exceeds LIST_BYTES or LIST_ELEMENTS */
+/* Once the list exceeds LIST_BYTES or LIST_ELEMENTS, the last message of each further chat is cut to this many
+ * bytes. */
 #define PREVIEW_BYTES 256u
 /* Maximum size of a chat summary after truncation. A truncated summary from a store is always below this size. */
 #define SUMMARY_BYTES 3584u
@@ -68,8 +69,8 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
         if (s->last) {
             cut_entry(s->last);
         }
-        /* Allow the summary extra bytes for the chat's metadata. A list of more than 100 chats has no room for the
-         * extra bytes, but a client can request at most 100. */
+        /* The chat's metadata does not count toward SUMMARY_BYTES. That allowance fits only in a list of up to 100
+         * chats, which is the most that a client can request. */
         size_t metadata =
             list->n_chats <= MESH_CHAT_LIST_MAX / 2 ? mesh_min(strlen(s->metadata), MESH_METADATA_MAX) : 0;
         if (mesh_wire_size(s) > SUMMARY_BYTES + metadata || mesh_wire_elements(s) - s->n_pinned > SUMMARY_ELEMENTS) {

@@ -17,9 +17,11 @@
 #include "mesh/buf.h"
 #include "mesh/wire.h"
 
-#define MESH_TEXT_MAX 100000      /* code points of a message body */
-#define MESH_DRAFT_MAX 4000       /* code points of a draft */
-#define MESH_GROUP_MAX 1000       /* maximum members of a group. Danger: see store/apply/model/chat.h */
+#define MESH_TEXT_MAX 100000 /* code points of a message body */
+#define MESH_DRAFT_MAX 4000  /* code points of a draft */
+/* Maximum members of a group. Danger: this value affects how Raft log entries are applied. See store/apply/model/chat.h
+ * before changing it. */
+#define MESH_GROUP_MAX 1000
 #define MESH_USER_NAME_MAX 64     /* characters */
 #define MESH_CHAT_NAME_MAX 128    /* characters */
 #define MESH_CONTENT_TYPE_MAX 255 /* bytes, including parameters */
@@ -47,7 +49,8 @@ typedef enum mesh_text_state {
 } mesh_text_state;
 
 mesh_text_state mesh_content_text(mesh_slice body);
-/* Validates a name of up to max characters: 1 to MESH_NAME_BYTES(max) bytes of UTF-8 without control characters. */
+/* Returns true if the name is 1 to MESH_NAME_BYTES(max) bytes of UTF-8 without control characters. `max` is the limit
+ * in characters, but only the edge counts those. */
 bool mesh_content_name(const char *name, size_t max);
 bool mesh_content_type(const char *type);         /* printable ASCII, or empty */
 bool mesh_content_reaction(const char *reaction); /* a name of up to MESH_REACTION_MAX characters */

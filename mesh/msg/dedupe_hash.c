@@ -1,5 +1,5 @@
-/* Computes the content hash with which a store recognizes a retried request. Edges compute the same hash when the
- * moderation webhook changes a message.
+/* Computes the content hash with which a store recognizes a retried request. If the moderation webhook changes a
+ * message, the store never sees the client's original, so the edge computes the hash instead.
  *
  * Danger: these hashes are stored in rows. Changing how they are computed would make retries of earlier requests
  * fail. */

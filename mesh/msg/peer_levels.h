@@ -7,8 +7,8 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 
-/* How long after its start a node waits for edges and push nodes to report their levels. The wait is limited because
- * such nodes may be in the config without running. */
+/* After a node starts, it waits this long for edges and push nodes to report their feature levels (mesh/version.h). The
+ * wait is limited because such nodes may be in the config without running. */
 #define MESH_PEER_LEVELS_SETTLE_MS 5000
 
 typedef struct mesh_peer_levels {

@@ -1,4 +1,5 @@
-/* Compares the strings of a client request or node message with the limits of feature level 5. */
+/* Finds strings in a client request or node message that an older node would reject or drop, such as long user IDs. The
+ * limits were raised in feature level 6 (mesh/version.h). */
 #include "mesh/msg/wide_values.h"
 
 #include <string.h>

@@ -14,7 +14,7 @@
 typedef struct mesh_wide_value {
     const char *field; /* name of the field */
     size_t size;       /* of the value, in bytes */
-    size_t max;        /* the limit below level 6, in bytes */
+    size_t max;        /* the most bytes that older nodes accept in this field */
 } mesh_wide_value;
 
 /* Searches a message and its submessages for a value from the list above. Returns true and fills *found if there is
