@@ -1,5 +1,5 @@
-/* Tests that a sole voter starts a new era when the end of its log may be lost. A new era invalidates the cursors of
- * all devices. */
+/* Tests a shard whose only voting replica may have lost the end of its Raft log. The replica must start a new history
+ * ID (era), which invalidates the inbox cursors of all devices. */
 #include "mesh/version.h"
 #include "store/core_state.h"
 #include "store/lost_tail.h"

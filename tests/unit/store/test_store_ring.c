@@ -44,7 +44,8 @@ TEST(lease_is_answered_with_the_ring)
     Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, RING);
     assert_int_equal(answer->ring->epoch, 1);
-    ASSERT_FAULT(fixture_call_from(r, FIXTURE_R2, &msg), FAULT_MALFORMED); /* the lease names another router */
+    /* router2 must not be able to renew the ring membership of router1. */
+    ASSERT_FAULT(fixture_call_from(r, FIXTURE_R2, &msg), FAULT_MALFORMED);
     fixture_destroy(r);
 }
 

@@ -89,8 +89,8 @@ TEST(uncommitted_tail_is_replaced)
     group_destroy(g);
 }
 
-/* The leader sends an entry and loses leadership. The next leader commits the entry, so the old leader must not
- * acknowledge it to the submitter. */
+/* The leader sends an entry and loses leadership, and the next leader commits the entry. The old leader must not
+ * acknowledge it, because a replica acknowledges only entries that it submitted during its current leadership. */
 TEST(entry_committed_by_the_next_leader_is_not_acked)
 {
     group *g = group_new(3, 8);
@@ -109,7 +109,7 @@ TEST(entry_committed_by_the_next_leader_is_not_acked)
     uint64_t own = old->own;
     cut_off(g, old, false);
     heal(g);
-    assert_true(g->subs[sub].committed > 0); /* the followers had received it */
+    assert_true(g->subs[sub].committed > 0); /* the followers had received the entry */
     assert_false(g->subs[sub].acked);
     assert_true(old == leader(g) || old->own == own);
     group_destroy(g);

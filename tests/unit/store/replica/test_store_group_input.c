@@ -296,7 +296,8 @@ TEST(messages_that_contradict_known_state_are_rejected)
     group_destroy(s.g);
 }
 
-/* The append was in flight while its entries were committed and trimmed on the receiver. */
+/* A Raft append message arrives late, when the follower already has all of its entries. The follower's log must keep
+ * its length. */
 TEST(delayed_appends_change_nothing)
 {
     scene s = scene_new();

@@ -41,7 +41,8 @@ TEST(confirmed_indexes_are_persisted)
 }
 
 /* The leader's disk is slow, so the two followers commit entries that the leader never stores. The leader must not
- * confirm those entries, or it would look stale after a restart. */
+ * report those entries to the followers as stored on its own disk. Otherwise it would appear to have lost data when it
+ * restarts without them. */
 TEST(leader_confirms_only_its_own_durable_index)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -87,8 +88,9 @@ TEST(log_ending_before_the_confirmed_index_is_rejected)
     stale_destroy(s.f);
 }
 
-/* No version of parley writes a row of confirmed indexes with a duplicate or zero Raft ID. If such a row were accepted,
- * the invalid entries would use up the space that new members need. */
+/* One row lists, by Raft ID, how far each replica has stored the log. A duplicate or zero ID means that the row is
+ * corrupt, so the replica must refuse to open. The list has a fixed capacity, and invalid IDs would take the places
+ * that new members need. */
 TEST(confirmed_row_with_a_duplicate_or_zero_id_is_rejected)
 {
     uint64_t other = 4711, wrong[] = { other, 0 }, indexes[] = { 1, 1 };
@@ -210,7 +212,9 @@ TEST(spare_requests_no_votes)
         vote.kind = MESH__RAFT_KIND__RAFT_VOTE;
         size_t lead = leader(f->g)->self;
         assert_true(store_group_may_send(f->fit[out], f->g->r[out].cons, (mesh_peer)lead, &vote));
-        stale_stop(f, lead); /* The former spare is a voter again. Without the leader, its vote is needed. */
+        /* Replica `out` is a voter again. With the leader stopped, no election can succeed without the vote of
+         * `out`. */
+        stale_stop(f, lead);
         stale_assert_nothing_lost(f);
         stale_destroy(f);
     }

@@ -26,7 +26,8 @@ TEST(stale_replica_is_detected_under_a_new_leader)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
-        stale_stop(s.f, s.old); /* the next leader never gets a confirmation from the stale replica */
+        /* Stop s.old first, so that it never reports to the next leader how much of the log it has stored. */
+        stale_stop(s.f, s.old);
         mesh_err err = store_consensus_transfer(s.f->g->r[s.lead].cons, s.f->g->r[s.other].id, s.f->g->now);
         assert_int_equal(err, MESH_OK);
         while (leader(s.f->g) == NULL || leader(s.f->g)->self != s.other) {
@@ -62,8 +63,9 @@ TEST(stale_replica_is_detected_after_a_full_restart)
     }
 }
 
-/* The leader is down, but the other follower knows which log index the stale replica once confirmed. Having no leader
- * is better than electing one that lacks acknowledged entries. */
+/* While the leader is down, one follower restarts on an old copy of its disk. The other follower detects this, because
+ * it knows how much of the log the first one had stored. The two must not elect a leader: having none is better than
+ * having one that lacks acknowledged entries. */
 TEST(stale_replica_is_detected_while_the_leader_is_down)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -71,7 +73,8 @@ TEST(stale_replica_is_detected_while_the_leader_is_down)
         stale_stop(s.f, s.lead);
         stale_stop(s.f, s.old);
         if (seed % 2) {
-            stale_stop(s.f, s.other); /* The other follower must remember the confirmed indexes after a restart. */
+            /* Even after a restart, this follower must remember how much of the log s.old had stored. */
+            stale_stop(s.f, s.other);
             stale_start(s.f, s.other);
         }
         start_old(&s);
@@ -105,9 +108,9 @@ TEST(stale_former_leader_is_detected)
     }
 }
 
-/* A partitioned replica and the stale replica both lack acknowledged entries, and together they form a majority. Only
- * the former leader has those entries. The stale replica connects to the partitioned replica first, and to the former
- * leader shortly afterwards. */
+/* Two replicas lack acknowledged entries: s.other was partitioned, and s.old restarts on an old copy of its disk. They
+ * form a majority but must not elect a leader, because only the former leader has those entries. After its restart,
+ * s.old reaches s.other first and the former leader shortly afterwards. */
 TEST(two_outdated_replicas_do_not_elect_each_other)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
@@ -215,7 +218,8 @@ TEST(elections_after_restarts_are_fast)
     assert_true(worst < 1600 && worst_kill < 1600 && worst_two < STORE_GROUP_VOTE_WAIT_MS + 1600);
 }
 
-/* Crashes that lose unsynced writes, partitions, leader changes and snapshots must never cause a quarantine. */
+/* A replica must never be marked as stale because of a partition, a leader change, a snapshot, or a crash that loses
+ * unsynced writes. */
 TEST(ordinary_faults_never_mark_a_replica_as_stale)
 {
     uint64_t acked = 0, installs = 0;

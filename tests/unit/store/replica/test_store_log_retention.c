@@ -89,13 +89,15 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
     const unsigned all = 1u << S2 | 1u << S3;
     world *w = world_new();
     assert_int_equal(store_log_retention_send(w->hold, 0, 0, false, w->up, w->now, w->out), MESH_NEVER);
-    assert_int_equal(hold_recipients(w, 0), 0); /* there is no earlier hold to release */
+    /* Index 0 withdraws a request to retain the log. No request was made yet, so nothing is sent. */
+    assert_int_equal(hold_recipients(w, 0), 0);
     assert_int_equal(store_log_retention_send(w->hold, 7, 0, false, w->up, w->now, w->out),
                      w->now.mono + STORE_LOG_RETENTION_SEND_MS);
     assert_int_equal(hold_recipients(w, 7), all);
     w->now.mono += STORE_LOG_RETENTION_SEND_MS - 1;
     assert_int_equal(store_log_retention_send(w->hold, 8, 0, false, w->up, w->now, w->out), w->now.mono + 1);
-    /* An index that advances normally is not sent until the next interval. */
+    /* The index to retain has advanced from 7 to 8. That is not urgent, so the update waits for the next send
+     * interval. */
     assert_int_equal(hold_recipients(w, 8), 0);
     (void)store_log_retention_send(w->hold, 100, 0, true, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 100), all); /* the index of a new snapshot is announced immediately */
@@ -108,7 +110,8 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
     assert_int_equal(hold_recipients(w, 0), all);
     w->now.mono += 10 * STORE_LOG_RETENTION_SEND_MS;
     (void)store_log_retention_send(w->hold, 0, 0, false, w->up, w->now, w->out);
-    assert_int_equal(hold_recipients(w, 0), 0); /* the release is not repeated; if it is lost, the hold expires */
+    /* The request to retain the log is withdrawn only once. If that message is lost, the request expires. */
+    assert_int_equal(hold_recipients(w, 0), 0);
     world_destroy(w);
 }
 
@@ -175,7 +178,7 @@ TEST(trimmed_index_cannot_be_held)
     /* S2 asks for index 5, which is already trimmed, so its hold at 100 remains. */
     assert_int_equal(receive_hold(w, S2, SHARD, 5, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
-    /* The log now starts at 101, so the hold at 100 no longer counts. */
+    /* Once the log starts at 101, S2's request to retain it from index 100 is ignored. */
     assert_int_equal(lowest(w, 101), STORE_LOG_RETENTION_NONE);
     assert_int_equal(receive_hold(w, S3, SHARD, 99, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
@@ -240,7 +243,8 @@ TEST(core_counts_invalid_holds)
     world_destroy(w);
 }
 
-/* When a store replaces its core, the counter metrics keep their values, but the gauges are reset. */
+/* A store creates a new store_core whenever it reopens its database. The counter metrics must keep their values, but
+ * the gauges are reset. */
 TEST(counters_outlive_a_core)
 {
     char why[256];

@@ -209,9 +209,12 @@ TEST(invalid_snapshot_requests_are_rejected)
 }
 
 typedef struct bad_chunk {
-    const char *what, *first, *second; /* the case's name and two row keys; a capital letter marks a consensus row */
-    bool lead;                         /* whether the chunk starts with the row of the applied index */
-    bool sum, digest;                  /* whether to corrupt the chunk's checksum, or its digest */
+    /* The name of the test case, and the keys of two rows in the chunk. If a key starts with a capital letter,
+     * row_named prepends a zero byte, which marks the row as Raft state. */
+    const char *what, *first, *second;
+    /* whether the chunk starts with row "A", which holds the index of the last applied Raft log entry */
+    bool lead;
+    bool sum, digest; /* whether to corrupt the chunk's checksum, or its digest */
 } bad_chunk;
 
 static void row_named(mesh_buf *rows, const char *name, mesh_slice value)

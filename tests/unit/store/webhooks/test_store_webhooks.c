@@ -88,7 +88,8 @@ TEST(job_includes_the_members_and_the_reacted_message)
     fixture_destroy(r);
 }
 
-/* If jobs for large groups listed the members, every webhook request could contain 1,000 of them. */
+/* For a large group, the webhook job that the store sends to a push node omits the member list. Otherwise every webhook
+ * request could list 1,000 members. */
 TEST(job_for_a_large_group_has_only_the_member_count)
 {
     harness *r = fixture_with_webhook("message");
@@ -148,8 +149,8 @@ TEST(read_events_are_coalesced_per_user)
     fixture_destroy(r);
 }
 
-/* A user reads further while the job with the previous read position is in flight. The queued event is updated and must
- * be sent again. */
+/* Bob reads up to seq 3 while the webhook event for his read of seq 2 is in flight. The success of that delivery must
+ * not discard the newer read position, so a second event follows. */
 TEST(read_during_a_job_causes_another_event)
 {
     harness *r = fixture_with_webhook("read");
@@ -220,8 +221,8 @@ static const Mesh__Msg *wait_long(harness *r)
     return fixture_wait_webhook_job(r, 0);
 }
 
-/* After many failures, both the webhook as a whole and each chat have an equally long retry backoff. The first
- * successful request ends the backoff of every chat. */
+/* After many failures, the whole webhook is paused, and each chat also has its own long retry backoff. The first
+ * successful request must end the backoff of every chat. */
 TEST(success_ends_the_backoff_of_all_chats)
 {
     harness *r = fixture_with_webhook("message");
@@ -406,8 +407,8 @@ static mesh_slot slot_of(harness *r, const char *qid)
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
-/* A salvage can lose chat entries that were already sent to the webhook. The webhook's position in the chat is then
- * beyond the last entry. New entries reuse the lost seqs and must still be sent. */
+/* Recovering a damaged database can lose chat entries that were already sent to the webhook. The webhook's position in
+ * the chat is then beyond the last entry. New entries reuse the lost seqs and must still be sent. */
 TEST(position_beyond_the_chats_head_does_not_block_events)
 {
     harness *r = fixture_with_webhook("message");

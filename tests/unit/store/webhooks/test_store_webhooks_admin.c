@@ -103,7 +103,7 @@ TEST(operator_retry_ends_the_backoff)
     retry(r, "app");
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     fixture_sleep(r, 500);
-    assert_null(fixture_find_webhook_job(r)); /* only one job is sent until the backend has accepted that job */
+    assert_null(fixture_find_webhook_job(r)); /* the other chats wait until this first job succeeds */
     fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 500);
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), CHATS - 1);

@@ -1,4 +1,5 @@
-/* Tests the `undelivered` webhook event, which reports once that a user has not received a message in time. */
+/* Tests the `undelivered` webhook event, which reports that a user has not received a message in time. The event is not
+ * repeated until the user has caught up. */
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/retention.h"
@@ -55,7 +56,8 @@ TEST(undelivered_message_is_reported_once)
     fixture_respond_webhook(r, job, true, "");
     fixture_post_text(r, "bob", "g1", "three");
     fixture_sleep(r, 3 * MISSED_S * 1000);
-    assert_null(fixture_find_webhook_job(r)); /* these users are not reported again until they are active */
+    /* Ann and cat get no second `undelivered` event, because they still lack the message that was already reported. */
+    assert_null(fixture_find_webhook_job(r));
     ASSERT_KIND(fixture_read(r, "cat", "default/g1", 4), DONE);
     fixture_post_text(r, "ann", "g1", "four");
     job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
@@ -84,8 +86,8 @@ TEST(app_user_causes_no_undelivered_event)
     harness *r = with_undelivered();
     ASSERT_KIND(send_with_app(r, "ann", "shop"), SENT); /* a new chat */
     fixture_send_direct(r, "ann", "shop", "hello?");
-    /* Bob's message lacks the app flag, so the store does not know yet that "shop" is an app. The app's reply marks the
-     * chat as an app's chat. */
+    /* When bob sends, the store does not know that "shop" is an app (the user of an API key). The reply identifies
+     * "shop" as an app, so only bob gets an `undelivered` event. */
     fixture_send_direct(r, "bob", "shop", "hi");
     ASSERT_KIND(send_with_app(r, "shop", "bob"), SENT);
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
@@ -111,11 +113,13 @@ TEST(later_message_is_checked_at_its_own_deadline)
     assert_int_equal(job->hook_job->news[0]->seq, 2);
     fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 2000);
-    assert_int_equal(fixture_rows(r, "H"), 1); /* the row that records the event for bob */
+    /* The remaining row records that bob was already reported, which prevents a duplicate `undelivered` event. */
+    assert_int_equal(fixture_rows(r, "H"), 1);
     fixture_destroy(r);
 }
 
-/* The event cannot be sent while the push node is down, and bob reads the message in the meantime. */
+/* The `undelivered` event for bob cannot be sent while the push node is down. Bob reads the message in the meantime, so
+ * the event must be dropped. */
 TEST(event_is_dropped_if_the_message_arrives_before_it_is_sent)
 {
     harness *r = with_undelivered();
