@@ -1,8 +1,8 @@
 /* Turns a replica into a new single-voter group that keeps the replica's rows but not its Raft log.
  *
  * No quorum is available to say which entries are committed, so the entries are applied directly, as if they were
- * committed. One batch then deletes the log and writes the new group's rows. After a crash, the database is therefore
- * either the old replica's or the new group's. */
+ * committed. One batch then deletes the log and writes the new group's Raft state. After a crash, the database is
+ * therefore either the old replica's or the new group's. */
 #include "store/refound.h"
 
 #include <inttypes.h>
@@ -88,13 +88,15 @@ static mesh_err apply(store_fsm *fsm, const store_raft_summary *summary, bool cu
     return err;
 }
 
-/* Writes the rows of the new Raft group in one batch. The group starts from the highest term that the old replica knew.
- * If a replica of the old group returns, the new leader tells it that it is no longer a member. That replica would
- * ignore the message if the leader's term were lower than its own. */
+/* Writes the state of the new Raft group in one batch. The group starts from the highest term that the old replica
+ * knew. This matters if a replica of the old group returns. The new leader must inform that replica that it is no
+ * longer a member, and a replica ignores a leader whose term is lower than its own. */
 static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *summary, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];
-    uint64_t index = mesh_max(fsm->applied, 1); /* if nothing was applied, use entry 1, the configuration */
+    /* A group cannot start at index 0. If nothing was applied, use index 1: the first log entry is only the Raft
+     * configuration. */
+    uint64_t index = mesh_max(fsm->applied, 1);
     store_consensus_conf founder = { .raft_id = mesh_rand_seed() | 1, .cluster = mesh_conf_str(conf, "cluster.name") };
     founder.address = store_group_address(node, founder.raft_id, address);
     store_kv_batch *batch = store_kv_batch_new();
@@ -142,9 +144,9 @@ mesh_err store_refound(const mesh_conf *conf, mesh_peer self, const store_raft_s
     return err;
 }
 
-/* Returns true if the database belongs to this cluster and its replica is the only voter of its Raft group. The intact
- * part of the log may have no Raft configuration. The replica then counts as the only voter, because the config file
- * lists no other store for the shard. */
+/* Returns true if the database belongs to this cluster and its replica is the only voter of its Raft group. If the log
+ * is damaged, the Raft configuration may be lost. The replica then counts as the only voter, because this function is
+ * called only for a shard with one store in the config file. */
 static bool is_own(const mesh_conf *conf, store_kv *kv, const store_raft_summary *summary)
 {
     char why[256], *cluster = NULL;

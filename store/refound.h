@@ -1,6 +1,6 @@
-/* Turns a replica into a new single-voter group that keeps the replica's rows but not its Raft log. Salvage does this
- * to its copy. A store that is the only one of its shard also does it at startup, if its log is damaged but all damaged
- * entries were already applied. */
+/* Turns a replica into a new single-voter group that keeps the replica's rows but not its Raft log. `parley store
+ * salvage` does this to the database that it recovers. In a single-store shard, the store also does it at startup if
+ * its log is damaged but all damaged entries were already applied. */
 #ifndef STORE_REFOUND_H
 #define STORE_REFOUND_H
 
@@ -9,13 +9,14 @@
 #include "store/kv/kv.h"
 
 typedef struct store_refounded {
-    /* How many log entries were unapplied at the start. proven: those known to be committed. unproven: the others. */
+    /* These two count the log entries that were still unapplied when store_refound was called. `proven` counts those
+     * known to be committed, and `unproven` counts the rest. */
     uint64_t proven, unproven;
     uint64_t index; /* the last applied entry */
 } store_refounded;
 
-/* Reads the applied index from the rows and calls store_consensus_inspect with it. Errors: as
- * store_consensus_inspect. */
+/* Reads the index of the last applied log entry from `kv`, and calls store_consensus_inspect with that index. Errors:
+ * as store_consensus_inspect. */
 MESH_MUST mesh_err store_refound_inspect(store_kv *kv, store_raft_summary *summary, char *why, size_t why_size);
 /* Applies the Raft log entries that are known to be committed and, unless `cut` is set, all later ones. Then deletes
  * the log and creates a new Raft group with self as its only voter. Errors: MESH_CORRUPT if an entry is missing; as

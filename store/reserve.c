@@ -55,8 +55,9 @@ static uint64_t needed_bytes(const char *path, uint64_t max)
 
 void store_reserve_adjust(const char *path, uint64_t free_bytes, uint64_t free_min)
 {
-    /* Read the size every time, because an operator may delete the file. Do not use store_reserve_load, which deletes a
-     * sparse file. On a file system that compresses data, the file looks sparse and would be deleted on every call. */
+    /* Read the reserve file's size on every call, because an operator may delete the file. store_reserve_load also
+     * returns the size, but it deletes a sparse file. Do not use it here: on a file system that compresses data, the
+     * reserve file always looks sparse. */
     char file[MESH_FILE_PATH];
     struct stat st;
     uint64_t held = stat(file_of(path, file), &st) == 0 ? (uint64_t)st.st_size : 0;

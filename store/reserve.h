@@ -11,7 +11,8 @@
 
 #include <stdint.h>
 
-/* The reserve exceeds the size of the database by this many bytes, for the writes of elections and logins. */
+/* The reserve file holds enough disk space to rewrite the database, plus this many bytes. The extra space lets the
+ * store still elect a leader and log users in. */
 #define STORE_RESERVE_BASE (2u << 20)
 /* Maximum growth of the reserve per store_reserve_adjust call. Growing can be slow: if the file system lacks fallocate,
  * libc has to write to every new block. */
@@ -21,15 +22,16 @@
  * because it then does not reserve that space. */
 uint64_t store_reserve_load(const char *path);
 
-/* Grows or shrinks the reserve file toward the size that the database needs, up to free_min bytes. The file grows only
- * if at least free_min bytes of the disk stay free. free_bytes is the current free space. */
+/* Grows or shrinks the reserve file toward its target size: the database size plus STORE_RESERVE_BASE, but at most
+ * `free_min`. `free_bytes` is the disk's current free space. `free_min` is also the minimum free space, so the file
+ * does not grow if that would leave less. */
 void store_reserve_adjust(const char *path, uint64_t free_bytes, uint64_t free_min);
 
 /* Changes the size of the reserve from `held` to `size` bytes; 0 deletes it. Returns the new size, or held on error. */
 uint64_t store_reserve_resize(const char *path, uint64_t held, uint64_t size);
 
-/* Recreates a missing reserve in one step, even if that leaves no free space or yields less than the database needs.
- * Its size is at most free_min. */
+/* Recreates the reserve file if it is missing. Allocates the whole target size at once (see store_reserve_adjust; at
+ * most `free_min` bytes), even if that fills the disk. If less space is free, the file is smaller. */
 void store_reserve_reclaim(const char *path, uint64_t free_min);
 
 #endif

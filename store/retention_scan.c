@@ -14,8 +14,9 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
-/* The scan moves on to the next row after this many consecutive Expire messages for the same data have deleted
- * nothing. One attempt is not enough, because other messages in the same log entry can make an Expire ineffective. */
+/* The scan skips a row after this many consecutive Expire messages for it have deleted nothing. One attempt is not
+ * enough. For example, an Expire deletes nothing if the same Raft log entry also contains a reply or an edit in that
+ * chat. */
 #define TRIES 3
 
 static const char tables[] = "chx"; /* key prefixes of chats, users and copied entries, in Mesh__ExpireWhat order */
@@ -28,10 +29,10 @@ struct store_retention_scan {
     mesh_ms due;
     mesh_ms look;     /* time of the next scan step */
     mesh_ms ticked;   /* when the last Tick message was built, or else when this leadership began */
-    mesh_ms tick_due; /* wall time at which to log the next Tick message */
+    mesh_ms tick_due; /* wall time of the next Tick message, which advances the clock that is used for expiry */
     store_key at;     /* the last key scanned */
-    bool again;       /* the row at `at` had expired entries, so check it again */
-    bool logging;     /* the scan's last message is in the Raft log but is not applied yet */
+    bool again;       /* check the last key again, because one Expire may not delete all of its expired data */
+    bool logging;     /* an Expire or Tick message is in the Raft log but is not applied yet */
     /* Sequence number of the oldest entry of the current chat or inbox when the last Expire message was added to the
      * Raft log. If that entry is still the oldest, the Expire deleted nothing. */
     uint64_t first;
@@ -77,7 +78,7 @@ typedef struct found {
     uint64_t now_ms;
     char id[MESH_QID_MAX + 1];
     uint64_t first; /* sequence number of the oldest entry of this chat or inbox */
-    bool read;      /* the oldest entry of this chat or inbox was read */
+    bool read;      /* the check had to load a chat or inbox entry */
 } found;
 
 static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor *desc, mesh_slice value)
@@ -90,9 +91,9 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
     return row;
 }
 
-/* Returns true if the first row at or after the key `from` is older than the time `before`. `from` must end in a
- * sequence number. The last row of a chat or inbox is an exception: expiry removes its content but never deletes the
- * row, so it counts as expired only while it still has content. */
+/* Returns true if the first chat or inbox entry at or after the key `from` has expired, which means that it is older
+ * than the time `before`. `from` must end in a sequence number. Expiry never deletes the last entry of a chat or inbox,
+ * but only removes its content. Returns false for a last entry that is already empty. */
 static bool is_expired(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
@@ -122,8 +123,9 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
         return false;
     }
     if (!row->redelivered && store_redelivery_is_enabled(f->e->fsm)) {
-        /* The chat still needs its one-time redelivery (store/apply/chat/redelivery.h). Each Expire message runs one
-         * step of it, so report the chat as expired. */
+        /* This chat predates the current rules for sending edits, deletions and expiries to other shards, so it must
+         * resend them once (store/apply/chat/redelivery.h). Return true so that the scan issues an Expire message,
+         * which runs one step of that work. */
         f->first = row->redelivery_seq;
         return true;
     }
@@ -133,8 +135,9 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     if (before > 0 && is_expired(f, &key, before)) {
         return true;
     }
-    /* No message has expired, but the chat may need a cleanup step, and an Expire message runs that too. Put the number
-     * of cleanup steps in f->first, because should_log detects progress by comparing f->first between attempts. */
+    /* No chat entry has expired. But an Expire message also runs the chat's next cleanup step, so return true if a step
+     * is due. should_log() gives up on a chat whose f->first stops changing, so use the number of cleanup steps as that
+     * value. */
     f->first = row->cleanup_steps;
     return store_cleanup_is_due(row, f->now_ms);
 }
@@ -270,13 +273,14 @@ mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_a
     bool end;
     mesh__msg__init(msg);
     if (e->logging) {
-        return MESH_NEVER; /* no timer is needed: the scan runs again when the pending message is applied */
+        return MESH_NEVER; /* no timer is needed: the scan resumes when its last Expire or Tick message is applied */
     }
     mesh_ms next = next_deadline(e, now);
     if (now.mono < next) {
         return next;
     }
-    /* Check for a due tick even while a scan is running, because a scan may take hours. */
+    /* The periodic Tick message advances the clock that is used for expiry. Issue it even during a scan, because a scan
+     * may take hours. */
     if (e->tick_due <= now.wall) {
         tick(e, now, arena, msg);
         e->logging = true;

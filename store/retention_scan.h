@@ -1,11 +1,13 @@
 /* Enforces message retention. The shard leader scans for data that is past its retention period, and deletes it by
  * appending Expire messages to the Raft log (store/apply/chat/message_retention.h).
  *
- * Once per STORE_RETENTION_SCAN_EVERY_MS, it scans all chats, then all inboxes, then the local copies of other shards'
- * entries. Each turn inspects only a few rows, and only one Expire is in the log at a time, so the scan does not delay
- * messages. After an Expire is applied, the same chat is checked again until it has no expired entries left.
+ * Once per STORE_RETENTION_SCAN_EVERY_MS, the leader scans all chats, then all inboxes, then the local copies of
+ * other shards' entries. Each step inspects only a few rows, and only one Expire is in the log at a time, so the
+ * scan does not delay messages. After an Expire is applied, the same chat is checked again until it has no expired
+ * entries left.
  *
- * It also logs Expire for a chat that needs the one-time pass of store/apply/chat/redelivery.h.
+ * An older chat must also resend its past changes once to the shards that hold copies of its entries
+ * (store/apply/chat/redelivery.h). The leader appends Expire messages to drive that work too.
  *
  * The scan keeps no persistent state; a new leader starts over.
  *

@@ -24,8 +24,9 @@
 #include "mesh/version.h"
 #include "store/database.h"
 
-#define SLOW_ITERATION_MS 5 /* after a loop iteration of this length, the core gets extra turns */
-#define EXTRA_TURNS_MS 20   /* maximum time spent on the core's extra turns */
+/* A loop iteration that takes this long counts as slow, and run_core() then spends extra time applying the Raft log. */
+#define SLOW_ITERATION_MS 5
+#define EXTRA_TURNS_MS 20 /* limit on that extra time, per loop iteration */
 
 typedef enum serve_state { SERVE_RUN, SERVE_GRACE, SERVE_FINISH } serve_state;
 
@@ -176,8 +177,9 @@ static mesh_ms turn_core(serve *s, mesh_time now)
     return next;
 }
 
-/* One turn of the core applies only STORE_DELIVER_MAX bytes of the log. If this loop iteration has been slow, for
- * example because of many reads, the core gets extra turns so that writes keep up. */
+/* Runs the store's logic. Each call of turn_core() applies only STORE_DELIVER_MAX bytes of the Raft log. With one call
+ * per loop iteration, slow iterations (caused by many reads, for example) would limit the write rate. After a slow
+ * iteration, this function therefore makes extra calls. */
 static mesh_ms run_core(serve *s, mesh_time start)
 {
     mesh_ms next = turn_core(s, start);

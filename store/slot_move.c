@@ -14,10 +14,10 @@
 #include "store/apply/slot_rows.h"
 #include "store/kv/omap.h"
 
-/* After shard 0 accepts a change of the slot map (MapSet), how long to wait for the new ring before resending the
- * change. */
+/* How long to wait for the updated ring after shard 0 has accepted a slot's new assignment (MapSet). If the ring does
+ * not arrive in time, the MapSet is sent again. */
 #define MAP_WAIT_MS 1000
-#define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */
+#define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that an error response can request */
 
 struct store_slot_move {
     store_fsm *fsm;
@@ -34,15 +34,18 @@ struct store_slot_move {
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
     /* The next two fields apply while a slot is copied and this shard still serves it. */
-    store_slot_journal_part sent; /* the recorded row changes that the pending request contains */
-    bool caught_up;               /* the target shard has caught up, so the slot can be frozen */
-    /* True if a slot that arrived from another shard may still need work: its pending deliveries (table 'w') must be
-     * moved into the outbox, or this shard's stale copies of its chat entries must be removed. */
+    /* the part of the slot's change journal (store/apply/slot_journal.h) that was sent to the target shard in the last
+     * request */
+    store_slot_journal_part sent;
+    bool caught_up; /* the target shard has caught up, so the slot can be frozen */
+    /* True if work may remain for a slot that has moved to this shard. There are two kinds: moving the slot's pending
+     * deliveries (table 'w') into the outbox, and deleting the copies of chat entries that this shard made before the
+     * move. */
     bool owed;
     /* The remaining fields drive a periodic check of the slot map: every slot that has moved to this shard must also be
      * assigned to this shard in the map. */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
-    uint64_t map_epoch; /* ring epoch at the last check */
+    uint64_t map_epoch; /* the ring's version at the last check */
     mesh_slot map_at;   /* the slot at which the next check of the slot map starts */
     mesh_peer map_via;  /* the router through which the last correction (MapSet) was sent */
 };
@@ -139,9 +142,8 @@ static bool is_mapped(const store_slot_move *slot_move)
     return mesh_ring_shard(slot_move->fsm->ring, slot_move->slot) != slot_move->fsm->shard;
 }
 
-/* Finds a slot that has moved to this shard and still has stale copies here. They are copies of the entries of the
- * slot's chats, which this shard made while the originals were on another shard. Returns the first such slot, or
- * MESH_SLOTS if there is none. */
+/* Returns the first slot that has moved to this shard and still has stale copies here, or MESH_SLOTS if there is none.
+ * This shard copied those chat entries while the slot was on another shard, and now has the originals. */
 static mesh_slot find_stale_copies(const store_fsm *fsm)
 {
     mesh_slot slot = 0;
@@ -269,9 +271,9 @@ static void send_map(store_slot_move *slot_move, mesh_time now, mesh_out *out)
     send(slot_move, &msg, now, out);
 }
 
-/* Corrects the slot map. For each slot that this shard has received but that the map assigns to another shard, sends
- * a MapSet to shard 0. The responses are ignored, because the next ring shows the result. It is harmless if the
- * source shard has sent the same MapSet. */
+/* Corrects the ring's map from slots to shards, which shard 0 maintains. Sends shard 0 a MapSet for each slot that has
+ * moved here but is still mapped to another shard. The responses are ignored, because the next ring update shows
+ * whether the correction worked. It is harmless if the source shard has sent the same MapSet. */
 static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out *out)
 {
     const store_fsm *fsm = slot_move->fsm;
@@ -301,7 +303,8 @@ static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out
 
 static mesh_ms turn_maps(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out)
 {
-    /* On the first call, only schedule the check. This store may be about to receive an updated slot map. */
+    /* Do not correct the slot map on the first call, but only start the timer. This store's map may be outdated, and
+     * the current one may be about to arrive. */
     bool first = slot_move->map_due == MESH_NEVER;
     uint64_t epoch = mesh_ring_epoch(slot_move->fsm->ring);
     if (first || now.mono >= slot_move->map_due || epoch != slot_move->map_epoch) {
@@ -356,8 +359,8 @@ static void on_taken(store_slot_move *slot_move, const Mesh__SlotTaken *t, mesh_
         mesh_buf_put(&slot_move->after, t->after.data, t->after.len);
     }
     slot_move->caught_up = copying && (t->whole || (kept && slot_move->sent.last));
-    /* Keep sending the slot's changed rows after the target shard has caught up. The slot cannot be frozen for the
-     * final step while the outbox has a large backlog, and the target must stay up to date until then. */
+    /* Keep sending the slot's changed rows even after the target shard has caught up. A large outbox backlog can delay
+     * the final step of the move, which freezes the slot. The target must stay up to date during that delay. */
     slot_move->due = now.mono + (slot_move->caught_up ? STORE_SLOT_RETRY_MS : 0);
 }
 

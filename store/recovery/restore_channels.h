@@ -17,10 +17,10 @@ typedef struct restore_subscription {
 MESH_MUST mesh_err restore_channels_lookup(store_kv *kv, mesh_arena *arena, mesh_slot slot, const char *chat,
                                            const char *user, restore_subscription *result);
 
-/* Makes each channel of the shard scan its subscribers once the restored cluster runs. The scan sends each
- * subscriber a notice with the current subscription state, and adds the subscriber to the channel's notice queue.
- * This is needed because the restored inboxes may lack notices that the channel had already sent. Adds the changed
- * rows to `extra`. */
+/* Schedules a scan of the subscribers of each channel on the shard, to run when the restored cluster starts. The scan
+ * resends each subscription's state to the subscriber's inbox, because a restored inbox may lack updates that the
+ * channel had already sent. It also queues again the subscribers who wait to be notified of the next post. Adds the
+ * changed rows to `extra`. */
 MESH_MUST mesh_err restore_channels_rescan(store_kv *kv, store_kv_batch *extra);
 
 #endif

@@ -67,8 +67,9 @@ static mesh_err repair_copy(repairer *m, const store_key *key, const char *chat,
         return err;
     }
     row->entry = (ProtobufCBinaryData){ 0 };
-    /* Replace the copy with the original, or empty it if there is no original. The replacement always goes into the
-     * separate row for long entries, which can hold an entry of any size. */
+    /* Replace this shard's copy of the chat entry with the original from the chat's shard. If there is no original,
+     * empty the copy. Long copies are stored in a separate row. Always use that row here, because it fits an entry of
+     * any size. */
     row->is_long = original != NULL;
     if (row->is_long) {
         store_kv_batch_put(m->shard->extra, store_key_slice(&long_key), mesh_buf_slice(&m->value));

@@ -1,5 +1,5 @@
-/* Corrects the copies that restored shards hold of other shards' chat entries (store/apply/common/copy.h). Private to
- * restore.
+/* A shard keeps copies of chat entries whose originals are on other shards (store/apply/common/copy.h). This module
+ * corrects those copies during a restore, and has no other use.
  *
  * If the chat's shard was backed up before the copy's shard, the copy may contain an entry or an edit that the restored
  * chat does not have. The chat will reuse the seq of that entry or edit. An uncorrected copy would look newer than the

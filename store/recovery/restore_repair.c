@@ -33,16 +33,16 @@ typedef struct repairer {
     mesh_buf value, key;
     /* The ID of the user whose rows the first pass is scanning. */
     mesh_buf user;
-    uint64_t left; /* chats removed from this user's list */
-    /* How many of the chats removed from this user's list had the standing STORE_STANDING_ANSWERED or
-     * STORE_STANDING_ASKED. end_user subtracts each number from the matching counter in the user's row
-     * (store/apply/user/blocks.h). */
+    uint64_t left; /* number of chats removed from this user's chat list */
+    /* How many of the removed chats the user had created or replied in (`answered`), and how many the user had been
+     * added to without replying (`asked`). The user's row has the same two counters (store/apply/user/blocks.h), and
+     * end_user() subtracts these numbers from them. */
     uint32_t answered, asked;
-    /* The ID of the chat whose members the second pass is scanning. */
+    /* The ID of the chat whose members are being compared with their inboxes (the second pass). */
     mesh_buf chat;
     uint64_t head_count;
-    /* head: the last seq of the current chat. ends: the seqs to deliver again, sorted and without duplicates. For each
-     * member whose inbox is behind, `ends` has the last seq that the member may read. */
+    /* `head` is the last seq of the current chat. `ends` lists the seqs to deliver again, sorted and without
+     * duplicates. Each member whose inbox is behind contributes one seq: the last one that this member may read. */
     uint64_t head, *ends;
     size_t n_ends, cap_ends;
     /* entries to redeliver that are not in an outbox row yet */
@@ -235,9 +235,8 @@ static mesh_err recount_deleted(repairer *m, const char *user, const char *chat,
     return err;
 }
 
-/* Lowers the seq and the message counts in the user's row for a chat, so that they do not exceed the restored chat. The
- * caller sets *count_p to the restored chat's message count. This function changes it to the highest read_count that
- * the user's state feed may keep. */
+/* Lowers the seqs and message counts in the user's row for a chat to those of the restored chat. On input, *count_p is
+ * the restored chat's message count. On output, it is the upper limit for read_count in the user's state feed. */
 static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t *count_p,
                            Store__UserChatRow *row)
 {
@@ -286,9 +285,10 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* A channel's notices set news_seq and roster_version in the user's row for that channel. If either field is ahead of
- * the restored channel, this function lowers it and sets *ahead_p. A subscriber may read the whole channel, so for a
- * subscriber it also sets *end_p and *count_p to the seq and message count of the channel's last entry. */
+/* Rewinds what the user's row records about a channel: the seq of its last entry (news_seq) and the version of its
+ * subscriber list (roster_version). If either is ahead of the restored channel, lowers the field and sets *ahead_p. A
+ * subscriber may read the whole channel. For a subscriber, *end_p and *count_p are therefore set to the channel's last
+ * seq and message count. */
 static mesh_err rewind_notices(repairer *m, const char *user, const char *chat, uint64_t *end_p, uint64_t *count_p,
                                Store__UserChatRow *row, bool *ahead_p)
 {
@@ -370,8 +370,8 @@ static Store__OutboxItem *add_item(repairer *m)
     return m->owed[m->n_owed++] = item;
 }
 
-/* Call after the last member of a chat has been checked. Adds the entries that the members' inboxes lack to the outbox,
- * in the ascending order that the outbox requires. */
+/* Call after the last member of a chat has been checked. Queues the chat entries in m->ends for redelivery, in the
+ * ascending order that the outbox requires. */
 static void end_chat(repairer *m)
 {
     for (size_t i = 0; i < m->n_ends; i++) {
@@ -418,9 +418,9 @@ static void queue_read_notice(repairer *m, const char *chat, const char *user, c
     item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
 }
 
-/* Advances the read position in the chat's member row to `seq`, which comes from the user's state feed. Does nothing if
- * the message at `seq` has expired. In that case the feed's position may have been advanced by the expiry, and copying
- * it would create a read receipt for messages that the user never read. */
+/* Advances the read position in the chat's member row to `seq`, the position in the user's state feed. Does nothing if
+ * the message at `seq` has expired. Expiry moves the feed's position past expired messages even if they are unread, so
+ * copying that position could create a false read receipt. */
 static mesh_err raise_member(repairer *m, const char *chat, const char *user, Store__MemberRow member, uint64_t seq,
                              uint64_t count)
 {
@@ -438,8 +438,9 @@ static mesh_err raise_member(repairer *m, const char *chat, const char *user, St
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* A user's read position is stored both in the chat's member row and in the user's state feed, and the two backups may
- * disagree. Sets both to the later position. `end` is the last seq that the member may read. */
+/* A user's read position is stored twice: in the member row on the chat's shard, and in the state feed on the user's
+ * shard. The shards were backed up at different times, so the positions may differ. Sets both to the later position.
+ * `end` is the last seq that the member may read. */
 static mesh_err match_read_position(repairer *m, const char *chat, const char *user, const Store__MemberRow *member,
                                     const Store__UserChatRow *position, uint64_t end)
 {

@@ -18,8 +18,8 @@ typedef struct restore_shard {
 
 /* Serializes the protobuf message `row` and adds it to shard->extra. */
 void restore_put_row(restore_shard *shard, const store_key *key, const void *row);
-/* Adds the rows that reconcile the n shards to their `extra` batches. ring maps slots to shards. Errors: MESH_CORRUPT,
- * MESH_IO. */
+/* Makes the n shards consistent with each other. Each shard's corrections go into its `extra` batch. `ring` maps slots
+ * to shards. Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, size_t n,
                                          store_restore_counts *counts);
 

@@ -205,8 +205,8 @@ static void put_applied(restore_shard *shard)
     restore_put_row(shard, &key, &row);
 }
 
-/* Adds to shards[i].extra the rows that the restore replaces in every shard: a new history ID (era), the ring, the
- * applied index and a new single-voter Raft group. */
+/* Builds the rows that every restored shard gets in place of the backup's: a new history ID (era), the ring, the
+ * applied index and a new single-voter Raft group. Adds them to shard i's batch of changes, `extra`. */
 static mesh_err put_own(restore *r, size_t i, uint64_t epoch)
 {
     restore_shard *shard = &r->shards[i];

@@ -12,7 +12,8 @@ typedef struct restore {
     const char *dir; /* the backup directory, for error messages */
     size_t n;
     restore_shard *shards; /* the n shards of the backup, with their databases open */
-    mesh_ring *ring;       /* shard 0's ring; its epoch is 0 if the cluster never had one */
+    /* The ring from shard 0's backup. If the cluster never had a ring, this one has version (epoch) 0. */
+    mesh_ring *ring;
     mesh_arena *arena;
     mesh_rand rand; /* generates the history IDs (eras) and Raft IDs of the restored shards */
     store_restore_counts *counts;
@@ -25,8 +26,8 @@ const char *restore_first_store(const mesh_conf *conf, size_t shard);
 /* Writes "<of>: <what>" to r->why. Returns err. */
 mesh_err restore_refuse(restore *r, mesh_err err, const char *what, const char *of);
 
-/* Checks that the shards can be restored together. Creates shards[i].extra and sets *epoch to the highest epoch in any
- * shard. Errors: as store_restore_fits. */
+/* Checks that the shards can be restored together, and creates an empty batch of changes (`extra`) for each shard. Sets
+ * *epoch to the highest ring version that any shard has recorded. Errors: as store_restore_fits. */
 MESH_MUST mesh_err restore_rows_check(restore *r, uint64_t *epoch);
 /* Call after restore_rows_check. Fills shards[i].extra with the rows in which each restored shard differs from the
  * backup. Errors: MESH_CORRUPT, MESH_IO. */

@@ -1,8 +1,8 @@
 /* Implements `parley store salvage`: creates a usable copy of a damaged database. The operator then replaces the
  * store's data with the copy.
  *
- * It copies the files, truncates a torn last write, opens the copy, applies the rest of its log, checks the rows and
- * writes a new era. */
+ * Salvage copies the files, truncates a torn last write, opens the copy, applies the rest of its Raft log and checks
+ * the rows. Finally it gives the copy a new history ID (era), which makes all clients resync. */
 #include "store/recovery/salvage.h"
 
 #include <dirent.h>
@@ -150,9 +150,9 @@ static mesh_err open_copy(const char *path, store_kv_log_damage *damage, store_k
     return err;
 }
 
-/* Opens the copied database once before its Raft log is replayed, so that a LevelDB error is not reported as a replay
- * failure. If a replay follows (`replays`), damaged Raft log files are not an error yet, because the replay deletes
- * them. */
+/* Opens and closes the copied database as a test, so that a LevelDB error is not later reported as a failure to replay
+ * the Raft log. `replays` is true if the caller will replay that log. Damaged log files are then not an error yet,
+ * because the replay ends by discarding the whole log. */
 static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, FILE *report)
 {
     store_kv_log_damage damage = { 0 };
@@ -166,8 +166,8 @@ static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, 
     return err;
 }
 
-/* Prints the totals. Losing the end of the log leaves no visible gap in the rows, because they are consistent at any
- * log position. Such a loss can be counted only against the operator's list of acknowledged messages (--acks). */
+/* Prints the totals. If the end of the Raft log is lost, the rows still look complete: they simply show an earlier
+ * state. The lost messages can be counted only from the operator's list of acknowledged messages (--acks). */
 static void report_totals(const salvage_totals *totals, bool has_acks, bool lost_tail, FILE *report)
 {
     if (!has_acks) {

@@ -24,13 +24,13 @@ typedef struct store_salvage_replica {
     FILE *report;     /* receives one line per finding and action; may be NULL */
 } store_salvage_replica;
 
-/* A store_salvage_replay whose arg is a store_salvage_replica. It does the following:
- *   1. Applies the log. If the replica was the only voter, the whole log is committed. Otherwise only part of it is
- *      provably committed, and the rest is also applied unless r->cut is set.
+/* A store_salvage_replay callback. `arg` is a store_salvage_replica, and `path` holds the copy of its database.
+ *   1. Applies the Raft log entries that are known to be committed. If the replica was the only voter, that is all
+ *      of them. Any later entries are applied too, unless the `cut` field is set.
  *   2. Turns the copy into a new single-voter group with a new Raft ID and no log. The shard's other stores must
  *      start empty; they then join the group and fetch a snapshot.
- *   3. Starts a core on the copy and waits until it is the leader.
- *   4. Raises the epoch of shard 0's ring and of all fences (store_salvage_raise_epoch).
+ *   3. Runs the store's logic (store/core.h) on the copy until it becomes the leader.
+ *   4. Makes the shard reject routers that have an outdated ring (store_salvage_raise_epoch).
  * Errors: as store_core_new; MESH_MALFORMED if the store is not in the config or cannot be identified; MESH_CONFLICT if
  * node belongs to a different shard than the copy; MESH_CORRUPT if the log has a gap, an entry cannot be applied or the
  * copy has no rows; MESH_IO if the log could not be applied. */
@@ -41,33 +41,37 @@ MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *
 /* Creates a usable copy of a database:
  *   1. Copies the files from `from`, which is only read and must not be open, to `to`, which must not exist.
  *   2. Truncates a torn record at the end of the copy's newest log file.
- *   3. Opens the copy with all checks and calls replay, unless it is NULL.
- *   4. Checks that the Raft log, the chats and the inboxes have no gaps, and that every referenced entry exists.
- *      acks may be NULL or contain lines "chat seq" of acknowledged messages, which must also exist. A chat ID
+ *   3. Opens the copy with all checks. If `replay` is not NULL, calls it.
+ *   4. Checks that the Raft log, the chats and the inboxes have no gaps, and that every referenced entry exists. The
+ *      optional file `acks` lists acknowledged messages, which must also exist, as lines "chat seq". A chat ID
  *      without a tenant means default/chat.
- *   5. Writes a new era.
+ *   5. Gives the copy a new history ID (era), which makes all clients resync.
  *
- * report receives a line "missing chat=… seq=…" or "missing user=… inbox_seq=…" for each missing entry, and finally
- * "salvaged: N rows, M missing". If the end of the log is lost and acks is NULL, M is "an unknown number".
- * Errors: MESH_CORRUPT for damage other than to the last write or to applied log entries (report names the file
- * and offset, and the copy is left as it is); MESH_CONFLICT if `to` exists or `from` is open; MESH_MALFORMED for an
- * invalid line in acks; MESH_IO; MESH_NO_SPACE. */
+ * Writes one line to `report` for each missing entry: "missing chat=… seq=…" or "missing user=… inbox_seq=…". The
+ * last line is "salvaged: N rows, M missing". If the end of the log is lost and `acks` is NULL, M is "an unknown
+ * number".
+ *
+ * Only two kinds of damage can be repaired: a torn last write, and damage to Raft log entries that were already
+ * applied. Errors: MESH_CORRUPT for any other damage (`report` names the file and offset, and the copy is left as it
+ * is); MESH_CONFLICT if `to` exists or `from` is open; MESH_MALFORMED for an invalid line in `acks`; MESH_IO;
+ * MESH_NO_SPACE. */
 MESH_MUST mesh_err store_salvage_run(const char *from, const char *to, store_salvage_replay *replay, void *arg,
                                      FILE *acks, FILE *report);
 
-/* The amount by which salvage raises the ring epoch. It must exceed the number of ring changes that an old copy can
- * have missed. Each router change and each slot move is one ring change. */
+/* The amount by which salvage raises the ring's version (epoch). The salvaged database may be out of date, so this must
+ * exceed the number of ring changes that it can have missed. Each router change and each slot move is one ring
+ * change. */
 #define STORE_SALVAGE_EPOCHS 1000000
 
-/* Raises the epochs in a copy that will replace a store's data while routers, edges and other shards keep running. This
- * ensures that no two rings share an epoch, and that the store rejects routers that have an older ring.
- *   - Shard 0: the ring's epoch increases by STORE_SALVAGE_EPOCHS, past any epoch in use. If `whole` is false, the copy
- *     may be missing entries, so the ring's routers are also cleared. The first router to renew its lease then starts
- *     the next ring, and every session attaches again.
+/* Prepares a salvaged database to rejoin a running cluster, whose ring may have a newer version (epoch). Ensures
+ * that no two rings share an epoch, and that the store rejects routers that have an older ring.
+ *   - Shard 0: the ring's epoch increases by STORE_SALVAGE_EPOCHS, past any epoch in use. Pass false for `whole` if
+ *     the database may be missing log entries. The ring's list of routers is then cleared too. The first router to
+ *     renew its membership (lease) starts the next ring, and every session attaches again.
  *   - Other shards: the ring is unchanged, because shard 0 owns it. The store receives the newest ring at startup.
- *   - Every shard: each slot's fence (its lowest accepted epoch) is raised to the highest epoch in the copy.
- * Sets *epoch_p to that epoch, or to 0 if the shard never had a ring. Errors: MESH_CORRUPT; kv's own error if kv has
- * failed. */
+ *   - Every shard: each slot's fence (its lowest accepted epoch) is raised to the highest epoch in the database.
+ * Sets *epoch_p to that highest epoch, or to 0 if the shard never had a ring. Errors: MESH_CORRUPT; kv's own error
+ * if kv has failed. */
 MESH_MUST mesh_err store_salvage_raise_epoch(store_kv *kv, uint32_t shard, bool whole, uint64_t *epoch_p);
 
 /* Gives the database in path a new history ID (era), which invalidates all client cursors. The database must not be

@@ -236,7 +236,8 @@ static mesh_err check_inbox(checker *c, const row_key *at, const ProtobufCMessag
     return MESH_OK;
 }
 
-/* Returns true for a placeholder user, who has chat positions but no inbox (store/apply/model/placeholder_user.h). */
+/* Returns true for a user who has never connected. Such a user has one row per chat but no inbox
+ * (store/apply/model/placeholder_user.h). */
 static bool is_placeholder_user(checker *c, mesh_slot slot, const char *user)
 {
     store_key row, inbox, devices;
@@ -276,8 +277,8 @@ static mesh_err check_device(checker *c, const row_key *at, const ProtobufCMessa
     return MESH_OK;
 }
 
-/* Reports a state feed item that is missing from the user's index of changes. Devices find an item by the sequence
- * number of its last change, so every item must be indexed under that number. */
+/* Checks that devices can find an item of a user's state feed, and reports the item if they cannot. Devices use an
+ * index, which must list each item under the sequence number of its last change (state_seq). */
 static mesh_err check_state(checker *c, const row_key *at, const ProtobufCMessage *row)
 {
     store_key key;
@@ -323,7 +324,7 @@ static mesh_err note_slot(checker *c, const row_key *at, const ProtobufCMessage 
     return MESH_OK;
 }
 
-/* ---- the Raft log, and the operator's list of acknowledged messages ---- */
+/* ---- checking the Raft log, and the messages listed in the --acks file ---- */
 
 static mesh_err check_log(checker *c)
 {

@@ -11,8 +11,9 @@ typedef struct salvage_totals {
     uint64_t unapplied; /* entries at the end of the log that are not applied yet */
 } salvage_totals;
 
-/* Reports and counts missing entries. acks and report are as in store_salvage_run. Errors: MESH_CORRUPT if the log or a
- * row cannot be read; MESH_MALFORMED for an invalid line in acks. why contains the details. */
+/* Reports and counts the entries that should be in the database but are missing. See store_salvage_run for `acks` and
+ * `report`. Errors: MESH_CORRUPT if the Raft log or a row cannot be read; MESH_MALFORMED for an invalid line in `acks`.
+ * The error's details are written to `why`. */
 MESH_MUST mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_totals *totals, char *why,
                                        size_t why_size);
 

@@ -1,8 +1,9 @@
-/* Raises the ring epoch in a salvaged copy, and also the lowest epoch that each slot accepts (its fence).
+/* Raises the ring's version (epoch) in a database that `parley store salvage` has recovered. Also raises the lowest
+ * epoch that each slot accepts (its fence).
  *
- * Routers, edges and other shards keep running with the newest ring that they know, but the copy may be missing the
- * latest rings and fences. Without this step, a store that runs on the copy could reuse an epoch for a different ring,
- * and accept requests from routers that no longer own their slots. */
+ * The rest of the cluster keeps running, so it may have a newer ring than this database. Without this step, two
+ * things could go wrong. The store could give a new ring an epoch that is already in use. It could also accept
+ * requests from routers that no longer own their slots. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,12 +1,13 @@
-/* Applies the remaining log entries of a salvaged copy. The last entries can be in the log although their rows were
- * never written.
+/* Applies the rest of the Raft log in the database copy that `parley store salvage` has made. The last log entries
+ * may not have been applied yet.
  *
- * A store's core applies such entries at every start, but a replica of a larger group would first wait indefinitely for
- * its peers. store/recovery/salvage_single.c therefore turns the copy into a single-voter group, which elects itself.
+ * A store normally applies such entries at startup. But if its Raft group has other voters, the store would first
+ * wait for them indefinitely. store/recovery/salvage_single.c therefore turns the copy into a new single-voter
+ * group, which elects itself.
  *
- * The new group, which has no old log, is created even if the copy was already the only voter. Salvage changes rows
- * (the era and the ring epoch) without log entries. A replica that joins later would miss those changes by replaying
- * the old log, so it must receive a snapshot. */
+ * Salvage creates a new group even if the replica was already the only voter, in order to discard the old log.
+ * Salvage changes the history ID (era) and the ring's version without writing log entries. A replica that later
+ * caught up from the old log would miss those changes. Without that log, it must fetch a snapshot. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -96,7 +97,7 @@ static mesh_err find_self(const store_salvage_replica *r, const store_raft_summa
     return MESH_OK;
 }
 
-/* ---- running a core on the copy ---- */
+/* ---- running the store's logic (store/core.h) on the copied database ---- */
 
 static void drop_frames(mesh_out *out)
 {
@@ -164,7 +165,8 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
                                  .block_cache = (uint64_t)mesh_conf_int(conf, "store.block_cache_mib") * MIB,
                                  .max_open_files = (int)mesh_conf_int(conf, "store.max_open_files") };
     store_kv_log_damage damage = { 0 };
-    options.log_damage = &damage; /* the log is deleted below, so only its unapplied entries must be intact */
+    /* Tolerate damaged Raft log files. The log is deleted below, so only its unapplied entries must be intact. */
+    options.log_damage = &damage;
     store_kv *kv = NULL;
     store_raft_summary summary = { 0 };
     mesh_peer self = MESH_NO_PEER;

@@ -1,4 +1,4 @@
-/* Turns a copy of one replica into a new single-voter Raft group. Private to salvage. */
+/* Turns a copy of one replica into a new single-voter Raft group. Used only by `parley store salvage`. */
 #ifndef STORE_SALVAGE_SINGLE_H
 #define STORE_SALVAGE_SINGLE_H
 

@@ -70,8 +70,8 @@ uint64_t store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_
         balance->healthy_since = now.mono;
         return 0;
     }
-    /* A leadership transfer pauses writes until the new leader has the whole log. Therefore wait until the preferred
-     * replica lacks only the entries that are in flight. */
+    /* A leadership transfer pauses writes until the new leader has the whole log. To keep the pause short, wait until
+     * the intended leader is at most STORE_PIPELINE log entries behind. */
     mesh_ms wait = mesh_conf_int(conf, "store.balance_leaders_s") * 1000;
     if (wait == 0 || now.mono - balance->healthy_since < wait || lag > STORE_PIPELINE ||
         store_consensus_changing(cons)) {

@@ -1,8 +1,8 @@
 /* Fetches a snapshot chunk by chunk, verifies each chunk and writes it to disk. Used by a replica that has fallen too
  * far behind (store/snapshot.c) and by `parley backup`.
  *
- * The progress note is written in the same batch as the rows of a chunk. It contains everything needed to request and
- * verify the next one:
+ * So that an interrupted fetch can resume, a progress record (the "note") is written in the same batch as each
+ * chunk's rows. The note contains everything needed to request and verify the next chunk:
  *   u8 STORE_FETCH_VERSION, u64be session, u64be next chunk (0 if complete), u64be index, running digest, peer name
  * If the sender has closed the session in the meantime, the next request fails with FAULT_NOT_FOUND and the fetch
  * starts over. */

@@ -29,7 +29,7 @@ typedef struct store_fetch store_fetch;
 typedef struct store_fetch_conf {
     const mesh_conf *conf;    /* borrowed; must outlive the fetch */
     mesh_peer self;           /* a store of the shard, or an operator */
-    const char *path;         /* directory of the live database; copied */
+    const char *path;         /* directory of the live database; the string is copied */
     store_kv_options options; /* for the incoming database */
     uint64_t seed;            /* seeds the correlation IDs; must differ between processes */
 } store_fetch_conf;
@@ -70,13 +70,14 @@ uint64_t store_fetch_index(const store_fetch *fetch); /* the snapshot's applied 
  * entries stored after them (store/replica/tail.h). Returns 0 before the first chunk, during a backoff and after a
  * failure. */
 uint64_t store_fetch_tail_end(const store_fetch *fetch);
-/* Stores a row with the log entries after index store_fetch_tail_end, up to index `last`. store_fetch_tail_end must not
- * be 0. Errors are reported by store_fetch_state. */
+/* Stores one row of Raft log entries in the incoming database. The entries must continue from the index that
+ * store_fetch_tail_end() returns, which must not be 0, and end at index `last`. Errors are reported by
+ * store_fetch_state. */
 void store_fetch_tail_put(store_fetch *fetch, mesh_slice key, mesh_slice value, uint64_t last);
-/* Adds extra (the rows that consensus needs) and marks the snapshot as complete. extra is cleared for reuse. Call it
- * once, after store_fetch_state has returned MESH_OK; only store_fetch_destroy may follow. The caller then closes the
- * live database, calls store_kv_switch and reopens it. Any write to the live database after this call is lost in the
- * switch. Errors: as store_kv_incoming_finish. */
+/* Writes the batch `extra`, which holds the rows that Raft needs, and marks the snapshot as complete. The batch is
+ * cleared for reuse. Call this once, after store_fetch_state has returned MESH_OK; only store_fetch_destroy may follow.
+ * The caller then closes the live database, calls store_kv_switch and reopens the database. Any write to the live
+ * database after this call is lost in the switch. Errors: as store_kv_incoming_finish. */
 MESH_MUST mesh_err store_fetch_finish(store_fetch *fetch, store_kv_batch *extra);
 store_fetch_counts store_fetch_counted(const store_fetch *fetch);
 

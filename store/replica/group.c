@@ -188,9 +188,9 @@ static store_replica_role *find_member(store_replica_role *list, size_t n, const
     return NULL;
 }
 
-/* Returns true if an operator removed the node. The Raft configuration then lists a spare (a member without vote or
- * log) for the node, and no voter. A spare alone is not enough: while a new replica replaces an old one on the same
- * node, the old one is also a spare. */
+/* Returns true if an operator removed the node. Removal demotes the node's replica to a spare, which neither votes nor
+ * receives the log. A replica that is being replaced also becomes a spare, but its replacement on the same node is
+ * already a voter. So the node counts as removed only if none of its replicas is a voter. */
 static bool is_removed(store_replica_role *list, size_t n, const char *node)
 {
     return find_member(list, n, node, STORE_SPARE) != NULL && find_member(list, n, node, STORE_VOTER) == NULL;

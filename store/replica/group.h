@@ -16,9 +16,10 @@
  * replica that lost its data never reuses its Raft ID, because it no longer knows the votes and acknowledgements given
  * under that ID. A shard with a single store founds its group immediately.
  *
- * A store removed by an operator stays in the configuration as a spare (a member without vote or log). A node that has
- * a spare and no voter must not rejoin automatically, under any Raft ID, and every later leader respects this. When the
- * operator adds the store again, the spare becomes a standby (a non-voter with a log) and joins as described above.
+ * A store removed by an operator stays in the configuration as a spare (a member without vote or log). If a node is
+ * listed as a spare and not also as a voter, no leader lets it rejoin automatically, even under a new Raft ID. When
+ * the operator adds the store again, the spare becomes a standby (a non-voter with a log) and joins as described
+ * above.
  *
  * A replica whose data was quarantined (store_kv_quarantine) is "lost" until it is a voter again. It joins like an
  * empty one. No store founds a group while any replica is lost, because a new group would hide the loss of all
@@ -30,11 +31,11 @@
  * If an operator restores an old disk image, the replica loses entries that were committed based on its
  * acknowledgement. If it voted, a leader without these entries could be elected.
  *
- * To detect this, every store persists the confirmed index of each Raft ID (store_consensus_confirmed), which stays
- * valid across leader changes. The leader sends the list whenever an index grows, at most once per STORE_GROUP_SEND_MS,
- * and every store sends it when a link comes up. If a replica receives, from any peer, a confirmed index for itself
- * that is beyond the end of its log, it quarantines its data. The list on its own disk cannot reveal a rollback,
- * because it was rolled back too.
+ * To detect this, every store persists a list with the confirmed index of each Raft ID (store_consensus_confirmed).
+ * This is the last committed entry that the replica is known to have stored, so it stays valid across leader
+ * changes. The leader sends the list whenever an index grows, at most once per STORE_GROUP_SEND_MS, and every store
+ * sends it when a link comes up. A replica quarantines its data if its log ends before its confirmed index in any
+ * peer's list. The list on its own disk cannot reveal a rollback, because that list was rolled back too.
  *
  * The replica must receive the list before it votes:
  *   - On a new link, no vote is requested or granted until the peer's status has arrived.
@@ -46,9 +47,9 @@
  * acknowledged, and one whose Raft ID has left the configuration. The leader puts that Raft ID in Replica.stale_id. The
  * replica then quarantines its data, provided that the leader's term is at least its own.
  *
- * The term check protects against a deposed leader. Such a leader could name a healthy replica only if a later leader
- * has truncated that replica's log or added its Raft ID. In both cases the replica knows the later term, so it ignores
- * the deposed leader.
+ * The term check protects against a deposed leader, which could mistake a healthy replica for a stale one. That
+ * happens only if a later leader has truncated the replica's log or added its Raft ID. In both cases the replica
+ * knows the later term, so it ignores the deposed leader.
  *
  * Two cases are not detected:
  *   - A stale replica reaches no better-informed peer within STORE_GROUP_VOTE_WAIT_MS and then votes for a replica
@@ -81,7 +82,8 @@ typedef struct store_group store_group;
 
 typedef enum store_group_choice { STORE_GROUP_WAIT, STORE_GROUP_FOUND, STORE_GROUP_JOIN } store_group_choice;
 
-/* conf is borrowed. lost means that this replica's data was quarantined and it has not become a voter since. */
+/* `conf` is borrowed. Set `lost` if this replica's data was set aside as corrupt or stale (quarantined), and the
+ * replica has not become a voter since. */
 store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost);
 void store_group_destroy(store_group **group_p);
 void store_group_nodes_added(store_group *group);    /* call after nodes were added to the config */
@@ -106,11 +108,13 @@ store_group_choice store_group_decide(const store_group *group);
 /* Sends this replica's status to its peers if it is due. cons is NULL if the replica has no data. Returns the next
  * deadline. */
 mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
-/* Leader only: submits the next membership change. Step by step, each store that has reported its status
- * becomes a voter, and any earlier replica on the same node is removed from the group. */
+/* Leader only: submits the next change to the Raft group's membership. Over repeated calls, the replica of each store
+ * that has reported its status becomes a voter. If that store had an earlier replica, the earlier one is then
+ * removed. */
 void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
-/* Call after store_group_receive, on leaders and followers. Records the peer's list of how far each replica has
- * stored the log (store_confirmed). If the peer's own log is missing entries that it once stored, notifies the peer. */
+/* Call after store_group_receive, on leaders and followers. `msg` reports how much of the Raft log each replica is
+ * known to have stored (store_confirmed), and this function records those indexes. It also notifies the peer if the
+ * peer has lost log entries. */
 void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
                             mesh_out *out);
 /* Call after store_group_check_peer. Returns true if msg proves that this replica's own data is stale and must be
@@ -140,7 +144,8 @@ uint64_t store_group_with_space(const store_group *group, const store_consensus 
 /* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter and has enough disk
  * space. Otherwise returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
-/* Lists the other stores that are up and support the feature level `level`. Returns their number. */
+/* Lists the other stores that are up and whose release has feature level `level` or higher (STORE_GROUP_LEVEL in
+ * mesh/version.h). Returns their number. */
 size_t store_group_peers_at_level(const store_group *group, uint32_t level, mesh_peer peers[MESH_REPLICAS_MAX]);
 /* Returns the lowest feature level among the voters (STORE_GROUP_LEVEL, mesh/version.h), or 0 if the status of any
  * voter is unknown. */
@@ -151,14 +156,14 @@ uint32_t store_group_level(const store_group *group, const store_consensus *cons
 /* Returns true if an operator has removed this node. */
 bool store_group_removed(const store_consensus *cons, const char *node);
 /* Demotes the node's replica to a spare, which neither votes nor receives the log. Returns MESH_OK if the change was
- * submitted or is not needed. Errors: MESH_NOT_FOUND if the node has no member; MESH_DENIED if it is the leader
- * (transfer leadership first) or the last voter; MESH_AGAIN and MESH_STALE as store_consensus_change. */
+ * submitted or is not needed. Errors: MESH_NOT_FOUND if the node is not in the Raft group; MESH_DENIED if it is the
+ * leader (transfer leadership first) or the last voter; MESH_AGAIN and MESH_STALE as store_consensus_change. */
 MESH_MUST mesh_err store_group_remove(store_consensus *cons, const char *node, mesh_time now);
-/* Allows a removed node to rejoin. Returns MESH_OK if the change was submitted or the node is not removed. Errors: as
- * store_consensus_change. */
+/* Allows a node that an operator has removed to rejoin. Does nothing for any other node. Returns MESH_OK if the change
+ * was submitted or is not needed. Errors: as store_consensus_change. */
 MESH_MUST mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now);
-/* Transfers leadership to node or, if node is "", to the voter with the longest log. Errors: MESH_NOT_FOUND if the node
- * has no voter; others as store_consensus_transfer. */
+/* Transfers leadership to `node` or, if `node` is "", to the voter with the longest log. Errors: MESH_NOT_FOUND if
+ * `node` is not a voter; others as store_consensus_transfer. */
 MESH_MUST mesh_err store_group_transfer(store_consensus *cons, const char *node, mesh_time now);
 
 /* ---- status ---- */

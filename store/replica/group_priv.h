@@ -15,7 +15,8 @@ typedef struct replica { /* the last known status of another store of the shard 
     uint64_t raft_id, term;
     uint32_t level;
     mesh_ms next_notice_at; /* earliest time to tell the peer again that it is not a member */
-    /* The value of store_group.ran_ms when the link came up; 0 if it is not recorded yet. */
+    /* When the link to this peer came up, or 0 if not recorded yet. Measured in this process's running time
+     * (store_group.ran_ms). */
     mesh_ms up_at;
     bool wants_status; /* this replica must send its status to the peer */
 } replica;

@@ -114,8 +114,9 @@ static bool send_to_peers(store_group *group, const store_consensus *cons, bool 
     return awaits;
 }
 
-/* Advances ran_ms, the clock that times the waits before voting. Each call adds at most STORE_GROUP_SEND_MS. A
- * longer gap means that the process was suspended or slow to start, and could not receive messages in that time. */
+/* Advances ran_ms, this process's running time. A replica waits for its peers' status before it votes, and ran_ms times
+ * that wait. Each call adds at most STORE_GROUP_SEND_MS. If more time has passed since the last call, the process was
+ * suspended or slow to start, and could not receive messages. */
 static void count_time(store_group *group, mesh_time now)
 {
     mesh_ms passed = group->ran_at > 0 ? now.mono - group->ran_at : 1;
@@ -152,8 +153,8 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
     log_silence(group, cons, now);
     mesh_ms next = settled && !awaits && !learnt ? MESH_NEVER : group->next_send_at;
     if (store_group_waits(group, cons)) {
-        /* Wake up regularly. The wait before voting is measured in ran_ms, and each call advances ran_ms by at most
-         * STORE_GROUP_SEND_MS. */
+        /* This replica may not vote until its peers' status arrives or the wait times out. Each call counts at most
+         * STORE_GROUP_SEND_MS toward that timeout, so wake up at least that often. */
         next = mesh_earlier(next, now.mono + STORE_GROUP_SEND_MS);
     }
     return next;
@@ -200,8 +201,8 @@ void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer
         msg->last_index < store_consensus_match(cons, msg->raft_id)) {
         report_stale(group, cons, peer, msg, out);
     } else if (msg->last_index < store_consensus_confirmed(cons, msg->raft_id)) {
-        /* The peer's log is shorter than it once was, so send the peer this replica's status. The status includes the
-         * peer's confirmed index, which shows the peer that its data is stale. */
+        /* The peer has lost log entries that it once stored. Send it this replica's status, which says how far its log
+         * used to reach. The peer then detects that its data is stale. */
         find(group, peer)->wants_status = true;
     }
 }
@@ -258,7 +259,8 @@ bool store_group_may_receive(store_group *group, const store_consensus *cons, me
         return may_vote_with(group, cons, from);
     case MESH__RAFT_KIND__RAFT_APPEND:
     case MESH__RAFT_KIND__RAFT_INSTALL:
-        /* A leader sends entries and snapshots only to active members, so this replica is no longer a spare. */
+        /* Allow this replica to request votes again. A leader sends no entries or snapshots to a replica that was
+         * removed from the group, so this replica must be an active member. */
         group->no_vote = false;
         return true;
     default:

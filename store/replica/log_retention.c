@@ -9,9 +9,11 @@
 #include "mesh/num.h"
 #include "store/replica/transfer.h"
 
-typedef struct hold { /* another store's request to retain the log */
-    uint64_t index;   /* the store needs the entries after this index; 0 if it needs none */
-    uint64_t tail;    /* fallback for `index`: the store has its own copy of the entries up to this index */
+typedef struct hold { /* another store's request that this store keep its Raft log entries */
+    uint64_t index;   /* the requester needs the entries after this index; 0 if it needs none */
+    /* The requester has saved the entries up to `tail` itself. If this store cannot keep all entries after `index`, it
+     * keeps only those after `tail`. */
+    uint64_t tail;
     mesh_ms until;
 } hold;
 

@@ -1,21 +1,22 @@
 /* Log retention for lagging replicas: prevents compaction of entries that another replica still needs.
  *
- * Until a replica has caught up with its leader, it needs the log after some index. Normally that is its own last
- * index. While it fetches a snapshot (store/replica/fetch.h), it is the index at which the snapshot will be installed.
- * The replica sends this index to every store of its shard in a StateHold message, called a hold. It repeats the hold
- * every STORE_LOG_RETENTION_SEND_MS, also after installing the snapshot. Once it has caught up, it sends index 0.
+ * A lagging replica needs the log entries after some index, normally the last index in its own log. While fetching a
+ * snapshot (store/replica/fetch.h), the replica instead needs the entries after the snapshot. The replica sends the
+ * index to every store of its shard in a StateHold message, called a hold. It repeats the hold every
+ * STORE_LOG_RETENTION_SEND_MS, also after installing the snapshot. Once it has caught up, it sends index 0.
  *
  * Without holds, a busy shard would compact exactly the entries that the receiver needs after a long snapshot
  * transfer. Every store therefore retains its log above the lowest index that it has received. Followers do so too,
  * because any of them may be the leader when the transfer completes.
  *
  * A hold expires after STORE_TRANSFER_GRACE_MS. A hold below the start of this store's log is ignored, because those
- * entries are already gone. store/snapshot.c drops a hold that exceeds a limit (store.log_hold_mib,
- * STORE_LOG_RETENTION_ENTRIES or low disk space). The log is then compacted.
+ * entries are already gone. store/snapshot.c drops a hold if the retained log exceeds store.log_hold_mib or
+ * STORE_LOG_RETENTION_ENTRIES, or if disk space is low. The log is then compacted.
  *
- * A replica that is being rebuilt also stores the new entries itself (store/replica/tail.h). Its hold has a second
- * index, `tail`: the last entry that it has stored. A store that cannot retain the whole requested log retains only the
- * entries after `tail`. The replica has to start over with a new snapshot only if those entries are compacted too. */
+ * A replica that fetches a snapshot also saves the newer entries itself (store/replica/tail.h). Its hold has a
+ * second index, `tail`: the last entry that it has saved. A store that cannot retain the whole requested log retains
+ * only the entries after `tail`. The replica has to start over with a new snapshot only if those entries are
+ * compacted too. */
 #ifndef STORE_LOG_RETENTION_H
 #define STORE_LOG_RETENTION_H
 
@@ -37,9 +38,10 @@ void store_log_retention_nodes_added(store_log_retention *retain); /* call after
 /* ---- on the lagging replica ---- */
 
 /* Asks the other stores to keep their log entries after `index`, if such a request is due. Index 0 withdraws the
- * request. `tail` is the last entry that this replica has stored outside its log (store/replica/tail.h), or 0. `copies`
- * is true if this replica is fetching a snapshot that will be installed at `index`. When `copies` changes, the request
- * is sent immediately. `up` is indexed by peer and is 0 for a link that is down. Returns the next deadline. */
+ * request. While a replica is rebuilt from a snapshot, it saves the newer entries separately (store/replica/tail.h).
+ * `tail` is the index of the last one saved, or 0. Set `copies` while fetching a snapshot that will be installed at
+ * `index`. A change of that flag makes the request due immediately. `up` is indexed by peer and is 0 for a link that is
+ * down. Returns the next deadline. */
 mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, uint64_t tail, bool copies,
                                  const uint64_t *up, mesh_time now, mesh_out *out);
 
@@ -54,13 +56,15 @@ MESH_MUST mesh_err store_log_retention_receive(store_log_retention *retain, mesh
 bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
 
 typedef struct store_log_hold {
-    uint64_t index; /* the peer asks for the entries after this index */
-    uint64_t tail;  /* if necessary, the peer can do without the entries up to this index; at least `index` */
+    uint64_t index; /* the peer asks this store to keep the log entries after `index` */
+    /* If that is too much to keep, the entries after `tail` are enough, because the peer has saved the earlier ones
+     * itself. Never less than `index`. */
+    uint64_t tail;
 } store_log_hold;
-/* Lists the lagging peers' requests to keep the Raft log, in config order, and returns their number. `first` is the
- * lowest index from which a replica can still catch up using this store's log. If a request's `index` is below `first`,
- * the list has the request's `tail` in its place. A request is skipped if it has expired, or if both `index` and `tail`
- * are below `first`. */
+/* Fills `holds` with the log range that each lagging peer needs, in config order, and returns the count. `first` is the
+ * lowest index from which a replica can still catch up using this store's log. If a peer asked for an `index` below
+ * `first`, its `index` is raised to its `tail`. The peer is omitted if its `tail` is also below `first`, or if its
+ * request has expired. */
 size_t store_log_retention_holds(const store_log_retention *retain, uint64_t first, mesh_time now,
                                  store_log_hold holds[MESH_REPLICAS_MAX]);
 

@@ -133,7 +133,7 @@ static store_kv_iter *rows_from(store_kv *kv, uint64_t index)
     return it;
 }
 
-/* Returns the index in the key of the iterator's row, or 0 at the end. */
+/* Returns the Raft log index that the current row's key encodes, or 0 if the iterator is at the end. */
 static uint64_t index_at(const store_kv_iter *it)
 {
     bool valid = store_kv_iter_valid(it) && store_kv_iter_key(it).size == sizeof prefix + 8;

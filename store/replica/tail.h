@@ -27,9 +27,9 @@
 
 /* ---- serving ---- */
 
-/* Responds with the committed commands after index ask->after, as far as cons has passed them to the state machine. If
- * log compaction has removed those commands, the response has `gone` set instead. cons is NULL if this replica has no
- * data. arena is scratch memory. */
+/* Responds with the committed commands after index ask->after. Only commands that this replica has already passed to
+ * its state machine are included. If log compaction has removed the requested commands, the response has `gone` set
+ * instead. `cons` is NULL if this replica has no data. `arena` is scratch memory. */
 void store_tail_serve(store_consensus *cons, mesh_peer to, uint64_t corr, const Mesh__TailAsk *ask, mesh_arena *arena,
                       mesh_out *out);
 
@@ -39,37 +39,42 @@ typedef struct store_tail_request { /* all zeros before the first use */
     uint64_t corr;                  /* correlation ID of the pending request; 0 if there is none */
     uint64_t after;
     mesh_peer peer;
-    uint64_t sent;     /* number of requests sent */
-    size_t source;     /* selects the peer; advances after each response without entries */
-    unsigned failures; /* Failures since entries last arrived. A timeout adds 1, and a refusal adds STORE_TAIL_TRIES. */
-    mesh_ms due;       /* when the pending request times out, or the next one is sent */
+    uint64_t sent; /* number of requests sent */
+    size_t source; /* selects the peer; advances after each response without entries */
+    /* Failures since entries last arrived. A timeout adds 1. If a peer responds that it does not have the entries, that
+     * adds STORE_TAIL_TRIES, the whole allowance for one peer. */
+    unsigned failures;
+    mesh_ms due; /* when the pending request times out, or the next one is sent */
 } store_tail_request;
 
 /* Requests the entries after index `after` from one of n peers, if a request is due. n must not be 0. Returns the next
  * deadline. */
 mesh_ms store_tail_ask(store_tail_request *request, const mesh_peer *peers, size_t n, uint64_t after, mesh_time now,
                        mesh_out *out);
-/* Handles a response. Returns MESH_OK if it has entries that follow index `after`; the caller must store them.
- * Errors: MESH_AGAIN if it is late, empty or a refusal; MESH_MALFORMED. */
+/* Handles a response to store_tail_ask. Returns MESH_OK if the response contains the next log entries after index
+ * `after`, which the caller must then store. Errors: MESH_AGAIN if the response is late or empty, or the peer does not
+ * have the entries; MESH_MALFORMED. */
 MESH_MUST mesh_err store_tail_receive(store_tail_request *request, mesh_peer from, const Mesh__Msg *msg, uint64_t after,
                                       mesh_time now);
-/* Returns true if none of the n peers is worth asking again: since entries last arrived, the failures add up to one
- * refusal or STORE_TAIL_TRIES timeouts per peer. */
+/* Returns true if the caller should give up on the n peers. That is the case once request->failures, a total over all
+ * peers, reaches n * STORE_TAIL_TRIES. */
 bool store_tail_exhausted(const store_tail_request *request, size_t n);
 
 /* ---- the stored rows ---- */
 
-/* Encodes the row for a response that store_tail_receive accepted. Returns the index of its last entry. */
+/* Encodes a list of log entries as one database row, in `key` and `value`. store_tail_receive must have accepted the
+ * list. Returns the index of the last log entry. */
 uint64_t store_tail_row(const Mesh__TailEntries *entries, store_key *key, mesh_buf *value);
-/* Returns the index of the last log entry in the stored tail, or 0 if no tail is stored. A read error puts kv into the
- * failed state. */
+/* Returns the index of the last log entry in the rows written with store_tail_row, or 0 if there are no such rows. A
+ * read error puts kv into the failed state. */
 uint64_t store_tail_end(store_kv *kv);
 /* Finds the stored row that holds the first log entries after index `applied`, and passes these entries to the
  * callback. Errors: MESH_NOT_FOUND if there is no such row; MESH_CORRUPT; MESH_IO. */
 MESH_MUST mesh_err store_tail_replay(store_kv *kv, uint64_t applied, mesh_arena *arena, store_committed *committed,
                                      void *arg);
-/* Deletes a batch of the rows whose entries are all applied (at or below `applied`). Starts at the row whose key has
- * the index `from`. Returns the index in the key of the first remaining row, or 0 if no row remains. */
+/* Deletes one batch of rows that are no longer needed. Each row holds several log entries, and its key is the index of
+ * the last one. Deletes rows with keys from `from` up to `applied`. Returns the key of the next remaining row, or 0 if
+ * there is none. */
 uint64_t store_tail_drop(store_kv *kv, uint64_t from, uint64_t applied);
 
 #endif

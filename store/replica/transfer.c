@@ -1,7 +1,8 @@
 /* Sends snapshots of this replica's rows to other replicas and to backups (store/replica/fetch.c).
  *
- * A request marks its session as waiting. Each turn sends one chunk, to the session that has waited longest. The most
- * recent chunk of each session is kept for retransmission. There are few sessions, so lookups are linear. */
+ * Each receiver has one session, in which it requests one chunk at a time. Each call of store_transfer_turn sends at
+ * most one chunk, to the receiver that has waited longest. The most recent chunk of each session is kept for
+ * retransmission. There are few sessions, so lookups are linear. */
 #include "store/replica/transfer.h"
 
 #include <assert.h>
@@ -45,7 +46,7 @@ struct store_transfer {
     uint64_t opened, orders; /* number of sessions opened, and number of chunk requests queued so far */
     mesh_ms free_at;         /* rate limit: earliest time of the next chunk */
     /* The next two fields track completed transfers whose receivers still need the log entries after their snapshot. */
-    uint64_t given; /* the lowest applied index among those snapshots; STORE_TRANSFER_NONE if there are none */
+    uint64_t given; /* the lowest applied index of any such transfer's snapshot; STORE_TRANSFER_NONE if there is none */
     mesh_ms given_until;
     store_transfer_counts counts;
 };
@@ -134,8 +135,8 @@ void store_transfer_destroy(store_transfer **transfer_p)
     }
 }
 
-/* Ends a session after StateDone or an idle timeout. If the receiver is a replica and was sent the final chunk, it may
- * have the whole snapshot. The log after the snapshot is then retained for STORE_TRANSFER_GRACE_MS. */
+/* Ends a session after StateDone or an idle timeout. A replica that was sent the final chunk may have the whole
+ * snapshot, and will need the Raft log entries that follow it. Keep those entries for STORE_TRANSFER_GRACE_MS. */
 static void session_end(store_transfer *transfer, session *s, mesh_time now)
 {
     if (s->last && s->replica) {
@@ -282,8 +283,8 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
 
 /* ---- sending chunks ---- */
 
-/* Reads the rows of the next chunk. The first chunk starts with the row that holds the applied index, followed by the
- * table rows. All other rows whose key starts with 0x00 are skipped. */
+/* Reads the rows of the next chunk. Rows whose key starts with 0x00 are local to this replica and are skipped. The
+ * exception is the row with the applied index, which opens the first chunk. */
 static mesh_err read_rows(session *s)
 {
     static const uint8_t before_tables[2] = { 0, 0xff };

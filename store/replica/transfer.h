@@ -7,9 +7,10 @@
  * however long the transfer takes, while writes continue. A repeated request for the most recent chunk returns the same
  * bytes, so requests and chunks may be lost, duplicated or delayed.
  *
- * A snapshot consists of the applied row (\0A), which holds its applied index, followed by all tables. Other rows whose
- * key starts with 0x00 are local to a replica and are not sent. Each chunk has a checksum. The last chunk also has a
- * digest that chains all checksums, which detects chunks that are missing, duplicated or from another session.
+ * A snapshot starts with the row that holds the index of the last applied log entry (key 0x00 'A'). All tables
+ * follow. Other rows whose key starts with 0x00 are local to a replica and are not sent. Each chunk has a checksum.
+ * The last chunk also has a digest that chains all checksums, which detects chunks that are missing, duplicated or
+ * from another session.
  *
  * A request is rejected with:
  *   FAULT_DENIED       the receiver belongs to another cluster, or is neither a store of this shard nor an operator
@@ -26,8 +27,9 @@
 #include "store/kv/kv.h"
 
 #define STORE_TRANSFER_CHUNK (256u * 1024) /* row bytes per chunk; a larger row is sent alone */
-/* Upper bound for the total size of a chunk's rows. Even the largest row fits, because a chat entry arrives in a
- * message of at most STORE_MSG_MAX bytes. A chunk of this size still fits in MESH_MSG_MAX. */
+/* Hard limit on the total size of a chunk's rows. A chunk exceeds STORE_TRANSFER_CHUNK only if it holds a single large
+ * row. Even the largest row, a chat entry, fits this limit, because it arrived in a request of at most STORE_MSG_MAX
+ * bytes. A chunk of this size still fits in MESH_MSG_MAX. */
 #define STORE_TRANSFER_ROWS_MAX (1010u * 1024)
 #define STORE_TRANSFER_SESSIONS 2   /* concurrent sessions, one per receiver */
 #define STORE_TRANSFER_IDLE_MS 5000 /* idle timeout of a session */
@@ -35,7 +37,7 @@
  * follow the snapshot. */
 #define STORE_TRANSFER_GRACE_MS 30000
 #define STORE_TRANSFER_RATE_MIN (256u * 1024) /* minimum bytes per second; at lower rates, receivers would time out */
-#define STORE_TRANSFER_NONE UINT64_MAX        /* no receiver needs the log */
+#define STORE_TRANSFER_NONE UINT64_MAX        /* in place of a log index: no receiver needs the log */
 #define STORE_TRANSFER_SUM 32                 /* size of a checksum and of the digest (BLAKE2b) */
 
 typedef struct store_transfer store_transfer;
@@ -68,9 +70,10 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
  * MESH_NEVER if there is nothing to wait for. */
 mesh_ms store_transfer_turn(store_transfer *transfer, mesh_time now, mesh_out *out);
 
-/* Returns the index above which snapshot receivers need the log: the lowest applied index among the open sessions and
- * those completed in the last STORE_TRANSFER_GRACE_MS. Backups need no log. Returns STORE_TRANSFER_NONE if there is no
- * such session. Any message or turn can change the result. */
+/* Returns the index after which the Raft log must be kept for replicas that fetch a snapshot from this store. This is
+ * the lowest applied index of any snapshot that is being sent, or was completed in the last STORE_TRANSFER_GRACE_MS.
+ * Snapshots for backups do not count. Returns STORE_TRANSFER_NONE if there is no such snapshot. Any received message or
+ * call of store_transfer_turn can change the result. */
 uint64_t store_transfer_oldest(const store_transfer *transfer);
 store_transfer_counts store_transfer_counted(const store_transfer *transfer);
 
