@@ -225,7 +225,8 @@ static void applied_own(store_core *core, uint64_t index)
     } else {
         store_outbox_enqueue(core->outbox, index, core->now, core->out);
     }
-    /* Appending to inboxes may have changed who can see a user's presence, so notify the routers. */
+    /* A chat entry that reaches its sender's inbox can change who may see the sender's presence. For example, a first
+     * direct message reveals it to the recipient. Routers cache this permission, so notify them. */
     store_core_watchers(core, MESH_NO_PEER);
     store_core_send_state_updates(core);
     store_pusher_noted(core->pusher, core->now);
@@ -353,9 +354,9 @@ static mesh_ms log_passes(store_core *core)
     return store_channel_passes_deadline(&core->passes);
 }
 
-/* Logs no-op entries while the background conversion of inbox rows (store/apply/user/inbox_sweep.h) has work left.
- * The conversion advances only when a log entry is applied, so it would otherwise never finish on an idle shard.
- * Returns the next deadline. */
+/* Appends no-op entries to the Raft log while background work on inboxes remains (store/apply/user/inbox_sweep.h). That
+ * work advances only when a Raft log entry is applied, so it would otherwise never finish on an idle shard. Returns the
+ * next deadline. */
 static mesh_ms log_sweep(store_core *core)
 {
     if (!store_inbox_sweep_pending(core->fsm) || store_kv_full(core->kv)) {

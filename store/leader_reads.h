@@ -15,9 +15,11 @@
 /* Queues a read until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the queue would
  * exceed STORE_READS_MAX bytes. */
 MESH_MUST mesh_err store_leader_reads_add(store_core *core, mesh_peer from, mesh_slice packed);
-/* Returns true if some queued reads have not been assigned a log entry to wait for yet. */
+/* Returns true if a queued read still needs a new Raft log entry, whose commit will prove that this replica is still
+ * the leader. */
 bool store_leader_reads_unstamped(const store_core *core);
-/* Makes the reads that have no log entry yet wait for the entry at `index`, which was just submitted. */
+/* Call after submitting the Raft log entry at `index`. The reads queued since the previous call will wait for this
+ * entry, because its commit proves that this replica is still the leader. */
 void store_leader_reads_stamp(store_core *core, uint64_t index);
 /* Serves the reads that wait for an entry up to `index`, which was just applied. */
 void store_leader_reads_answer(store_core *core, uint64_t index);

@@ -1,4 +1,5 @@
-/* Tracks router leases and compares them with the ring. store/leader.c logs the resulting ring changes. */
+/* Tracks which routers are alive, by the leases that they renew periodically, and detects when the ring must change.
+ * store/leader.c appends those changes to the Raft log. */
 #include "store/leases.h"
 
 #include <stdlib.h>

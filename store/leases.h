@@ -1,14 +1,15 @@
 /* Router leases: the failure detector that decides which routers are in the ring. Runs on the leader of shard 0.
  *
  * Every router periodically renews its lease. The leader changes the ring, through the Raft log, when a lease expires,
- * when a router leaves, and when a router returns with a different boot ID. If this store itself stalls (a suspended
+ * when a router leaves, and when a router restarts, which changes its boot ID. If this store itself stalls (a suspended
  * process, a slow disk), no router can renew, so all leases are extended by the length of the stall.
  *
- * The leases also determine the cluster's feature level (mesh_ring_level), which is the lowest level among all
- * nodes. Each router reports the lowest level among itself, the stores and the edges. This store also counts the
- * levels of its push nodes. The cluster's level rises only after every configured router has sent a complete report, so
- * a router or store that is down delays the rise. A new cluster waits at most STORE_LEASES_FIRST_RING_MS for missing
- * nodes, and then starts at the level of the nodes that are present. */
+ * A node's feature level is a version number that says which features its release supports. The cluster uses the lowest
+ * level of any node (mesh_ring_level). With each renewal, a router reports the lowest level among itself, the stores
+ * and the edges. Push nodes report their levels directly to this store. The cluster's level rises only after every
+ * configured router has reported and knows the levels of all its peers, so a router or store that is down delays the
+ * rise. A new cluster waits at most STORE_LEASES_FIRST_RING_MS for missing nodes, and then starts at the level of the
+ * nodes that are present. */
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 
@@ -20,19 +21,21 @@
 
 typedef struct store_leases store_leases;
 
-/* `peers` holds the feature levels that the nodes connected to this store have reported, or is NULL. All arguments
- * are borrowed. */
+/* `peers` records the feature level (mesh/version.h) of each node that is connected to this store. It may be NULL. All
+ * arguments are borrowed. */
 store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring, const mesh_peer_levels *peers);
 void store_leases_destroy(store_leases **leases_p);
 
-void store_leases_start(store_leases *leases, mesh_time now); /* grants a full lease to every router in the ring */
-/* Records that this store is running. Call it at the start of each turn and for each message. A long gap between two
- * calls extends the leases. */
+/* Treats each router in the ring as alive for the next store.lease_ms, which gives it time to renew its lease. */
+void store_leases_start(store_leases *leases, mesh_time now);
+/* Call at the start of each event loop iteration and for each message. A long gap between two calls means that this
+ * store stalled and could not receive renewals, so every lease is extended by the gap. */
 void store_leases_tick(store_leases *leases, mesh_time now);
 /* Renews a router's lease. Errors: MESH_MALFORMED if from is not a router or the lease names another node. */
 MESH_MUST mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Lease *lease, mesh_time now);
-/* Returns true if the ring must change, and then fills set with the live routers, sorted by name and allocated from
- * arena. For the first ring, set also gets the slot map, which divides the slots evenly among the configured shards. */
+/* Returns true if the ring must change. In that case, *set receives the live routers, sorted by name and allocated from
+ * `arena`. For the first ring, *set also receives a slot map that divides the slots evenly among the configured
+ * shards. */
 bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena, Mesh__RingSet *set);
 mesh_ms store_leases_deadline(const store_leases *leases); /* when to call store_leases_differ again */
 

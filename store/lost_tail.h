@@ -13,8 +13,8 @@
 #include "store/kv/kv.h"
 
 bool store_lost_tail_noted(store_kv *kv);
-/* Deletes the row that marks the end of the Raft log as possibly lost, if it exists. Call this after the rows of the
- * new history ID (era) are queued for writing, so that the deletion does not become durable before them. */
+/* Deletes STORE_KV_LOST_TAIL_KEY if that row exists. If the loss made this replica start a new history ID (era), call
+ * this only after the new ID is queued for writing. The deletion must not reach the disk first. */
 void store_lost_tail_clear(store_kv *kv);
 
 #endif

@@ -12,9 +12,9 @@ static bool log_has_deleted_text(const store_core *core)
     return core->fsm->purge_index >= store_consensus_first(core->cons);
 }
 
-/* Step 2 of the purge of deleted text (store/purge.h): rewrites the last Raft log entry into a new file and starts the
- * LevelDB compaction. The log will later start at the rewritten entry, so that entry must come after the deletion. The
- * leader first appends a no-op to give every replica such an entry. Returns the delay until the next step. */
+/* Step 2 in store/purge.h. Starts the LevelDB compaction, and copies the last Raft log entry into a new file so that
+ * all older log files can be deleted later. The copied entry stays in the log, so it must be newer than the deletion.
+ * The leader first appends a no-op to give every replica such an entry. Returns the delay until the next step. */
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
@@ -31,14 +31,14 @@ static mesh_ms renew(store_core *core, mesh_ms step)
         f->merging = true;
         return step;
     }
-    /* The log has no suitable entry after the last deletion yet, for example because more text was deleted after the
-     * leader's no-op. On the leader, the next attempt appends another no-op. */
+    /* The new log file must start with a Raft log entry that is newer than the last deletion, and none is available
+     * yet. Retry later. Clearing `asked` makes the leader append another no-op for this purpose. */
     f->asked = false;
     return RETRY_MS;
 }
 
-/* Step 3 of the purge of deleted text (store/purge.h): deletes the Raft log entries before the entry that step 2
- * rewrote. Returns the delay until the next step. */
+/* Step 3 in store/purge.h. Deletes the old Raft log files, which contain the deleted text. The log then starts at the
+ * entry that renew() copied into a new file. Returns the delay until the next step. */
 static mesh_ms cut(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;

@@ -7,9 +7,10 @@
  * After a text is deleted or replaced by an edit, each replica therefore runs these steps independently. One interval
  * is `store.forget_s` / STORE_PURGE_STEPS.
  *   1. Wait one interval, to batch further deletions.
- *   2. Rewrite the last log entry into a new file and start the LevelDB compaction. The rewritten entry must come after
- *      the deletion, so the leader first appends a no-op.
- *   3. Wait another interval. Then compact the log so that it starts at the rewritten entry, and delete earlier files.
+ *   2. Start the LevelDB compaction. Copy the last log entry into a new file, so that all older log files can be
+ *      deleted. The copied entry stays in the log and must be newer than the deletion. The leader first appends a no-op
+ *      to provide such an entry.
+ *   3. Wait another interval. Then compact the log so that it starts at the copied entry, and delete the older files.
  * Text deleted after step 2 is purged in the next round.
  *
  * Running replicas receive the old entries long before step 3 deletes them. A replica that has been down since step 2
@@ -26,24 +27,25 @@
 
 #include "mesh/clock.h"
 
-/* store.forget_s is divided into this many intervals. A purge needs at most five of them. The worst case is text
- * that is deleted right after step 2 above, when a lagging replica also delays step 3. */
+/* A purge must finish within the setting `store.forget_s`, which is divided into this many intervals. The worst case
+ * takes five intervals: the text just misses one round, and a lagging replica delays the log compaction. */
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {
     bool pending; /* the files may contain deleted text */
-    bool asked;   /* the leader has appended the no-op entry that step 2 above needs */
+    bool asked;   /* the leader has appended a no-op, to serve as the first entry of the new log file */
     bool held;    /* the log compaction was already postponed once for a lagging replica */
-    /* index of the entry that step 2 rewrote, at which the Raft log will start after step 3; 0 before step 2 */
+    /* Index of the Raft log entry that was copied into a new file, or 0 if none yet. The purge will delete all earlier
+     * entries. */
     uint64_t first;
-    mesh_ms due;      /* time of the next purge step; the first is due at startup */
-    bool merging;     /* a LevelDB purge is running and must be polled */
+    mesh_ms due;      /* time of the next purge step; initially 0, which means at startup */
+    bool merging;     /* LevelDB is compacting its files to remove deleted text, and must be polled */
     mesh_ms merge_at; /* time of the next store_kv_purge call */
     /* Text that was deleted before log_clean_at is no longer in the Raft log. Text that was deleted before
      * tables_clean_at is no longer in LevelDB's files. Both are valid while `pending` is set. */
     mesh_ms log_clean_at, tables_clean_at;
-    /* rewritten_at becomes the new log_clean_at when step 3 completes. merge_began_at becomes the new tables_clean_at
-     * when the running LevelDB purge completes. */
+    /* When the current purges of the Raft log and of LevelDB began. Each purge covers the text deleted before it began,
+     * so on completion these times become log_clean_at and tables_clean_at, respectively. */
     mesh_ms rewritten_at, merge_began_at;
 } store_purge_state;
 

@@ -24,8 +24,8 @@
 #define QUARANTINE "quarantine-"
 #define SAME_STAMP_MAX 10
 
-/* Counts the directory entries that start with prefix, except those that end in ".old". A quarantine <name> keeps the
- * leftovers of an unfinished database switch in <name>.old, and must count only once. */
+/* Counts the directory entries that start with prefix. Skips names that end in ".old", because <name>.old holds extra
+ * files that were quarantined together with <name>, and the pair counts as one database. */
 static size_t count_names(const char *dir_name, const char *prefix)
 {
     size_t n = 0;
@@ -41,7 +41,8 @@ static size_t count_names(const char *dir_name, const char *prefix)
     return n;
 }
 
-/* Counts the quarantines in path, and those next to path, where older versions put them. */
+/* Counts the quarantined databases. They are subdirectories of `path`, but older versions put them in its parent
+ * directory, so both places are searched. */
 static size_t count_quarantines(const char *path)
 {
     char parent[STORE_KV_PATH], prefix[STORE_KV_PATH];
@@ -105,7 +106,9 @@ mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, si
     if (err == MESH_OK) {
         err = store_kv_incoming_discard(path);
     }
-    if (err == MESH_OK) { /* If an unfinished switch left files in <path>/outgoing, keep them as <name>.old. */
+    /* An interrupted replacement of the database (store/kv/kv_switch.c) can leave old files in <path>/outgoing. Keep
+     * them as <name>.old. */
+    if (err == MESH_OK) {
         snprintf(old_name, sizeof old_name, "%s.old", name);
         err = keep_outgoing(path, old_name);
     }

@@ -125,8 +125,8 @@ void store_kv_queue_close(store_kv *kv)
 
 /* ---- durability tracking ---- */
 
-/* Releases the synced batches of log entries, which are those with tickets up to `synced`. From now on, their entries
- * are read from the log files instead of memory. */
+/* Frees the queued batches of Raft log entries that are now on disk. Batches are numbered in write order by `ticket`,
+ * and `synced` is the last one on disk. Later reads of these entries use the log files. */
 static void settle_entries(store_kv *kv, uint64_t synced)
 {
     while (kv->entries != NULL && kv->entries->ticket <= synced) {
@@ -403,8 +403,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     batch->rows = rows;
     batch->count = 0;
     if (c.entries > 0 || (cut && !front)) {
-        /* This batch appends log entries or truncates the log's tail, so it goes to the writer thread. It must contain
-         * only log rows, because any other row would become durable later than the log change. */
+        /* This batch appends Raft log entries or truncates the log's tail, so it goes to the writer thread. That thread
+         * writes only the log files. Any other row would reach the disk later, and the batch would not be atomic. */
         assert(!c.rows);
         put_entries(kv, p, &c);
     } else {

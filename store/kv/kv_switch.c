@@ -118,8 +118,8 @@ static mesh_err move_inside(const char *path, const char *beside, const char *in
     if (rename(from, to) == 0) {
         return mesh_file_sync(path) == MESH_OK ? mesh_file_sync_parent(path) : MESH_IO;
     }
-    /* The rename failed. If the leftover directory is on another file system (EXDEV) and `path` has its own database,
-     * the leftover is only a copy, so delete it instead. */
+    /* The rename fails with EXDEV if `from` is on another file system. If `path` already has a database, the store does
+     * not need `from`, so delete it instead of moving it. */
     return errno == EXDEV && exists(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
 }
 

@@ -3,7 +3,7 @@
  * It takes all queued batches, up to KV_GROUP_BYTES, writes their entries as one frame with one fdatasync, and wakes
  * the loop thread. The next group accumulates during the sync, so batching needs no timer and adds no delay.
  *
- * After a failed write the thread stops, and no later ticket becomes durable. */
+ * After a failed write the thread stops, and no later batch becomes durable. */
 #include <assert.h>
 #include <errno.h>
 #include <signal.h>

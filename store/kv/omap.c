@@ -11,8 +11,8 @@
 #include "mesh/rand.h"
 
 #define SLAB_NODES 256
-/* Number of items in the cache of insertion points; a power of two. The cache holds the most recently written node of
- * each key series (see NUMBER). */
+/* Size of the cache that speeds up writes of consecutive keys; a power of two. For each series of keys (defined below),
+ * the cache holds the most recently written node. */
 #define SERIES 16384
 /* Keys that differ only in this many trailing bytes form a series, such as the messages of one chat. */
 #define NUMBER 8
@@ -30,8 +30,10 @@ struct store_omap {
     size_t used;           /* nodes allocated from that slab */
     size_t count;
     mesh_rand rand;
-    store_omap_node *found;        /* the last result of store_omap_get, or NULL */
-    store_omap_node *last[SERIES]; /* cached last node of each key series; it may since have been deleted or reused */
+    store_omap_node *found; /* the last result of store_omap_get, or NULL */
+    /* Caches the last written node of each series of keys that differ only in their final NUMBER bytes. A cached node
+     * may since have been deleted or reused. */
+    store_omap_node *last[SERIES];
     uint64_t filter[FILTER_WORDS]; /* Bloom filter of the keys added since the last clear, with two bits per key */
 };
 
@@ -300,13 +302,14 @@ static void rotate_up(store_omap *map, store_omap_node *child)
     parent->parent = child;
 }
 
-typedef struct spot {        /* the result of a key lookup: the key's node, or the place to insert it */
-    store_omap_node *parent; /* the parent for the new node or, if `link` is NULL, the node that has the key */
-    store_omap_node **link;  /* the empty child pointer or root pointer at which to insert the key */
+typedef struct spot { /* the result of a key lookup: the key's node, or the place to insert it */
+    /* The key's own node if the key exists. Otherwise the parent for the new node, and only then is `link` set. */
+    store_omap_node *parent;
+    store_omap_node **link; /* the empty child pointer or root pointer at which to insert the key */
 } spot;
 
-/* Fast path for a lookup. `last` is the cached node of the series that `key` belongs to, or NULL. If `key` equals that
- * node's key or sorts directly after it, fills *at and returns true. */
+/* Tries to find the place of `key` without searching from the root. `last` is a recently written node, or NULL. If
+ * `key` equals that node's key or sorts directly after it, fills *at and returns true. */
 static bool find_behind(store_omap_node *last, uint64_t begin, mesh_slice key, spot *at)
 {
     if (last == NULL || key.size <= NUMBER || last->key.size != key.size || last->begin != begin) {

@@ -13,7 +13,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 
-#define LOAD_ITEMS 1024 /* items loaded from stored rows per event loop iteration */
+#define LOAD_ITEMS 1024 /* maximum number of outbox items to load from the database per event loop iteration */
 
 /* ---- items of a newly applied entry ---- */
 
@@ -23,15 +23,16 @@ static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row,
     ob->backlog -= row->routes[position] == 0 ? 1 : 0;
 }
 
-/* Dispatches a new outbox item to each route that has recipients for it. The item is sent immediately if the route's
- * queue is empty and the route is below its limit of unacknowledged deliveries. Otherwise it is queued. */
+/* Dispatches a new outbox item on each route (a router and a destination shard) that has recipients for it. The item is
+ * sent immediately if the route's queue is empty and the route is below its limit of unacknowledged deliveries.
+ * Otherwise it is queued. */
 static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_pending_entry *pending,
                      mesh_time now, mesh_out *out)
 {
     size_t n;
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
-    /* A delivery that moved here from another shard may be old, and its message may have been edited since. Remove any
-     * edited text that a recipient must not see. */
+    /* A delivery that moved here from another shard may be old. If its message was edited after a recipient left the
+     * chat, omit the text, because a former member must not see later edits. */
     if (store_outbox_withhold(ob, ob->fsm->arena, pending->entry) == MESH_CORRUPT) {
         ob->fsm->error = MESH_CORRUPT;
         return;
@@ -64,9 +65,8 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
         return;
     }
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_pending);
-    /* Record when the row's items started waiting. Normally that is the time of this Raft log entry, even if an old
-     * chat entry is being delivered again. A delivery that moved here from another shard has been waiting since its
-     * chat entry was stored. */
+    /* Record since when the row's items have been waiting. Normally they start waiting now, at the timestamp of the
+     * Raft log entry. A delivery that moved here from another shard has been waiting since its message was stored. */
     row->ts_ms = fsm->adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
     for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
         if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {
@@ -118,7 +118,8 @@ static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
                : 0;
 }
 
-/* Queues an item that was loaded from an outbox row on each route that has recipients for it. */
+/* Queues a stored outbox item for sending. The item joins the queue of each route (a router and a destination shard)
+ * that has recipients for it. */
 static void queue(store_outbox *ob, store_outbox_row *row, size_t position, const Store__OutboxItem *item)
 {
     size_t n = 0;
@@ -306,8 +307,8 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->split = store_split_new(fsm->ring, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_stall_check = MESH_NEVER;
-    /* Derive the first delivery number from the log index, so that a late response to an earlier leader's delivery
-     * never matches a delivery of this leader. */
+    /* A late response to an earlier leader's delivery must not match one of this leader's delivery numbers. The Raft
+     * log index grows from one leader to the next, so it gives each leader a different starting number. */
     ob->last_number = (uint32_t)(fsm->applied << 12);
     ob->arena = mesh_arena_new();
     ob->row_arena = mesh_arena_new();

@@ -3,13 +3,13 @@
  * Each Raft log entry writes one outbox row that lists the items to deliver, as (chat, seq) pairs. Once all of them are
  * delivered, an OutboxDone message in the log deletes the row.
  *
- * Recipients are grouped by route: the router that owns their slot together with the shard that stores their inbox.
- * Each route delivers in log order. A newly committed item is sent immediately if possible. Otherwise only its ID is
- * kept in memory, and the item is read from its row later. A delivery is "open" from when it is sent until it is
+ * Recipients are grouped by route. A route is a pair: the recipient's router, and the shard that stores the recipient's
+ * inbox. Each route delivers in log order. A newly committed item is sent immediately if possible. Otherwise only its
+ * ID is kept in memory, and the item is read from its row later. A delivery is "open" from when it is sent until it is
  * acknowledged.
  *
- * Ordering and exactly-once delivery do not depend on the outbox, because the inbox checks each delivery's `prev`, the
- * seq of the entry that must precede it. Deliveries may therefore be retried, delayed or duplicated.
+ * The outbox may safely retry, delay or duplicate a delivery. The inbox itself ensures that each entry is appended once
+ * and in order, by checking the delivery's `prev`, the seq of the entry that must precede it.
  *
  * Flow control. A blocked route does not delay the others:
  *   - While a router is down, all deliveries on its routes wait.
@@ -22,9 +22,9 @@
  *   - The inbox reports a gap: if an older delivery of the chat is still open, it will fill the gap. Otherwise, send
  *     the missing entries and then repeat the delivery.
  *   - A router crashes or users move: the users' new route takes over the old route's pending deliveries.
- *   - This store crashes: the next leader reloads all rows. It skips a user whose inbox is in this shard and already
- *     has a later entry of the chat, because the later delivery supersedes this one. An inbox in another shard that
- *     already has the entry responds with DUP. */
+ *   - This store crashes: the next leader reloads all rows. It skips an item for a user whose inbox is in this shard
+ *     and already has a later entry of the chat, because the delivery of that later entry is enough. An inbox in
+ *     another shard that already has the entry reports a duplicate (APPEND_DUP). */
 #ifndef STORE_OUTBOX_H
 #define STORE_OUTBOX_H
 
@@ -37,17 +37,18 @@
 #define STORE_OUTBOX_BACKLOG_MAX 1000000
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
 #define STORE_OUTBOX_OPEN_MAX 16384                /* maximum unacknowledged deliveries per route (the window) */
-/* How many deliveries a route may have unacknowledged right after its router connects. Each acknowledgement raises this
- * limit by one. */
+/* Initial limit of unacknowledged deliveries to one shard through a router that has just connected. Each
+ * acknowledgement raises the limit by one. */
 #define STORE_OUTBOX_START 256
 /* Maximum unacknowledged deliveries on a stalled route. A route is stalled after STORE_OUTBOX_STALL_MS without an
  * acknowledgement. */
 #define STORE_OUTBOX_PROBES 4
 #define STORE_OUTBOX_STALL_MS 1500
-/* Replaces STORE_OUTBOX_STALL_MS for a route that may be blocking others: its router has STORE_OUTBOX_FLIGHT_MAX bytes
- * in flight, and other routes through that router have items to send. */
+/* A shorter stall timeout, used when unacknowledged deliveries to one shard may be blocking deliveries to other shards.
+ * That is the case when their common router has STORE_OUTBOX_FLIGHT_MAX bytes in flight. */
 #define STORE_OUTBOX_STALL_FULL_MS 500
-#define STORE_RESEND_MS 1000 /* response timeout of a delivery; doubles up to 8 times this value */
+#define STORE_RESEND_MS 1000 /* Initial response timeout of a delivery. It doubles with each retry, up to 8 seconds.   \
+                              */
 
 typedef struct store_outbox store_outbox;
 
@@ -59,13 +60,14 @@ MESH_MUST mesh_err store_outbox_start(store_outbox *ob);
 /* Queues the items in fsm->pending, which the log entry at `index` has just produced. Does nothing before
  * store_outbox_start. */
 void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out);
-/* Handles a router's response to a delivery. Responses to deliveries that are no longer open are ignored. */
+/* Handles a router's response to a delivery. Ignores the response if the outbox is no longer waiting for it. */
 void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delivered *delivered, mesh_time now,
                             mesh_out *out);
 void store_outbox_up(store_outbox *ob, mesh_peer router, mesh_time now, mesh_out *out);
 void store_outbox_down(store_outbox *ob, mesh_peer router);
-/* Call after a slot moves to another shard, which takes over the slot's pending deliveries. This shard immediately
- * drops the slot's open deliveries. It drops a queued one when that delivery reaches the front of its queue. */
+/* Call after a slot moves to another shard, which takes over the slot's pending deliveries. Deliveries that were sent
+ * but not acknowledged are dropped immediately. Unsent deliveries are dropped when they reach the front of their
+ * queue. */
 void store_outbox_slots(store_outbox *ob);
 void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out); /* fsm->ring changed */
 /* Loads rows, sends queued deliveries and retries those that are due. Returns the next deadline. */

@@ -1,8 +1,8 @@
 /* Fills gaps in a user's inbox. If the inbox's shard was restored or salvaged, it may have lost chat entries that it
  * had acknowledged. Those entries are no longer in the outbox, so they are read from the chat and sent again.
  *
- * The outbox does not wait for acknowledgements of the resent entries. If the inbox accepts the delivery that follows
- * them, they must have arrived. */
+ * The outbox does not wait for acknowledgements of the resent entries. An inbox accepts entries only in order, so if
+ * it accepts the delivery that follows them, they have all arrived. */
 #include <string.h>
 
 #include "mesh/num.h"
@@ -59,9 +59,9 @@ static uint64_t lowest_next(const lagging *who, size_t n, uint64_t end)
     return seq;
 }
 
-/* Sends chat entry `seq` to all users in `who` that need it next, and returns the bytes sent. If the entry no longer
- * exists (store_entry_log_missing), it is skipped. The following entry then has `prev` set to the last entry that the
- * user has, so the inbox sees no gap. */
+/* Sends chat entry `seq` to each user in `who` whose next missing entry is `seq`. Returns the bytes sent. If the chat
+ * no longer has that entry (store_entry_log_missing), the users skip it. This leaves no gap, because each delivery
+ * names as its predecessor (`prev`) the last entry that the user really has. */
 static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, lagging *who, size_t n, mesh_out *out)
 {
     Mesh__Recipient *users = mesh_arena_alloc(ob->arena, n * sizeof *users);

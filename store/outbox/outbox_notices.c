@@ -1,5 +1,6 @@
-/* Reads outbox items that carry notices, such as read receipts, and groups their recipients by route. Such an item is
- * self-contained and refers to no chat entry, so this shard delivers it even if a slot has moved away. */
+/* Reads outbox items that carry notices, such as read receipts, and groups their recipients by router and destination
+ * shard. Such an item contains the notices themselves and needs none of the chat's rows. This shard can therefore still
+ * deliver it after the chat has moved to another shard. */
 #include <string.h>
 
 #include "store/outbox/outbox_state.h"

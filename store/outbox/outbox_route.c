@@ -1,13 +1,12 @@
 /* Per-route queues and flow control for the outbox.
  *
- * A route is one router and one destination shard. It sends its items in order, with a sliding window: the oldest items
- * are open (sent but not acknowledged), and the rest are queued.
+ * A route is one router and one destination shard. It queues outbox items and sends each as one delivery, in order. A
+ * delivery is open until it is acknowledged, and a sliding window limits the number of open deliveries.
  *
  * Failure handling:
  *   - No acknowledgement for STORE_OUTBOX_STALL_MS: only the oldest STORE_OUTBOX_PROBES deliveries stay open, and the
- *     others return to the queue. Each acknowledgement then widens the window by one, which doubles the window every
- *     round trip (slow start).
- *   - The link goes down: all open deliveries return to the queue.
+ *     others return to the queue. Each acknowledgement then widens the window by one, as in TCP slow start.
+ *   - The connection to the router is lost: all open deliveries return to the queue.
  *   - Users move to another router or shard: their new route also takes over the old route's pending items. */
 #include <stdlib.h>
 #include <string.h>
@@ -169,8 +168,8 @@ static void mark_stalled(store_outbox *ob, size_t which)
     }
 }
 
-/* Returns true if the router of route `which` has reached its limit of bytes in flight while another route through the
- * same router has queued items. */
+/* Returns true if route `which` may be delaying other routes that share its router. That is the case if the router has
+ * reached its limit of bytes in flight and one of those routes has items waiting to be sent. */
 static bool blocks_other_routes(const store_outbox *ob, size_t which)
 {
     mesh_peer router = store_outbox_router_of(ob, which);
@@ -277,8 +276,9 @@ static void drop_all(store_outbox *ob, size_t which)
     r->limit = STORE_OUTBOX_OPEN_MAX;
 }
 
-/* After a ring change, some users of route `from` may belong to other routes. Copies all pending items of `from` to
- * each of those routes. A route picks out its own recipients when it sends an item. */
+/* A ring change can give some recipients on route `from` a different router or shard, and thus a different route.
+ * Copies all pending items of `from` to each such route. Copying all is safe, because a route sends an item only to its
+ * own recipients. */
 static void hand_over(store_outbox *ob, size_t from, const size_t *before)
 {
     route *r = &ob->routes[from];

@@ -124,9 +124,10 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
     return err == MESH_OK ? entry : NULL;
 }
 
-/* Returns the entry without ref_count, ref_imported and ref_hidden while another shard may run a release of feature
- * level 5. That release updates the field `before` of a serialized inbox row by overwriting the row's last 8 bytes.
- * However, it serializes unknown fields, such as these, after `before`, so it would overwrite them instead. */
+/* Removes ref_count, ref_imported and ref_hidden from a copy of the entry if another shard may still be at feature
+ * level 5. Otherwise returns the entry unchanged. A level 5 store assumes that the field `before` is the last 8 bytes
+ * of a serialized inbox row, and overwrites those bytes in place. Fields that it does not know are serialized after
+ * `before`, so the write would corrupt them. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 {
     if (!ob->fsm->sharded || mesh_ring_level(ob->fsm->ring) >= STORE_GROUP_LEVEL_REFERENCES ||
@@ -142,11 +143,10 @@ Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry)
 
 /* ---- recipients ---- */
 
-/* Entry `seq` may modify earlier entries, as an edit does. Returns the seq of the oldest entry that it modifies. Former
- * members who received a modified entry must be sent entry `seq` too. Returns UINT64_MAX if no former member needs it.
- *
- * Returns 1 if entry `seq` erases a user, deletes the chat or announces that messages have expired, because that can
- * affect every entry. */
+/* Decides which former members must receive chat entry `seq`, because it modifies an entry that they already have.
+ * Returns the seq of the oldest modified entry, such as the target of an edit:
+ *   - 1 if any entry may be affected, because a user was erased, the chat was deleted or messages expired.
+ *   - UINT64_MAX if no former member needs the entry. */
 static uint64_t first_affected(store_outbox *ob, const char *chat, uint64_t seq)
 {
     Mesh__Entry *entry;
@@ -184,10 +184,10 @@ static bool announces_expiry(store_outbox *ob, const char *chat, uint64_t seq)
 /* Adds a former member of the chat as an update-only recipient. The delivery then updates the copies of chat entries on
  * that user's shard, but adds nothing to the inbox.
  *
- * A former member on this shard normally needs no delivery, because an inbox here reads the chat's own rows and has no
- * copies. There are two exceptions:
- *   - The inbox still lacks some entries up to `span_end`, the seq at which the user's membership ended.
- *   - Entry `seq` announces that messages have expired. */
+ * An inbox on this shard reads the chat's own rows, which are already up to date, so it needs the delivery in only two
+ * cases:
+ *   - The inbox lacks entries up to `span_end`, where the membership ended. A late delivery could still add old text.
+ *   - Entry `seq` announces that messages have expired. An inbox that moved here may have brought copies of them. */
 static void add_former(store_outbox *ob, const char *chat, const char *user, uint64_t seq, uint64_t span_end)
 {
     uint64_t last = 0, ignored;
@@ -214,8 +214,8 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
         ob->fsm->error = MESH_CORRUPT;
         return store_split_end(ob->split, n_p);
     }
-    /* The result of first_affected. It stays 0 until the loop finds a former member, to avoid a needless database
-     * read. */
+    /* The seq of the oldest chat entry that entry `seq` modifies, or 0 if not looked up yet. The lookup reads the
+     * database, so it is delayed until the loop finds a former member. */
     uint64_t affected = 0;
     for (size_t i = 0; i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
@@ -232,7 +232,8 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
     }
     store_share *shares = store_split_end(ob->split, n_p);
     for (size_t i = 0; i < *n_p; i++) {
-        store_outbox_route_make(ob, shares[i].route); /* the route may not exist yet if the ring has just changed */
+        /* Create the queue for this router and destination shard. It may be missing if the ring has just changed. */
+        store_outbox_route_make(ob, shares[i].route);
     }
     return shares;
 }

@@ -88,9 +88,9 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 
 /* ---- sending ---- */
 
-/* Selects the recipients for the next attempt of delivery d. A long recipient list is sent in pages, and this page
- * starts after the user d->page_after. If all later recipients have since moved to other routes, the page would be
- * empty. A Deliver message needs at least one recipient, so the page then repeats the last confirmed one. */
+/* Selects the recipients for the next attempt of delivery `d`. A long recipient list is sent in pages, and this page
+ * starts after the user d->page_after. All remaining recipients may since have moved to another router or shard. A
+ * Deliver message must not be empty, so it then repeats the last recipient that was already confirmed. */
 static void select_page(store_delivery *d, const store_share *share, Mesh__Deliver *deliver)
 {
     size_t first = 0;
@@ -118,13 +118,12 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* `era` is this shard's history ID. If it is set, the router may forward the entry to sessions without sending an
-     * append request to the store. That is safe only if this store's ring is up to date. With an outdated ring, the
-     * delivery may go to a router that no longer owns the user, and the user's new router would miss the entry.
+    /* This store may already have appended the entry to the inboxes on its own shard. A nonzero `era` (the ID of those
+     * inboxes' history) lets the router forward the entry to their sessions without an append request.
      *
-     * The ring is known to be outdated if a router has attached users on this shard with a newer epoch (fence_max). In
-     * that case `era` stays 0. The router must then send an append request, which the store rejects if that router no
-     * longer owns the user's slot. */
+     * That shortcut is unsafe if this store's ring is outdated. The delivery could go to a user's former router, and
+     * the new router would miss the entry. So leave `era` 0 if a router has already used a newer ring version on this
+     * shard (fence_max). The router must then send an append request, which the store rejects from a former router. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -202,9 +201,8 @@ void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 
 /* ---- responses ---- */
 
-/* Returns the chat's next open delivery after d, but only if an inbox rejected that delivery because earlier entries
- * were missing. Otherwise returns NULL. The caller retries the returned delivery at once, because d may have supplied
- * the missing entry. */
+/* Call when delivery `d` has succeeded. Returns the chat's next unacknowledged delivery if an inbox rejected it because
+ * an earlier entry was missing, and NULL otherwise. `d` may have supplied that entry, so the caller retries at once. */
 static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d)
 {
     store_delivery *next = ob->routes[d->route].n_gaps > 0 ? d->after : NULL;
@@ -242,8 +240,8 @@ static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *o
     }
 }
 
-/* Returns true if an earlier entry of the same chat is still being delivered on d's route. That delivery will supply
- * the entry that an inbox reported as missing. */
+/* Returns true if an earlier entry of the same chat is still in flight to the same router and shard as `d`. If an inbox
+ * rejects `d` because an entry is missing, that older delivery will fill the gap. */
 static bool has_older_open_delivery(const store_delivery *d)
 {
     const store_delivery *older = d->before;
@@ -253,8 +251,8 @@ static bool has_older_open_delivery(const store_delivery *d)
     return older != NULL;
 }
 
-/* Call when a response to d reports that inboxes are missing earlier entries of the chat. Returns true if those inboxes
- * have received more entries since the previous such response. */
+/* Call when inboxes reject delivery `d` because they lack earlier entries of the chat. Returns true if those inboxes
+ * have received more entries since the previous rejection. */
 static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 {
     uint64_t least = UINT64_MAX;
@@ -270,8 +268,8 @@ static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 static void retry_later(store_outbox *ob, store_delivery *d, bool further, mesh_time now)
 {
     d->retry = further ? RETRY_MS : mesh_backoff_next(RETRY_MS, WAIT_MAX, d->retry);
-    /* The router has responded, so reset the response timeout. Each attempt doubles the timeout, so starting at half
-     * gives the next attempt STORE_RESEND_MS. */
+    /* The router has responded, so the next attempt should use the initial response timeout, STORE_RESEND_MS. Store
+     * half of it, because store_outbox_put doubles the value before using it. */
     d->timeout = STORE_RESEND_MS / 2;
     due_at(ob, d, now.mono + d->retry);
 }

@@ -1,6 +1,7 @@
 /* The in-memory state of the outbox. Private to store/outbox/.
  *
- * An item is one entry of a chat. Its ID is (log index of its row << STORE_OUTBOX_ROW_SHIFT) | position in the row. A
+ * A Raft log entry writes one outbox row, which lists items: the chat entries to deliver. An item's ID is (Raft log
+ * index << STORE_OUTBOX_ROW_SHIFT) | position in the row. A route is a pair of a router and a destination shard. A
  * delivery is an item being sent on one route. It is open from when it is first sent until it is acknowledged. */
 #ifndef STORE_OUTBOX_STATE_H
 #define STORE_OUTBOX_STATE_H
@@ -11,12 +12,13 @@
 
 #define STORE_OUTBOX_ROW_SHIFT 16
 
-/* An outbox row with pending items. It is deleted when `left` reaches 0. */
+/* Tracks the undelivered items of one outbox row. The row is deleted when `left` reaches 0. */
 typedef struct store_outbox_row {
     uint64_t index;
-    uint64_t ts_ms;    /* time since which the row's items have been waiting */
-    size_t left;       /* items still pending on some route, plus one while the row is being loaded */
-    uint32_t routes[]; /* per item: the number of routes on which it is pending */
+    uint64_t ts_ms; /* time since which the row's items have been waiting */
+    /* Number of items that are not fully delivered. While the row is loading, an extra 1 keeps it from being freed. */
+    size_t left;
+    uint32_t routes[]; /* for each item, the number of router and shard pairs that have yet to acknowledge it */
 } store_outbox_row;
 
 typedef struct store_delivery store_delivery;
@@ -31,9 +33,9 @@ struct store_delivery {
     size_t flight;       /* bytes in flight */
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
-    mesh_ms retry;       /* current backoff after a negative response; 0 if none */
-    /* Detects progress while inboxes are missing earlier entries. At their last report of a gap, all of them had the
-     * chat's entries up to seq `reached` - 1. It is 0 if they never reported a gap. */
+    mesh_ms retry;       /* current retry delay after a rejection; 0 if none */
+    /* Rises while lagging inboxes catch up, which shows that retries are making progress. It is the seq of the oldest
+     * chat entry that any recipient lacked at the last gap report, or 0 if no gap was reported. */
     uint64_t reached;
     bool gap;    /* the last response reported that an inbox is missing earlier entries */
     bool filled; /* the entries that the inboxes were missing have already been sent */
@@ -69,9 +71,9 @@ struct store_outbox {
     store_outbox_router *routers; /* indexed by peer */
     size_t n_routes;
     store_outbox_route *routes;
-    size_t *slot_route; /* the route of each slot, as of the last ring that was processed */
+    size_t *slot_route; /* For each slot, an index into `routes`. Updated when the outbox handles a ring change. */
     size_t next_route;  /* round-robin position for sending queued items */
-    size_t n_waiting;   /* queued IDs across all routes */
+    size_t n_waiting;   /* total number of items in all send queues */
     size_t n_open;
     uint64_t backlog;       /* pending items, including those in rows that are not loaded */
     uint64_t unread;        /* number of stored rows that are not loaded yet */
@@ -96,7 +98,7 @@ store_outbox_row *store_outbox_row_new(store_outbox *ob, uint64_t index, size_t 
 store_outbox_row *store_outbox_row_of(store_outbox *ob, uint64_t id);
 /* Call once all items of a newly loaded or written outbox row are queued or sent. */
 void store_outbox_row_read(store_outbox *ob, store_outbox_row *row);
-/* Adds one reference to item `id` of the row. An item has one reference for each route on which it is pending. */
+/* Adds a reference to item `id` of the row. Take one for each router and shard pair that must receive the item. */
 void store_outbox_hold(store_outbox_row *row, uint64_t id);
 void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
@@ -105,23 +107,26 @@ MESH_MUST mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_sl
                                        const Store__OutboxRow **row_p);
 /* Returns the item with this ID, valid until another row is read. On corruption, returns NULL and sets fsm->error. */
 const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id);
-/* Removes the entry's text if it was edited after one of its recipients left the chat (store_entry_resolve_send). The
- * entry then borrows from arena. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
+/* Omits the text from *entry if it was edited after a recipient left the chat, because a former member must not see
+ * later edits. The stored entry does not change. *entry may point into `arena` afterward. Errors: MESH_NOT_FOUND,
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Mesh__Entry *entry);
-/* Reads a chat entry into the arena. Returns NULL if it does not exist, or on corruption, which also sets
+/* Reads a chat entry into ob->arena. Returns NULL if the entry does not exist. On corruption, returns NULL and sets
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
 /* Returns a version of the entry that every shard of the cluster can store. That is the entry itself, or a copy in
  * the arena without the fields that an older release does not support. */
 Mesh__Entry *store_outbox_compatible_entry(store_outbox *ob, Mesh__Entry *entry);
-/* Returns the recipients of an entry, grouped by route. `only` selects one route, or is STORE_SPLIT_ALL. inbox_seqs is
- * NULL, or holds the entry's position in each chat member's inbox. An edit or deletion also goes to the former members
- * who may have a copy of the message (Recipient.update_only). */
+/* Returns the recipients of chat entry `seq`, grouped by route (router and destination shard). For an edit or deletion,
+ * they include former members whose shard may have a copy of the message (Recipient.update_only).
+ *
+ * `only` restricts the result to one route, or is STORE_SPLIT_ALL. `inbox_seqs` holds the entry's position in each chat
+ * member's inbox, or is NULL. */
 store_share *store_outbox_share(store_outbox *ob, const char *chat, uint64_t seq, size_t only,
                                 const uint64_t *inbox_seqs, size_t *n_p);
-/* Returns one route's recipients for a delayed or repeated delivery. It omits users whose inbox already has a later
- * entry of the chat, because that entry's delivery supersedes this one. Returns NULL if no recipient is left, or on
- * corruption. */
+/* Returns the recipients on `route` for a delayed or repeated delivery of chat entry `seq`. Omits users whose inbox is
+ * on this shard and already has a later entry of the chat. Such an inbox has entry `seq` too, and the later entry has
+ * its own delivery. Returns NULL if no recipient is left, or on corruption. */
 store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64_t seq, size_t route);
 
 /* ---- outbox_notices.c: items with notices for users and chats of other shards (store/apply/common/notice.h) ---- */
@@ -129,13 +134,14 @@ store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64
 /* Decodes the notices (updates for other shards, such as read receipts) of an outbox item into the arena. On
  * corruption, returns NULL and sets fsm->error. */
 Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *item);
-/* Returns the recipients grouped by route, with one recipient per notice. */
+/* Returns the addressee of each notice in entry->marks, grouped by router and destination shard. An addressee with
+ * several notices appears once for each. */
 store_share *store_outbox_share_notices(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p);
-/* Returns the entry with only the notices for this route's recipients. An entry without notices is returned
- * unchanged. */
+/* Notices, such as read receipts, travel in entry->marks. Returns a copy of `entry` with only the notices whose
+ * addressees are on `route`, or `entry` itself if it has no notices. */
 Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
-/* Prepares an item for a delayed or repeated delivery. Returns the recipients on this route who still need the item,
- * and sets *entry_p to the entry to send. Returns NULL if there are none, or on corruption. */
+/* Prepares a delayed or repeated delivery of a stored outbox item. Returns the recipients on `route` who still need it,
+ * and sets *entry_p to the chat entry or notices to send. Returns NULL if no recipient is left, or on corruption. */
 const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,
                                       Mesh__Entry **entry_p);
 
@@ -149,12 +155,12 @@ bool store_outbox_may_send(const store_outbox *ob, size_t route);
 /* Appends the item to the route's queue. The caller must have called store_outbox_hold for it, and id must be the
  * highest so far. */
 void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id);
-/* Keeps the route's `kept` oldest open deliveries, and moves the others back to its queue. */
+/* Moves the route's newest unacknowledged deliveries back to its queue, until at most `kept` remain in flight. */
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
 void store_outbox_detect_stalls(store_outbox *ob, mesh_time now);
-/* Sends queued items as far as the routes' windows allow. Returns true if it stopped at the limit for one event loop
- * iteration, so more items may be ready. */
+/* Sends queued items, within the limits on unacknowledged deliveries. Returns true if it stopped at the limit for one
+ * event loop iteration, so more items may be ready. */
 bool store_outbox_advance(store_outbox *ob, mesh_time now, mesh_out *out);
 void store_outbox_routes_start(store_outbox *ob); /* builds the routes from the current ring */
 void store_outbox_routes_ring(store_outbox *ob);  /* updates the routes after a ring change */
@@ -164,17 +170,17 @@ uint64_t store_outbox_oldest(store_outbox *ob, bool waiting);
 
 /* ---- outbox_send.c: deliveries ---- */
 
-/* Opens and sends a delivery of item `id`. The caller must have taken a reference to the item with
- * store_outbox_hold. */
+/* Sends item `id` to the recipients in `share`, and tracks the delivery until it is acknowledged. The caller must have
+ * taken a reference to the item with store_outbox_hold. */
 void store_outbox_send(store_outbox *ob, const store_share *share, store_outbox_row *row, uint64_t id,
                        Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out);
 void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out);
 void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out);
 /* retries all rejected deliveries without further backoff */
 void store_outbox_retry_now(store_outbox *ob, mesh_time now);
-/* removes delivery d; its item stays pending */
+/* Frees delivery `d`, but leaves the outbox item that it carried pending. */
 void store_outbox_close_delivery(store_outbox *ob, store_delivery *d);
-/* removes delivery d and marks its item as done on this route */
+/* Frees delivery `d`, and records that the outbox item that it carried is no longer pending on d->route. */
 void store_outbox_confirm(store_outbox *ob, store_delivery *d);
 /* Sends delivery d, which carries `entry`, to the recipients in `share`. */
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,

@@ -24,7 +24,8 @@ struct store_split {
     const mesh_ring *ring;
     route_ends *ends; /* indexed by route */
     size_t n_ends;
-    uint32_t newest[MESH_NODES_MAX]; /* per shard: index of its newest route, plus 1; 0 if none */
+    /* For each shard, the head of its linked list in `ends`, as 1 + the index. 0 means that the list is empty. */
+    uint32_t newest[MESH_NODES_MAX];
     uint32_t slot_route[MESH_SLOTS]; /* the route that each slot had when it was last looked up */
     const uint64_t *eras;
     size_t only;

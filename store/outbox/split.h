@@ -1,5 +1,5 @@
-/* Groups the recipients of an entry by route. A route is the router that owns a user's slot together with the shard
- * that stores the user's inbox. The router sends one append request for each group (store_share). */
+/* Groups the recipients of an entry by route. A route is a pair: the recipient's router, and the shard that stores the
+ * recipient's inbox. The router sends one append request for each group (store_share). */
 #ifndef STORE_SPLIT_H
 #define STORE_SPLIT_H
 
@@ -16,16 +16,15 @@ typedef struct store_share { /* the recipients on one route */
 
 typedef struct store_split store_split;
 
-/* Borrows ring and eras. `eras` is store_fsm.eras. For each slot, it holds the history ID (era) of the slot's inboxes,
- * or 0 if they use the shard's history ID. */
+/* Borrows `ring` and `eras`. Pass store_fsm.eras, which holds an era for each slot. An era is a random ID within which
+ * inbox positions are valid. 0 means that the slot uses the shard's era. */
 store_split *store_split_new(const mesh_ring *ring, const uint64_t *eras);
 void store_split_destroy(store_split **split_p);
 
-/* Returns the number of the route through `router` to `shard`. For a slot that no router owns, pass MESH_NO_PEER.
- * Routes are numbered from 0 in the order of their first use, so that unused combinations of router and shard take no
- * memory. */
+/* Returns the index of the route through `router` to `shard`. `router` is MESH_NO_PEER for users who currently have no
+ * router. Indexes are assigned from 0 on first use, so that unused combinations of router and shard take no memory. */
 size_t store_split_route(store_split *split, mesh_peer router, uint32_t shard);
-/* Returns the number of the route for the users of this slot, according to the current ring. */
+/* Returns the index of the route that the users of this slot have in the current ring. */
 size_t store_split_route_of(store_split *split, mesh_slot slot);
 mesh_peer store_split_router(const store_split *split, size_t route);
 uint32_t store_split_shard(const store_split *split, size_t route);
@@ -38,8 +37,8 @@ void store_split_begin(store_split *split, size_t only);
  * position in the user's inbox, or 0 if it is not there yet. Returns the recipient, which is valid until the next call,
  * or NULL if store_split_begin selected another route. */
 Mesh__Recipient *store_split_add(store_split *split, const char *user, uint64_t prev, uint64_t inbox_seq);
-/* Returns the recipients grouped by route, as one store_share for each route that has any. The result is valid until
- * the next store_split_begin. */
+/* Returns the added recipients, as one store_share for each pair of router and destination shard among them. The result
+ * is valid until the next store_split_begin. */
 store_share *store_split_end(store_split *split, size_t *n_p);
 
 #endif

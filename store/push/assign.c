@@ -64,7 +64,7 @@ static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time
     }
 }
 
-/* Assigns a job that is suspected of crashing push nodes to a node that has no other jobs. If no node becomes idle
+/* Runs a job that may be crashing push nodes. The job must run alone, so it needs an idle node. If no node becomes idle
  * within STORE_PUSH_ALONE_MS, one node is reserved and gets no new jobs until it is idle. */
 static void assign_isolated_job(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {

@@ -101,8 +101,8 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
     } else if (user->state == PUSH_OUT || user->state == PUSH_LOGGED) {
         user->again = true;
     } else if (user->state == PUSH_WAITS && user->due > now.mono + STORE_PUSH_ACTIVE_MS) {
-        /* The user's next check is far away because one device's notification was deferred. Restart the normal
-         * delay, because the other devices can be notified of the new message sooner. */
+        /* The user is in a long wait because a notification to one device was postponed. The other devices need not
+         * wait that long, so schedule the user as for any new message. */
         begin(p, user, now);
     }
 }
@@ -196,8 +196,8 @@ bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const
     log->looked = open && user->saw_earlier;
     mesh_ms held = filter_results(fates, !open, now, log);
     if (!open) {
-        /* This result is late: the job has been reassigned. The caller must still log the notifications that were sent.
-         */
+        /* These results are late, and the job has been reassigned. Still return true if notifications were sent or
+         * registrations removed, so that the caller records this in the Raft log. */
         return log->n_fates > 0;
     }
     take_back(p, user);
@@ -302,8 +302,8 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
         result->reason = (char *)(uintptr_t) "push_nodes_died";
         result->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
     }
-    /* Set the crash count back to 2, the count at which a job runs alone on a push node. After the suspension, the job
-     * therefore gets one more attempt in isolation. */
+    /* The third crash of a push node with this user's job caused the suspension. Lower the count to 2, so that the job
+     * afterward gets one more attempt, alone on a node. Another crash suspends the user again. */
     user->crashes = 2;
     user->blamed = MESH_NO_PEER;
     store_push_wait(p, user, now.mono + STORE_PUSH_SUSPEND_MS, now);

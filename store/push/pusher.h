@@ -3,16 +3,17 @@
  * Pending notifications are stored in rows (store/apply/user/push.h). This module only tracks when to check each user
  * and which push node has the job. A user is in one of these states:
  *   - waiting: a message has arrived, and the user's router is asked whether the user has an active session. If not,
- *     the user is due after STORE_PUSH_WAIT_MS. If so, or without a response, the delay is STORE_PUSH_ACTIVE_MS, so
- *     that the session can acknowledge the message and make the notification unnecessary.
- *   - ready: the user is due. As soon as a push node has capacity, it gets a PushJob built from the current rows.
+ *     the notification waits for STORE_PUSH_WAIT_MS. If so, or without a response, it waits for STORE_PUSH_ACTIVE_MS,
+ *     so that the session can acknowledge the message and make the notification unnecessary.
+ *   - ready: the wait is over. As soon as a push node has capacity, it gets a PushJob built from the current rows.
  *   - out: a push node has the job, for at most STORE_PUSH_TIMEOUT_MS.
- *   - logged: the node has responded. Its results (PushFates) are in the log and will advance the devices' cursors.
+ *   - logged: the node has responded. Its results (PushFates) are in the Raft log, but not yet applied. They record
+ *     how far each device has been notified.
  *
  * This state is not persistent. A new leader rebuilds it by scanning all device registrations, STORE_PUSH_SCAN_ROWS per
- * turn (store/push/scan.c). It also scans after slots arrive from another shard, and after users were dropped because
- * more than STORE_PUSH_USERS were due at once. Memory is therefore bounded, and an outage of all push nodes does not
- * affect messaging.
+ * event loop iteration (store/push/scan.c). It also scans after slots arrive from another shard, and after users were
+ * dropped because more than STORE_PUSH_USERS needed tracking at once. Memory is therefore bounded, and an outage of all
+ * push nodes does not affect messaging.
  *
  * Failure handling:
  *   - A push node times out or crashes: its jobs are reassigned. A device may be notified twice; the second
@@ -38,10 +39,10 @@
 /* A notification that is deferred for longer than this is recorded in the Raft log, so that a new leader knows of
  * it. */
 #define STORE_PUSH_HOLD_MS 60000
-/* Delay before a retry for devices that a push node returned without a final result. */
+/* Retry delay for a device when the push node's response has no final result for it. */
 #define STORE_PUSH_RETRY_MS 1000
-/* How long a job that is suspected of crashing push nodes waits for an idle node. After that, a node is reserved for
- * it. */
+/* A job that may be crashing push nodes runs alone, so that a crash affects no other job. It waits this long for an
+ * idle node, and then a node is reserved for it. */
 #define STORE_PUSH_ALONE_MS 5000
 #define STORE_PUSH_SUSPEND_MS (24LL * 3600 * 1000)
 
@@ -51,8 +52,8 @@ store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowe
 void store_pusher_destroy(store_pusher **p_p);
 
 void store_pusher_scan(store_pusher *p); /* starts a scan of all registrations */
-/* Schedules a check of the users who may need a push notification after the entry that was just applied
- * (fsm->push_candidates). Call it after applying a log entry that this leader submitted. */
+/* Call after applying a Raft log entry that this leader submitted. Applying it lists the users who may need a push
+ * notification in fsm->push_candidates. This function schedules a check for each of them. */
 void store_pusher_noted(store_pusher *p, mesh_time now);
 /* Handles a router's response, which lists the users that have no active session. */
 void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake);
@@ -69,17 +70,19 @@ const char *store_pusher_test(store_pusher *p, const char *user, const uint64_t 
  * it only lost its connection, so the outage does not count as a crash against its jobs. */
 void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot);
 void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time now);
-/* Suspends notifications for the next user whose job has repeatedly crashed push nodes. Returns true if it has filled
- * `log` with results that the caller must append to the Raft log. */
+/* Takes one user from the queue of users whose jobs have repeatedly crashed push nodes, and suspends that user's
+ * notifications. Returns true if `log` now holds a record of the suspension, which the caller must append to the Raft
+ * log. */
 bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
-/* Processes the users who turned out to need no notification. Each device has a push cursor: the inbox position up to
- * which notifications were considered. At the first user whose cursors lag far behind the inbox, fills `log` with
- * results that advance the cursors, and returns true. After each store_pusher_turn, call this function until it returns
- * false. */
+/* Stops tracking the users who turned out to need no notification. Each device has a push cursor: the inbox position up
+ * to which notifications were considered. If a user's cursors lag far behind the inbox, this function returns true
+ * early. `log` then holds a cursor update for the Raft log. After each store_pusher_turn, call this function until it
+ * returns false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 
-/* Continues the scan, queries routers and assigns the jobs that are due. up holds the boot ID of each peer, or 0 if its
- * link is down. Returns the next deadline. Sets fsm->error if a row cannot be read. */
+/* Continues any scan of the device registrations, asks routers which users have active sessions, and assigns due
+ * notifications to push nodes. The array `up` has the boot ID of each peer, or 0 if its link is down. Returns the next
+ * deadline. Sets fsm->error if a row cannot be read. */
 mesh_ms store_pusher_turn(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
 void store_pusher_count(const store_pusher *p, mesh_time now); /* updates the push scheduler's metrics */
 

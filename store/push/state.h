@@ -11,24 +11,30 @@ typedef enum push_state { PUSH_WAITS, PUSH_READY, PUSH_OUT, PUSH_LOGGED } push_s
 
 typedef struct push_user {
     push_state state;
-    size_t place;     /* 1-based heap position; 0 if not in the heap */
-    mesh_ms due;      /* in state PUSH_WAITS: end of the delay; in PUSH_OUT: response deadline */
-    mesh_ms since;    /* in PUSH_WAITS: when the message arrived; in PUSH_READY: when the user became due */
-    mesh_peer node;   /* in PUSH_OUT: the push node that has the job */
-    uint64_t corr;    /* in PUSH_OUT: correlation ID of the job */
-    size_t devices;   /* in PUSH_OUT: number of devices in the job */
-    mesh_ms held;     /* in PUSH_LOGGED: when deferred devices may be notified; MESH_NEVER if there are none */
+    size_t place;   /* 1-based heap position; 0 if not in the heap */
+    mesh_ms due;    /* in state PUSH_WAITS: end of the delay; in PUSH_OUT: response deadline */
+    mesh_ms since;  /* in PUSH_WAITS: when the message arrived; in PUSH_READY: when the user became due */
+    mesh_peer node; /* in PUSH_OUT: the push node that has the job */
+    uint64_t corr;  /* in PUSH_OUT: correlation ID of the job */
+    size_t devices; /* in PUSH_OUT: number of devices in the job */
+    /* While the job's results wait to be applied (PUSH_LOGGED): the earliest time at which a postponed notification may
+     * be sent, or MESH_NEVER if there is none. */
+    mesh_ms held;
     unsigned crashes; /* number of push nodes that went down while they had this user's job */
     /* The last push node that went down while it had this user's job. MESH_NO_PEER if there is none, or if the node
      * turned out to have only lost its connection. */
     mesh_peer blamed;
-    bool again;       /* in PUSH_OUT and PUSH_LOGGED: another message has arrived since the job was built */
-    bool saw_earlier; /* in PUSH_OUT: the user has seen all messages that earlier notifications announced */
-    bool test;        /* in PUSH_WAITS and PUSH_READY: the next job is an operator's test notification */
-    /* in PUSH_WAITS: the router has not been asked about active sessions yet, so the user is in `asks` */
+    bool again; /* in PUSH_OUT and PUSH_LOGGED: another message has arrived since the job was built */
+    /* While a push node has the job: true if the user has seen every message about which a notification was sent
+     * before. */
+    bool saw_earlier;
+    bool test; /* in PUSH_WAITS and PUSH_READY: the next job is an operator's test notification */
+    /* True while the user is queued in store_pusher.asks, the list of users whose routers must still be asked about
+     * active sessions. Only in PUSH_WAITS. */
     bool unasked;
-    /* Links the user into one list: `asks` while `unasked` is set; `ready`, `alone` or `to_suspend` in state READY; the
-     * push node's `out` list in state OUT. */
+    /* The user is in at most one list at a time. In PUSH_WAITS that is `asks`, if `unasked` is set. In PUSH_READY it is
+     * `ready`, `alone` or `to_suspend`, depending on `crashes`. In PUSH_OUT it is the push node's list of jobs,
+     * `out`. */
     TAILQ_ENTRY(push_user) link;
     char id[];
 } push_user;
@@ -75,8 +81,9 @@ void store_push_heap_remove(push_heap *heap, push_user *user);
 /* pusher.c */
 /* Schedules a check of whether the user needs a push notification for a new message. */
 void store_pusher_add(store_pusher *p, const char *user, mesh_time now);
-/* Schedules a check of the user at `until`. The user must not be in any list. If `until` is far away, `user` may be
- * freed to save memory; a later scan of the registrations then finds the user again. */
+/* Waits until `until` before checking again whether the user needs a notification. user->link must not be in use. If
+ * `until` is far away, `user` may be freed to save memory. A later scan of the devices registered for push then finds
+ * the user again. */
 void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time now);
 void store_pusher_remove_user(store_pusher *p,
                               push_user *user); /* frees the user, which must not be in a list other than `asks` */
@@ -85,7 +92,8 @@ void store_pusher_remove_user(store_pusher *p,
 /* Returns the push node with the fewest jobs among those with capacity, or MESH_NO_PEER. If `idle` is set, only
  * nodes without jobs are considered. */
 mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle);
-/* Assigns the jobs of ready users. Returns the next deadline. */
+/* Sends push nodes a job for each user whose notification is due, as far as their capacity allows. Returns the next
+ * deadline. */
 mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
 
 /* Continues the scan of device registrations (scan.c). Returns the next deadline. */

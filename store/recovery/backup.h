@@ -1,12 +1,14 @@
 /* The backup format. A backup is a directory with one database per shard (shard-0, shard-1 ...) and a file named
  * "manifest". The manifest is written last, so a directory without one is not a complete backup. Each database holds a
- * snapshot (store/replica/transfer.h): the applied row and all tables, but no Raft log.
+ * snapshot (store/replica/transfer.h): all tables and the index of the last applied Raft log entry, but no Raft log.
  *
  * Each line of the manifest is a keyword and its value:
  *   parley-backup 1                 STORE_BACKUP_FORMAT
  *   version 0.1.0                   the version that created the backup
  *   time 2030-01-31T12:00:00Z       when the backup completed
- *   cluster, hash_key, tenants      from the cluster's config; rows can be found only with the same hash key
+ *   cluster <name>                  the setting cluster.name
+ *   hash_key <key>                  the setting cluster.hash_key; rows can be found only with the same key
+ *   tenants <value>                 the setting cluster.tenants
  *   data_format 3                   STORE_FORMAT
  *   shards 2                        number of shards in the cluster
  *   shard 0 index 1234 era 0123456789abcdef rows 99 bytes 9999 digest <64 hex>     one line per shard in the backup

@@ -1,8 +1,8 @@
 /* Implements `parley restore`: creates the databases of a new cluster's stores from a backup, ready for their first
  * start.
  *
- * It first verifies the whole backup. It then writes an incoming database for the first store of each shard, and
- * switches them into place only after all of them are complete. */
+ * It first verifies the whole backup. It then builds one database per shard, in a temporary subdirectory of the shard's
+ * first store. The databases are moved into place only after all of them are complete. */
 #include "store/recovery/restore.h"
 
 #include <dirent.h>
@@ -23,7 +23,7 @@
 
 /* ---- preliminary checks ---- */
 
-/* Writes a store's data directory to path. Returns NULL if it is too long. */
+/* Formats the name of a store's data directory into `path`. Returns NULL if the name is too long. */
 static char *data_dir_of(const restore *r, const char *store, char path[STORE_BACKUP_PATH])
 {
     int n = snprintf(path, STORE_BACKUP_PATH, "%s/%s", mesh_conf_str(r->conf, "store.path"), store);
@@ -135,8 +135,8 @@ static void note_hook(restore *r, mesh_slice key)
 
 static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *in)
 {
-    /* Write an invalid progress note with the rows. A store then cannot mistake this database for an interrupted
-     * snapshot transfer and resume it. */
+    /* A snapshot transfer saves its progress along with the rows, and a store resumes from that record after a restart.
+     * Write an invalid record, so that a store cannot mistake an interrupted restore for such a transfer. */
     static const uint8_t note[1] = { 'R' };
     store_kv_view *view = store_kv_view_new(shard->kv);
     mesh_buf rows = { 0 }, last = { 0 };

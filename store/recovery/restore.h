@@ -1,7 +1,8 @@
 /* Restores a backup (store/recovery/backup.h) into the stores of a new cluster.
  *
  * The first store of each shard receives the shard's rows as a single-voter group. The other stores start empty and
- * join automatically. Each shard gets a new era, which invalidates all client cursors and makes every device resync.
+ * join automatically. Each shard gets a new history ID (era). That invalidates the inbox positions that devices have
+ * saved, so every device resyncs.
  *
  * A backup copies each shard at a different time. Each shard is internally consistent, but two shards may disagree on
  * how many entries of a chat have reached a member's inbox. The restore repairs both possible cases:
@@ -11,14 +12,14 @@
  *     removed from the member's chat list. The extra entries stay in the inbox but are never read after the resync.
  *     The shard's copies of their content are emptied (store/recovery/restore_copies.h).
  *   - The chat's shard was copied later, so the chat has entries that are in neither the inbox nor the outbox. The
- *     last entry that the member may read is added to the outbox again. Its delivery names the member's previous
- *     entry (`prev`), which reveals the gap, and the missing entries are then sent too.
+ *     last entry that the member may read is added to the outbox again. If the inbox lacks earlier entries too, it
+ *     rejects that delivery and reports the gap. The outbox then sends the missing entries.
  *
  * A chat and a member's state feed may also disagree on the read position. Both get the later position, limited to the
  * entries that exist.
  *
- * The restored ring gets the highest epoch found in any shard's ring or fences. It has no routers; the first router to
- * renew its lease starts the next ring. */
+ * The restored ring gets the highest version number (epoch) that any shard has recorded, because a shard can reject
+ * requests that carry an older one. The ring starts without routers, and each router joins by renewing its lease. */
 #ifndef STORE_RESTORE_H
 #define STORE_RESTORE_H
 

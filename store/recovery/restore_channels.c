@@ -1,5 +1,5 @@
-/* Restore support for channels. Reads the subscriber rows of a backup, and makes each restored channel send its
- * notices to all subscribers again. */
+/* Restore support for channels. Reads the subscriber rows of a backup, and makes each restored channel resend the state
+ * of every subscription to the subscriber's shard. */
 #include "store/recovery/restore_channels.h"
 
 #include "mesh/wire.h"
@@ -46,8 +46,8 @@ static mesh_err rescan(store_kv_batch *extra, mesh_arena *arena, mesh_slice at, 
         return MESH_CORRUPT;
     }
     Store__NoticeQueueRow *queue = (Store__NoticeQueueRow *)message;
-    /* Raise the version of the subscriber list. The channel will send each subscriber's shard the subscription state
-     * again, and a shard would reject that update as outdated if it already had a higher version. */
+    /* The channel will resend the state of each subscription. A subscriber's shard ignores an update that is no newer
+     * than the one it already has, so raise the version of the subscriber list. */
     queue->roster_version++;
     queue->scan = queue->scan_roster = true;
     queue->scan_after = (char *)(uintptr_t) "";
